@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { Incident } from '../src/contracts/incidents/incident.ts';
-import { buildPodAlert, buildServerArgs, deployOutOfMemory, listAll } from '../test/cluster/storm/workloads.ts';
+import { buildPodAlert, buildServerArgs, deployOutOfMemory, listAll } from '../test/e2e/storm/workloads.ts';
 import { createKubeClient, startControlPlane, stopControlPlane } from '../tools/k8s/kube.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil, withTempDir } from './support/process.ts';

@@ -1,9 +1,9 @@
 import { setTimeout as wait } from 'node:timers/promises';
-import { faults } from '../test/cluster/faults.ts';
-import { buildAlertPayload, deployWithFault } from '../test/cluster/helpers.ts';
-import { createDeploymentClient } from '../test/stack/deployed/client.ts';
-import { startDeployment } from '../test/stack/deployed/deploy.ts';
-import { createEmulatorClient } from '../test/stack/deployed/emulator-client.ts';
+import { createDeploymentClient } from '../test/e2e/ministack/deployed/client.ts';
+import { startDeployment } from '../test/e2e/ministack/deployed/deploy.ts';
+import { createEmulatorClient } from '../test/e2e/ministack/deployed/emulator-client.ts';
+import { faults } from '../test/support/cluster/faults.ts';
+import { buildAlertPayload, deployWithFault } from '../test/support/cluster/helpers.ts';
 import { account, region } from '../tools/stack/up.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil } from './support/process.ts';

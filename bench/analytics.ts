@@ -6,7 +6,7 @@ import { buildTotalsWrites } from '../src/core/learning/totals.ts';
 import type { Store } from '../src/core/ports.ts';
 import { keys } from '../src/core/store/keys.ts';
 import { createItem, schemas } from '../src/core/store/schemas.ts';
-import { buildRandomHistory, now } from '../test/core/learning/analytics/episodes.ts';
+import { buildRandomHistory, now } from '../test/support/builders/episodes.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
 const runs = 41;

@@ -9,7 +9,7 @@ import { deriveId } from '../src/core/store/hash.ts';
 import { keys } from '../src/core/store/keys.ts';
 import { requireItem } from '../src/core/store/read.ts';
 import { createItem, schemas } from '../src/core/store/schemas.ts';
-import { seedApprovalRequest } from '../test/port-contracts/decisions-contract.ts';
+import { seedApprovalRequest } from '../test/support/port-contracts/decisions-contract.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
 const runs = 101;

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ApprovalList } from '../src/contracts/api/approvals.ts';
-import { buildPodAlert, buildServerArgs, deployOutOfMemory } from '../test/cluster/storm/workloads.ts';
+import { buildPodAlert, buildServerArgs, deployOutOfMemory } from '../test/e2e/storm/workloads.ts';
 import { createKubeClient, type KubeClient, startControlPlane, stopControlPlane } from '../tools/k8s/kube.ts';
 import { deliver, measurePlans, withServer } from './alert-storm.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';

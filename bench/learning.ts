@@ -14,7 +14,7 @@ import { applyContribution, createStrategy, getContribution, listScopes } from '
 import type { Store, Write } from '../src/core/ports.ts';
 import { keys } from '../src/core/store/keys.ts';
 import { createItem, schemas } from '../src/core/store/schemas.ts';
-import { createSeededRandom } from '../test/simulation/random.ts';
+import { createSeededRandom } from '../test/support/random.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
 const incidents = 5000;

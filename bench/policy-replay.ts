@@ -17,7 +17,7 @@ import { indexes, keys, prefixes } from '../src/core/store/keys.ts';
 import { iterateIndex, loadItems, requireItem } from '../src/core/store/read.ts';
 import { createItem, parseItem, schemas } from '../src/core/store/schemas.ts';
 import { createSettingsReader } from '../src/core/store/settings.ts';
-import { seedApprovalRequest } from '../test/port-contracts/decisions-contract.ts';
+import { seedApprovalRequest } from '../test/support/port-contracts/decisions-contract.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
 const size = 10_000;

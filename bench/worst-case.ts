@@ -10,7 +10,7 @@ import {
   routesWithBody,
   type WorstCase,
   worstWebhooks,
-} from '../test/worst-case/inputs.ts';
+} from '../test/support/builders/worst-case-inputs.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil, withTempDir } from './support/process.ts';
 import { type BenchServer, startServer } from './support/server.ts';

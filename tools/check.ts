@@ -14,7 +14,7 @@ const checks: readonly [name: string, command: string, args: readonly string[]][
   [
     'boundaries',
     process.execPath,
-    [join(modules, 'vitest', 'vitest.mjs'), 'run', '--project=unit', '--reporter=dot', 'test/architecture'],
+    [join(modules, 'vitest', 'vitest.mjs'), 'run', '--reporter=dot', 'test/repository/architecture'],
   ],
   ['dead code', join(modules, '.bin', 'knip'), ['--no-progress']],
   ['docs', process.execPath, [join(root, 'tools/generate-docs.ts'), '--check']],

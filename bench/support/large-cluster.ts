@@ -1,5 +1,11 @@
 import type { V1Deployment } from '@kubernetes/client-node';
-import { appConfig, brokenDeployment, faultNames, faults, healthyDeployment } from '../../test/cluster/faults.ts';
+import {
+  appConfig,
+  brokenDeployment,
+  faultNames,
+  faults,
+  healthyDeployment,
+} from '../../test/support/cluster/faults.ts';
 import {
   type ControlPlane,
   createKubeClient,

@@ -1,4 +1,4 @@
-import { appConfig, faultNames, faults, healthyDeployment } from '../../test/cluster/faults.ts';
+import { appConfig, faultNames, faults, healthyDeployment } from '../../test/support/cluster/faults.ts';
 import {
   type ControlPlane,
   createKubeClient,

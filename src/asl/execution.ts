@@ -42,7 +42,7 @@ export interface Execution {
 /**
  * Persists executions. Every method must be atomic and synchronous.
  *
- * @see test/asl/execution-store-contract.ts
+ * @see test/support/port-contracts/execution-store-contract.ts
  */
 export interface ExecutionStore {
   /** Returns false if the ID already exists. */

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../../src/cli/program.ts';
-import { listFiles, readText } from '../architecture/source-files.ts';
+import { listFiles, readText } from '../support/source-files.ts';
 
 const program = await buildProgram();
 /** A command line starts after a quote, a prompt, a colon or `npx`. Other uses of the name, such as a namespace, do not. */

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { listFiles, readText, root } from '../architecture/source-files.ts';
+import { listFiles, readText, root } from '../support/source-files.ts';
 
 const relativeLink = /\]\((?![a-z]+:)([^)\s]+)\)/g;
 const repositoryPath =

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { captureProcessState, findLeaks } from '../leak-detection.ts';
+import { captureProcessState, findLeaks } from '../support/vitest/leak-detection.ts';
 
 const leaks: Record<string, { introduce: () => () => void; message: RegExp }> = {
   'an added variable': {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import manifest from '../../package.json' with { type: 'json' };
-import { readText } from '../architecture/source-files.ts';
+import { readText } from '../support/source-files.ts';
 
 test('the package, the chart and the changelog have one version', () => {
   const { version } = manifest;

@@ -13,7 +13,7 @@ const jsonSchemas = Object.entries(schemas).map(
 
 test.each(jsonSchemas)('%s is unchanged (a change needs a new version and a migration)', async (name, snapshot) => {
   await expect(`${JSON.stringify(snapshot, null, 2)}\n`).toMatchFileSnapshot(
-    `stored-schemas/${name}.v${snapshot.v}.json`,
+    `../fixtures/stored-schemas/${name}.v${snapshot.v}.json`,
   );
 });
 

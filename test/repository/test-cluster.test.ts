@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { repoPath } from '../cli/run-cli.ts';
+import { repoPath } from '../support/process/run-cli.ts';
 
 test('the node tool refuses a cluster that was not named for the tests', async () => {
   const args = [repoPath('tools/node/main.ts'), 'run', '--context', 'kind-prod', 'echo', 'ran'];

@@ -9,7 +9,7 @@ import { type IncidentReplay, loadIncident } from './replay.ts';
 import type { ExpectedFinding } from './schemas.ts';
 
 /** The directory that contains the recorded incidents. */
-export const incidentsFolder = join(import.meta.dirname, '..', '..', 'test', 'incidents');
+export const incidentsFolder = join(import.meta.dirname, '../../test/fixtures/incidents');
 
 /** Lists the incidents stored as a diff from a healthy cluster. Excludes 001-037, which store a full cluster state. */
 export const listRecordedIncidents = (): string[] =>

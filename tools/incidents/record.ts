@@ -27,7 +27,7 @@ function formatValue(value: unknown): string {
   return JSON.stringify(value);
 }
 
-const incidents = join(import.meta.dirname, '..', '..', 'test', 'incidents');
+const incidents = join(import.meta.dirname, '../../test/fixtures/incidents');
 
 interface Options {
   healthy: boolean;

@@ -9,7 +9,7 @@ const signals = {
   checks: z.array(ExternalCheck).optional(),
 };
 
-/** Schema of test/incidents/applications/NAME.json: the baseline that an application's incidents share. */
+/** Schema of test/fixtures/incidents/applications/NAME.json: the baseline that an application's incidents share. */
 export const HealthyCluster = z.strictObject({
   application: z.string(),
   at: Instant,

@@ -36,7 +36,7 @@ export type Case = z.infer<typeof Case>;
 /** Schema of a case file. */
 const Cases = z.strictObject({ cases: z.array(Case) });
 
-const casesFolder = join(import.meta.dirname, '..', '..', 'test', 'asl', 'oracle');
+const casesFolder = join(import.meta.dirname, '../../test/fixtures/asl-oracle');
 
 /** Loads all case files in name order. */
 export const loadCaseFiles = (): { group: string; path: string; cases: Case[] }[] =>

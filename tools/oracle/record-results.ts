@@ -1,5 +1,5 @@
 // Usage: node tools/oracle/record-results.ts
-// Runs the cases in test/asl/oracle on LocalStack 4.14.0's States Language interpreter and stores the results as
+// Runs the cases in test/fixtures/asl-oracle on LocalStack 4.14.0's States Language interpreter and stores the results as
 // expected values. Requires Python 3.13 (set PYTHON313 to its path). Tests do not run this script.
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';

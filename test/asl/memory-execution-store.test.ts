@@ -1,4 +1,0 @@
-import { executionStoreContract } from './execution-store-contract.ts';
-import { createMemoryExecutionStore } from './memory-execution-store.ts';
-
-executionStoreContract('memory', () => ({ store: createMemoryExecutionStore() }));

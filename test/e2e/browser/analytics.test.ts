@@ -1,0 +1,52 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { MetricsReport } from '../../../src/contracts/api/analytics.ts';
+import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+
+const browser = setUpBrowser();
+
+test('an owner explores sample history, rolls back a strategy, grants autonomy and downloads a postmortem', async () => {
+  const server = await startDemoServer();
+  const { page } = await browser.open({ viewport: { width: 1440, height: 900 } });
+  const click = (role: 'button' | 'tab' | 'link', name: string | RegExp) =>
+    page.getByRole(role, { name }).first().click();
+  const expectScreen = async (name: string, text: string | RegExp) => {
+    await page.getByText(text).first().waitFor();
+    await page.screenshot({
+      path: join(getScreenshotDir(), `analytics-${name}.png`),
+      fullPage: true,
+      animations: 'disabled',
+    });
+    expect.soft(await findAccessibilityViolations(page), name).toEqual([]);
+  };
+  await signInToConsole(page, server);
+  await click('link', 'Analytics');
+  await page.getByText('No fixes in this period').waitFor();
+  await click('button', 'Load sample history');
+  await page.getByText('They never happened').waitFor();
+  const { successes, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics?dataset=sample'));
+  await expectScreen('overview', `${successes} worked, ${failures} failed`);
+  await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
+  expect(await page.getByRole('main').textContent()).not.toMatch(/Self-awareness|Episodes|pod\.memory/);
+  await click('tab', 'Details');
+  await page.getByText('Self-awareness').waitFor();
+  await expectScreen('details', 'Sample use of');
+
+  await click('tab', 'Fixes');
+  await click('button', 'Grant');
+  await click('button', 'Grant auto-approval');
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  await expectScreen('fixes', 'granted by');
+  await click('button', /^Version/);
+  await click('button', 'Roll back');
+  await click('button', 'Roll back to version');
+  await expectScreen('versions', /rolled back/i);
+
+  const { incident } = await server.waitForApprovalRequest();
+  await page.goto(`${server.address}/incidents/${incident}/timeline`);
+  await click('button', 'Postmortem draft');
+  await expectScreen('postmortem', 'Action items');
+  const [download] = await Promise.all([page.waitForEvent('download'), click('button', 'Download')]);
+  expect(download.suggestedFilename()).toBe(`postmortem-${incident}.md`);
+});

@@ -1,0 +1,107 @@
+import { describe, expect, test } from 'vitest';
+import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { setUpBrowser, waitForIncidentState } from './browser.ts';
+
+const browser = setUpBrowser();
+
+describe('approval flow for the demo incident', () => {
+  test('starts another outage from the top bar', async () => {
+    const server = await startDemoServer();
+    const { page } = await browser.open();
+    await signInToConsole(page, server);
+    await page.getByRole('button', { name: 'Simulate outage' }).click();
+    await page.getByRole('menuitem', { name: 'ImagePullBackOff' }).click();
+    await page.getByText('Outage started in namespace shop-image').waitFor();
+    await page.getByRole('row', { name: 'shop-image' }).waitFor();
+  });
+
+  test('signs in, reviews and approves the plan, and shows the recovery', async () => {
+    const server = await startDemoServer();
+    const approvalRequest = await server.waitForApprovalRequest();
+    const view = await browser.open();
+    const { page } = view;
+
+    const link = await server.createSignInLink();
+    await page.goto(link);
+    await page.getByRole('table', { name: 'Incidents' }).waitFor();
+    expect(page.url()).toBe(`${server.address}/`);
+    expect(await page.evaluate('history.length')).toBeLessThanOrEqual(2);
+    await page.getByText('Demo cluster.').waitFor();
+
+    await page.getByRole('link', { name: 'cart: OOMKilled' }).click();
+    await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
+    const approvalPanel = page.getByRole('region', { name: 'Pending approval' });
+    await approvalPanel.getByText('medium risk').waitFor();
+    await page.getByRole('tab', { name: 'Resolution' }).click();
+    expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/resolution`);
+    const change = page.getByRole('region', { name: 'Proposed change' });
+    expect(await change.textContent()).toContain('memory: 128Mi');
+    await page.getByText('Rollback verified').waitFor();
+    await page
+      .getByText('whether the application works with the change: a dry run does not start containers')
+      .waitFor();
+    expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toEqual([]);
+
+    await approvalPanel.getByRole('button', { name: 'Approve' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
+    expect(await dialog.textContent()).toContain(approvalRequest.planHash.slice(0, 16));
+    await dialog.getByLabel('Reason').fill('seen in the browser');
+    await dialog.getByRole('button', { name: 'Approve' }).click();
+    await page.getByText('Approved: Raise the memory limit of cart/app to 128Mi').waitFor();
+
+    await waitForIncidentState(page, 'recovered');
+    await page.getByRole('tab', { name: 'Timeline' }).click();
+    await page.getByText('Approved by owner', { exact: true }).waitFor();
+    await page.getByText('seen in the browser').first().waitFor();
+    await page.getByLabel('Full audit log').check();
+    await page.getByText('reason: seen in the browser').waitFor();
+    await page.getByText('Incident closed', { exact: true }).waitFor();
+    const { items } = await server.get<{ items: { seq: number }[] }>(
+      `/api/v1/incidents/${approvalRequest.incident}/log`,
+    );
+    for (const { seq } of items)
+      expect(await page.getByText(`entry ${seq}`, { exact: false }).count()).toBeGreaterThan(0);
+
+    expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(1);
+  }, 120_000);
+
+  test('records a rejection with its reason', async () => {
+    const server = await startDemoServer();
+    const approvalRequest = await server.waitForApprovalRequest();
+    const { page } = await browser.open();
+    await signInToConsole(page, server);
+    await page
+      .getByRole('link', { name: /^Approvals/ })
+      .first()
+      .click();
+    await page.getByRole('button', { name: 'Reject' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Reject this plan?' });
+    await dialog.getByLabel('Reason').fill('change freeze');
+    await dialog.getByRole('button', { name: 'Reject' }).click();
+    await page.getByText('No pending approvals').waitFor();
+    const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
+    expect(decisions).toEqual([expect.objectContaining({ verdict: 'rejected', reason: 'change freeze', by: 'owner' })]);
+  }, 120_000);
+
+  test('requires question text and keeps the request pending after the answer', async () => {
+    const server = await startDemoServer();
+    const approvalRequest = await server.waitForApprovalRequest();
+    const { page } = await browser.open();
+    await signInToConsole(page, server);
+    await page.goto(`${server.address}/approvals`);
+    await page.getByRole('button', { name: 'Ask', exact: true }).click();
+    const dialog = page.getByRole('dialog', { name: 'Request more information' });
+    await dialog.getByRole('button', { name: 'Ask', exact: true }).click();
+    await dialog.getByText('Enter a question.').waitFor();
+    await dialog.getByLabel('Your question').fill('Why 128Mi <b>and</b> not more?');
+    await dialog.getByRole('button', { name: 'Ask', exact: true }).click();
+    await page.getByText('More information requested', { exact: true }).waitFor();
+    await page.getByText('Why 128Mi <b>and</b> not more?').waitFor();
+    await page.getByRole('button', { name: 'Answer question' }).click();
+    await page.getByLabel('Answer', { exact: true }).fill('twice what it had');
+    await page.getByRole('button', { name: 'Send answer' }).click();
+    await page.getByText('More information requested', { exact: true }).waitFor({ state: 'detached' });
+    expect((await server.waitForApprovalRequest()).status).toBe('pending');
+    expect((await server.waitForApprovalRequest()).planHash).toBe(approvalRequest.planHash);
+  }, 120_000);
+});

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import type { ApprovalList } from '../../../src/contracts/api/approvals.ts';
+import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { runCli } from '../../support/process/server-process.ts';
+import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
+
+const browser = setUpBrowser();
+
+test('one user approves all plans in single-approver mode, and a changed plan is reported as skipped', async () => {
+  const server = await startDemoServer();
+  const approvalRequest = await server.waitForApprovalRequest();
+  const view = await browser.open();
+  const { page } = view;
+  await signInToConsole(page, server);
+  allowPageErrors(page, failedRequest(412));
+  await runCli(['--data', server.data, 'approvals', 'submit', 'examples/proposals.yaml']);
+  await page.goto(`${server.address}/approvals`);
+  const own = page.getByRole('region', { name: 'Pending approval' }).filter({ hasText: 'submitted by owner' });
+  await own.getByText('Nobody can approve this plan').waitFor();
+  expect(await own.getByRole('button', { name: 'Approve' }).count()).toBe(0);
+  await runCli(['--data', server.data, 'config', 'set', 'workflow', 'singleApprover=true']);
+
+  // Add a plan whose hash does not match the server's.
+  const changed = {
+    ...approvalRequest,
+    id: 'changed',
+    planHash: 'f'.repeat(64),
+    plan: { ...approvalRequest.plan, title: 'Outdated plan' },
+  };
+  await page.route('**/api/v1/approvals?*', async (route) => {
+    const response = await route.fetch();
+    const body = (await response.json()) as ApprovalList;
+    await route.fulfill({ response, json: { ...body, items: [changed, ...body.items] } });
+  });
+  await page.reload();
+  await own.getByText('Single-approver mode').waitFor();
+  await page.getByRole('button', { name: 'Approve all' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Approve these 3 plans?' });
+  const text = await dialog.getByRole('listitem').filter({ hasText: approvalRequest.plan.title }).textContent();
+  for (const part of ['Clusterdemo', 'Severitycritical', 'memory: 128Mi', 'Single-approver mode'])
+    expect(text).toContain(part);
+  expect(await findAccessibilityViolations(page)).toEqual([]);
+  await dialog.getByRole('button', { name: 'Approve 3 plans' }).click();
+  await page.getByText('Approved: 2 of 3').waitFor();
+  await page.getByText('Skipped: Outdated plan (the plan has changed since you reviewed it)').waitFor();
+  expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(3);
+  const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
+  expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash })]);
+});

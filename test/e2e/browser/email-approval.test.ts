@@ -1,0 +1,208 @@
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { type DemoServer, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { startSmtpServer, type TestSmtpServer } from '../../support/fakes/smtp-server.ts';
+import { findAccessibilityViolations, getScreenshotDir, phone, setUpBrowser } from './browser.ts';
+
+const browser = setUpBrowser();
+
+const freePort = (): Promise<number> =>
+  new Promise((resolve, reject) => {
+    const listener = createServer().once('error', reject);
+    listener.listen(0, '127.0.0.1', () => {
+      const address = listener.address();
+      listener.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0));
+    });
+  });
+
+interface EmailFixture {
+  server: DemoServer;
+  smtp: TestSmtpServer;
+  /** The approval link in the email. */
+  address: string;
+  html: string;
+}
+
+/** Starts Mendgate and an SMTP server, then waits for the approval email to ada. */
+async function sendApprovalEmail(): Promise<EmailFixture> {
+  const smtp = await startSmtpServer();
+  onTestFinished(() => smtp.close());
+  const port = await freePort();
+  const url = `http://127.0.0.1:${port}`;
+  const server = await startDemoServer(
+    {},
+    [
+      ...['--port', String(port), '--url', url],
+      ...['--smtp', `smtp://127.0.0.1:${smtp.port}`, '--email-from', 'mendgate@example.com'],
+    ],
+    ['access', 'users', 'add', 'ada', '--name', 'ada', '--role', 'approver', '--email', 'ada@example.com'],
+  );
+  await server.waitForApprovalRequest();
+  await expect.poll(() => smtp.delivered.length, { timeout: 120_000 }).toBe(1);
+  const [email] = smtp.delivered;
+  expect(email?.to).toEqual(['ada@example.com']);
+  const address = new RegExp(`${url}/decide#\\S+`).exec(email?.email.text ?? '')?.[0] ?? '';
+  return { server, smtp, address, html: email?.email.html || '' };
+}
+const listDecisions = async (server: DemoServer): Promise<{ by: string; verdict: string }[]> => {
+  const { items } = await server.get<{ items: { id: string }[] }>('/api/v1/incidents');
+  return (await server.get<{ decisions: { by: string; verdict: string }[] }>(`/api/v1/incidents/${items[0]?.id}`))
+    .decisions;
+};
+const waitForPlan = (page: Page) => page.getByRole('region', { name: 'Proposed change' }).waitFor();
+
+const folder = getScreenshotDir();
+/** Asserts that neither theme has serious violations and saves a screenshot of each. */
+async function checkAccessibility(page: Page, name: string): Promise<void> {
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+    await page.screenshot({ path: join(folder, `${name}-390-${colorScheme}.png`), fullPage: true });
+    expect(await findAccessibilityViolations(page), `${name} ${colorScheme}`).toEqual([]);
+  }
+}
+
+describe('approval by email link on a phone', () => {
+  test('shows the plan while signed out and lets the recipient approve after signing in', async () => {
+    const { server, address } = await sendApprovalEmail();
+    const { page } = await browser.open(phone);
+    await page.goto(address);
+    await page.getByRole('heading', { name: 'Raise the memory limit of cart/app to 128Mi' }).waitFor();
+    await waitForPlan(page);
+    for (const text of [
+      'ada is the requested approver',
+      'OOMKilled, exit 137',
+      'memory: 128Mi',
+      '1 workload, 2 replicas',
+      'Rollback verified',
+      'Not covered by the dry run',
+      'Expired plans do not run',
+    ])
+      await page.getByText(text).first().waitFor();
+    await page.getByText('Demo cluster.').waitFor();
+    expect(await page.getByRole('button', { name: 'Approve' }).count()).toBe(0);
+    expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
+
+    await page.getByText('Sign in to decide').waitFor();
+    await checkAccessibility(page, 'decide-signed-out');
+    const signIn = await page.context().newPage();
+    await signIn.goto(await server.createSignInLink('ada'));
+    await signIn.getByRole('table', { name: 'Incidents' }).waitFor();
+    await page.getByRole('button', { name: 'I have signed in' }).click();
+    await page.getByText('Signed in as ada.').waitFor();
+    await checkAccessibility(page, 'decide');
+    expect(page.url()).toBe(address);
+    await page.getByRole('button', { name: 'Approve' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
+    await page.getByText('By ada.').waitFor();
+    expect(await page.getByRole('main').textContent()).not.toMatch(/Already|pending|waiting for approval/);
+    expect(await listDecisions(server)).toEqual([expect.objectContaining({ by: 'ada', verdict: 'approved' })]);
+  });
+
+  test('shows another user who the recipient is and offers no decision', async () => {
+    const { server, address } = await sendApprovalEmail();
+    const { page, writeRequests } = await browser.open(phone);
+    await signInToConsole(page, server);
+    await page.goto(address);
+    await page.getByText('This link was sent to ada').waitFor();
+    expect(await page.getByRole('button', { name: 'Approve' }).count()).toBe(0);
+    expect(writeRequests.filter(({ path }) => path.endsWith('/decision'))).toEqual([]);
+  });
+
+  test.each([
+    ['forged', (link: string) => `${link.slice(0, -4)}AAAA`, /This link is invalid or incomplete/],
+    ['truncated', (link: string) => link.slice(0, 40), /This link is invalid or incomplete/],
+    ['missing', () => '', /The approval link is incomplete/],
+    ['malformed', () => '<img src=x onerror=alert(1)>', /This link is invalid or incomplete/],
+  ])('shows an error and keeps the session when the link is %s', async (_, corrupt, message) => {
+    const { server, address } = await sendApprovalEmail();
+    const { page } = await browser.open(phone);
+    await signInToConsole(page, server);
+    const [baseUrl = '', link = ''] = address.split('#');
+    await page.goto(`${baseUrl}#${corrupt(link)}`);
+    await page.getByText(message).waitFor();
+    await page.getByRole('link', { name: /pending approvals/ }).click();
+    await page.getByRole('heading', { name: 'Approvals' }).waitFor();
+  });
+});
+
+const clickable = 'button, a, summary, input, textarea, [role=button], [tabindex]';
+
+/** A click that navigates destroys the script's execution context. */
+function ignoreNavigation(error: Error): undefined {
+  if (!/context was destroyed/.test(error.message)) throw error;
+}
+
+/**
+ * Activates every interactive element by mouse, keyboard and script. Repeats in both directions to reach a dialog's
+ * confirm button before its close button. Requires `page.clock.install()`, to run any timers that the clicks start.
+ */
+async function clickEverything(page: Page, href: string): Promise<void> {
+  const [baseUrl = ''] = href.split('#');
+  const returnToLink = async () => {
+    if (page.url().startsWith(baseUrl)) return;
+    await page.goto(href);
+    await waitForPlan(page);
+  };
+  const elements = `[...document.querySelectorAll(${JSON.stringify(clickable)})]`;
+  const count = await page.locator(clickable).count();
+  for (let index = 0; index < count; index += 1) {
+    // Click by position, because `locator.click` would wait for hidden or covered elements.
+    const box = await page
+      .evaluate<{ x: number; y: number; width: number; height: number } | undefined>(`{
+        const element = ${elements}[${index}];
+        element?.scrollIntoView({ block: 'center', behavior: 'instant' });
+        element?.getBoundingClientRect().toJSON();
+      }`)
+      .catch(ignoreNavigation);
+    if (box !== undefined && box.width > 0) await page.mouse.click(box.x + box.width / 2, box.y + box.height / 2);
+    await page.keyboard.press('Enter').catch(() => undefined);
+    await returnToLink();
+  }
+  for (const order of ['', '.reverse()', '', '.reverse()', '.reverse()']) {
+    await page.evaluate(`${elements}${order}.forEach((it) => it.click())`).catch(ignoreNavigation);
+    await page.clock.runFor(500);
+    await returnToLink();
+  }
+}
+
+test('a signed-out link scanner that clicks everything changes nothing', async () => {
+  const { server, address, html } = await sendApprovalEmail();
+  const before = await server.get<{ items: unknown[] }>('/api/v1/approvals');
+  const logBefore = await fetchLog(server);
+  const { page, writeRequests } = await browser.open(phone);
+  await page.clock.install();
+
+  // Follow every link in the email.
+  const links = [...html.matchAll(/href="([^"]+)"/g)].map(([, href = '']) => href.replaceAll('&amp;', '&'));
+  expect(links).toContain(address);
+  for (const href of new Set([...links, address])) {
+    await page.goto('about:blank');
+    await page.goto(href);
+    await waitForPlan(page);
+    await page.getByText('Sign in to decide').waitFor();
+    await page.clock.runFor(1500);
+    await clickEverything(page, href);
+  }
+  expect(writeRequests.filter(({ path }) => path !== '/api/v1/links/open')).toEqual([]);
+  expect(await listDecisions(server)).toEqual([]);
+  expect(await server.get('/api/v1/approvals')).toEqual(before);
+  expect(await fetchLog(server)).toEqual(logBefore);
+});
+
+test('the same clicks record a decision for the signed-in recipient (positive control)', async () => {
+  const { server, address } = await sendApprovalEmail();
+  const { page } = await browser.open(phone);
+  await page.clock.install();
+  await signInToConsole(page, server, 'ada');
+  await page.goto(address);
+  await page.getByText('Signed in as ada.').waitFor();
+  await clickEverything(page, address);
+  await expect.poll(() => listDecisions(server), { timeout: 120_000 }).not.toEqual([]);
+});
+
+async function fetchLog(server: DemoServer): Promise<unknown> {
+  const { items } = await server.get<{ items: { id: string }[] }>('/api/v1/incidents');
+  return server.get(`/api/v1/incidents/${items[0]?.id}/log`);
+}

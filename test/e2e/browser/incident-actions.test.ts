@@ -1,0 +1,69 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, waitForIncidentState } from './browser.ts';
+
+const browser = setUpBrowser();
+
+test('creates, merges, splits, corrects and closes an incident, and manages a silence', async () => {
+  const server = await startDemoServer();
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const capture = (name: string) =>
+    page.screenshot({ path: join(getScreenshotDir(), `${name}.png`), animations: 'disabled' });
+  const choose = async (name: string) => {
+    await click('Actions');
+    await page.getByRole('menuitem', { name }).click();
+  };
+  const submit = async (name: string, values: Record<string, string>) => {
+    const dialog = page.getByRole('dialog', { name });
+    for (const [label, value] of Object.entries(values)) await dialog.getByLabel(label).fill(value);
+    await capture(name.toLowerCase().replaceAll(' ', '-'));
+    await dialog.getByRole('button', { name, exact: true }).click();
+    await dialog.waitFor({ state: 'hidden' });
+  };
+
+  await page.getByRole('checkbox', { name: /^Select/ }).check();
+  await page.getByRole('button', { name: 'Approve all' }).waitFor();
+  await capture('selection');
+  await click('Acknowledge');
+  await page.getByText('1 selected').waitFor({ state: 'hidden' });
+  await expect
+    .poll(() => server.get('/api/v1/incidents'), { timeout: 60_000 })
+    .toMatchObject({ items: [{ assignee: 'owner' }] });
+
+  await click('Create incident');
+  await submit('Create incident', { Title: 'Slow invoices', Namespace: 'payments' });
+  await waitForIncidentState(page, 'unexplained');
+  await choose('Merge');
+  await page.getByRole('button', { name: /Merge into/ }).click();
+  await page.getByRole('option', { name: /shop\/cart/ }).click();
+  await submit('Merge', {});
+  await page.getByRole('heading', { name: /^cart: /, level: 1 }).waitFor();
+  await choose('Split');
+  await page.getByRole('button', { name: /Alerts to move/ }).click();
+  await page.getByRole('option', { name: 'Slow invoices' }).click();
+  await page.getByRole('heading', { name: 'Split' }).click();
+  await submit('Split', {});
+  await waitForIncidentState(page, 'unexplained');
+  await click('Acknowledge');
+  await page.getByText('Acknowledged by').waitFor();
+  await choose('Review triage');
+  await page.getByLabel('Likely cause').fill('A slow tax service');
+  await click('Save triage');
+  await page.getByRole('dialog', { name: 'Review triage' }).waitFor({ state: 'hidden' });
+  await choose('Close incident');
+  await submit('Close incident', { Reason: 'Fixed by the vendor' });
+  await waitForIncidentState(page, 'closed');
+
+  await page.getByRole('link', { name: 'Incidents' }).first().click();
+  await page.getByRole('link', { name: 'Silences' }).click();
+  await click('Create silence');
+  await submit('Create silence', { Matchers: 'namespace=payments', Comment: 'Load test' });
+  await page.getByRole('heading', { name: 'namespace=payments' }).waitFor();
+  await capture('active-silence');
+  expect(await findAccessibilityViolations(page)).toEqual([]);
+  await click('Expire');
+  await page.getByText('No silences').waitFor();
+});

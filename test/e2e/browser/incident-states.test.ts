@@ -1,0 +1,171 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
+import type { IncidentOverview } from '../../../src/contracts/incidents/overview.ts';
+import { createSignInCode } from '../../../src/core/access/auth/tokens.ts';
+import { type HttpTestServer, startTestServer } from '../../support/server/http.ts';
+import { administer } from '../../support/server/tenancy.ts';
+import { findEndedIncident, findPendingApproval, tenant } from '../../support/server/test-server.ts';
+import { findAccessibilityViolations, setUpBrowser, waitForIncidentState } from './browser.ts';
+
+const browser = setUpBrowser();
+const folder = process.env.SCREENSHOTS;
+/** The themes share their markup and the widths share their colors, so the first two cover both. */
+const variants = [
+  { width: 390, height: 844, theme: 'dark' },
+  { width: 1440, height: 900, theme: 'light' },
+  { width: 390, height: 844, theme: 'light' },
+  { width: 1440, height: 900, theme: 'dark' },
+].slice(0, folder ? 4 : 2) as { width: number; height: number; theme: 'light' | 'dark' }[];
+
+/** Signs in to a server whose clock is virtual, so that an incident stays in each state until the test moves on. */
+async function openConsole(server: HttpTestServer) {
+  const { page } = await browser.open({ permissions: ['clipboard-read', 'clipboard-write'] });
+  const by = { kind: 'system', id: 'test' } as const;
+  const { code } = await createSignInCode(server.ports, { tenant, user: 'owner', seconds: 600, by });
+  await page.clock.setFixedTime(server.now());
+  await page.goto(`${server.address}/sign-in#${code}`);
+  await page.getByRole('button', { name: 'Refresh the list' }).waitFor();
+
+  /** Runs `check` and the checks of accessibility and layout in each variant. */
+  async function inspect(name: string, check?: (height: number) => Promise<void>): Promise<void> {
+    for (const { width, height, theme } of variants) {
+      const variant = `${name}-${width}-${theme}`;
+      await page.setViewportSize({ width, height });
+      await page.emulateMedia({ colorScheme: theme });
+      await page.locator(theme === 'dark' ? 'body.awsui-dark-mode' : 'body:not(.awsui-dark-mode)').waitFor();
+      await page.evaluate('document.fonts.ready.then(() => scrollTo(0, 0))');
+      await expect
+        .poll(() => page.evaluate('document.documentElement.scrollWidth'), { timeout: 20_000, message: variant })
+        .toBeLessThanOrEqual(width);
+      if (folder) await page.screenshot({ path: join(folder, `${variant}.png`), fullPage: true });
+      await check?.(height);
+      expect.soft(await findAccessibilityViolations(page), variant).toEqual([]);
+    }
+  }
+
+  async function expectAnswers(incident: string, state: IncidentOverview['state']): Promise<IncidentOverview> {
+    const { overview } = IncidentDetails.parse(await administer(server, 'GET', `/incidents/${incident}`));
+    expect(overview.state).toBe(state);
+    await page.clock.setFixedTime(server.now());
+    await page.goto(`${server.address}/incidents/${incident}`);
+    await waitForIncidentState(page, state);
+    await page.getByText('Alert received').waitFor();
+    const { what, where = what, why, done, next } = overview;
+    await inspect(state, async (height) => {
+      for (const text of [what, where, why, done.at(-1) ?? 'Nothing has been changed', next.text]) {
+        const box = await page.locator('.mg-answers').getByText(text).first().boundingBox();
+        expect.soft((box?.y ?? height) + (box?.height ?? 1), `${state}: ${text}`).toBeLessThanOrEqual(height);
+      }
+      if (state !== 'pending') return;
+      const approval = await page.getByRole('region', { name: 'Pending approval' }).boundingBox();
+      expect.soft(approval?.y, 'the start of the approval').toBeLessThan(height - 100);
+      const approve = await page.getByRole('button', { name: 'Approve', exact: true }).boundingBox();
+      expect.soft((approve?.y ?? height) + (approve?.height ?? 1), 'the Approve button').toBeLessThanOrEqual(height);
+    });
+    return overview;
+  }
+  return { page, inspect, expectAnswers };
+}
+
+test('the first screen answers the four questions from the alert to the recovery', { timeout: 600_000 }, async () => {
+  const [isExecuting, mayExecute] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: {
+        ...ports.clusters,
+        async open(...args) {
+          if (args[1] === 'executor') await Promise.all([isExecuting.resolve(), mayExecute.promise]);
+          return ports.clusters.open(...args);
+        },
+      },
+    }),
+  });
+  const { page, inspect, expectAnswers } = await openConsole(server);
+  await server.deliver(server.alertPayload());
+  await server.drain();
+  const { id } = await server.incident();
+  await expectAnswers(id, 'investigating');
+
+  const request = await server.until('a plan', () => findPendingApproval(server));
+  await expectAnswers(id, 'pending');
+  await page.getByRole('img', { name: /web.* depends on Service/ }).waitFor();
+  await page.getByText('Limit 64 MiB').first().waitFor();
+  expect(await page.getByRole('heading', { name: 'Triage' }).count()).toBe(0);
+  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await page.getByText('Not covered by the dry run').waitFor();
+  await inspect('resolution');
+
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const verifying = server.until('the verification', async () => (server.appliedCount() > 0 ? true : undefined));
+  await isExecuting.promise;
+  await expectAnswers(id, 'running');
+  mayExecute.resolve();
+  await verifying;
+  await expectAnswers(id, 'verifying');
+  await server.until('the recovery', () => findEndedIncident(server));
+  await expectAnswers(id, 'recovered');
+
+  await page.getByRole('tab', { name: 'Timeline' }).click();
+  await page.getByText('Approved by ada', { exact: true }).waitFor();
+  expect(await page.getByRole('list', { name: 'Timeline' }).getByRole('listitem').count()).toBeLessThan(12);
+  await inspect('timeline');
+
+  await page.getByRole('tab', { name: 'Evidence' }).click();
+  await page
+    .getByRole('region', { name: /logs of pod\/shop\/cart-/ })
+    .first()
+    .waitFor();
+  await inspect('evidence');
+  await page.getByRole('searchbox', { name: 'Search the evidence' }).fill('memory: 64mi');
+  const deployment = page.getByRole('region', { name: 'Deployment shop/cart', exact: true });
+  await deployment.locator('mark').first().waitFor();
+  expect(await deployment.textContent()).not.toContain('replicas');
+  await inspect('evidence-search');
+  const download = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Download', exact: true }).click();
+  expect(readFileSync(await (await download).path(), 'utf8')).toContain('==> events in shop <==');
+});
+
+test('without a fix, the page hands over the investigation', { timeout: 600_000 }, async () => {
+  const server = await startTestServer({ scenario: 'demo-leak' });
+  await server.deliver(server.alertPayload());
+  const escalated = await server.until('the escalation', async () => {
+    const request = await findPendingApproval(server);
+    if (request) await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+    return findEndedIncident(server);
+  });
+  const { page, inspect, expectAnswers } = await openConsole(server);
+  await expectAnswers(escalated.id, 'escalated');
+
+  const payload = server.alertPayload() as { alerts: object[] };
+  const alert = {
+    ...payload.alerts[0],
+    labels: { alertname: 'CheckoutSlow', severity: 'critical', namespace: 'kube-system', deployment: 'coredns' },
+    annotations: { summary: 'Lookups take over 2 s.', runbook_url: 'https://wiki.example.com/dns' },
+    fingerprint: 'slow',
+  };
+  await server.deliver({ ...payload, commonLabels: {}, commonAnnotations: {}, alerts: [alert] });
+  const unexplained = await server.until('the second escalation', async () =>
+    (await server.incidents()).find(({ id, status }) => id !== escalated.id && status === 'escalated'),
+  );
+  const { next } = await expectAnswers(unexplained.id, 'unexplained');
+  await page.getByText('No LLM is configured').waitFor();
+  await page.locator('.mg-incident a[href="https://wiki.example.com/dns"]').waitFor();
+  await page
+    .getByRole('button', { name: `Copy ${next.commands[0]}` })
+    .first()
+    .click();
+  expect(await page.evaluate('navigator.clipboard.readText()')).toBe(next.commands[0]);
+
+  await page.goto(`${server.address}/incidents`);
+  await page.getByRole('link', { name: /CheckoutSlow/ }).waitFor();
+  await inspect('list', () =>
+    page
+      .getByRole('cell', { name: /kube-system\/coredns/ })
+      .last()
+      .waitFor(),
+  );
+});

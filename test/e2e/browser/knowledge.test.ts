@@ -1,0 +1,97 @@
+import { readFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import type { Page } from 'playwright-core';
+import { expect, test } from 'vitest';
+import { uploadPartBytes } from '../../../src/contracts/knowledge/ingestion.ts';
+import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { allowPageErrors, dropFiles, failedRequest, setUpBrowser } from './browser.ts';
+import { markup } from './scripted-model.ts';
+
+const browser = setUpBrowser();
+const selectedPassage = '[aria-current="location"]:focus';
+
+async function selectType(page: Page, type: string): Promise<void> {
+  await page.getByRole('button', { name: /^Type/ }).click();
+  await page.getByRole('option', { name: type }).click();
+}
+
+async function openDemo() {
+  const server = await startDemoServer();
+  const { incident } = await server.waitForApprovalRequest();
+  const view = await browser.open();
+  await signInToConsole(view.page, server);
+  return { ...view, address: server.address, incident };
+}
+
+test('dropped files of every format are stored, and duplicates and bad files are named', async () => {
+  const view = await openDemo();
+  const { page, address } = view;
+  const files = {
+    'notes.md': '# Billing\n\nRestart the invoice worker.',
+    'notes.txt': 'Page the billing team after ten minutes.',
+    'two-parts.html': `<!--${' '.repeat(uploadPartBytes)}--><h1>Ledger</h1><p>The ledger has two replicas.</p>`,
+    'worker.log.gz': gzipSync('2026-01-05T10:00:00Z ERROR invoice queue is full\n'),
+    '2026-01-05.json': JSON.stringify([
+      { type: 'message', user: 'U1', ts: '1767607200.000100', text: 'Invoices are late again today.' },
+    ]),
+    'jira.csv': 'Issue key,Summary,Description\nBILL-1,Late invoices,The worker was stuck\n',
+    'servicenow.csv': 'number,short_description,close_notes\nINC9,Ledger down,Replaced the disk\n',
+  };
+  await page.goto(`${address}/knowledge/upload`);
+  await dropFiles(page, {
+    ...files,
+    'copy.md': files['notes.md'],
+    'binary.md': readFileSync(new URL('../../../docs/images/console.png', import.meta.url)),
+    'empty.md': '',
+  });
+  for (const name of Object.keys(files))
+    await page.getByRole('row', { name: `${name} added 1 document added` }).waitFor();
+  await page.getByRole('row', { name: /copy.md duplicate .*Same content as notes.md/ }).waitFor();
+  await page.getByRole('row', { name: 'binary.md error' }).waitFor();
+  await page.getByText('empty.md: It is empty').waitFor();
+});
+
+test('a search result opens a long document at its passage, until the document is deleted', async () => {
+  const view = await openDemo();
+  const { page, address } = view;
+  const sections = Array.from(
+    { length: 120 },
+    (_, index) => `## Shard ${index}\n\n${`Check replica ${index} and wait. `.repeat(25)}`,
+  );
+  const text = ['# Shards', ...sections, `## Last resort\n\nRecalibrate the zeppelin.\n\n~~~\n${markup}\n~~~`].join(
+    '\n\n',
+  );
+  await page.goto(`${address}/knowledge/upload`);
+  await selectType(page, 'sop');
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'shards.md', mimeType: 'text/markdown', buffer: Buffer.from(text) });
+  await page.getByText('shards.md: completed').waitFor();
+
+  await page.getByRole('tab', { name: 'Search' }).click();
+  await page.getByLabel('Query').fill('recalibrate zeppelin');
+  await selectType(page, 'ticket');
+  await page.getByText('Nothing relevant').waitFor();
+  await selectType(page, 'sop');
+  await page.getByRole('link', { name: 'Shards' }).click();
+  expect(await page.locator(selectedPassage).textContent()).toContain(markup);
+  expect((await page.locator(selectedPassage).boundingBox())?.y).toBeLessThan(900);
+  const link = page.url();
+
+  await page.getByRole('link', { name: 'Documents' }).click();
+  await selectType(page, 'sop');
+  await page.getByRole('button', { name: 'Delete shards.md' }).click();
+  expect(await page.getByText('jira.csv').count()).toBe(0);
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await page.getByText('shards.md').first().waitFor({ state: 'detached' });
+  await page.goto(link);
+  await page.getByText('Document not found').waitFor();
+  allowPageErrors(page, failedRequest(404));
+});
+
+test('without an LLM, the plan cites a past incident', async () => {
+  const { page, address, incident } = await openDemo();
+  await page.goto(`${address}/incidents/${incident}/resolution`);
+  await page.getByRole('listitem').filter({ hasText: 'cart-out-of-memory.md' }).getByRole('link').first().click();
+  await page.locator(selectedPassage).waitFor();
+});

@@ -1,0 +1,111 @@
+import type { Page } from 'playwright-core';
+import { expect, test } from 'vitest';
+import { ApprovalList } from '../../../src/contracts/api/approvals.ts';
+import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { setUpBrowser } from './browser.ts';
+import { answering, markup, startDemoServerWithLlm } from './scripted-model.ts';
+
+const browser = setUpBrowser();
+
+async function expectLabeledPlainText(page: Page, text: string): Promise<void> {
+  await page.getByText(`${text} ${markup}`).waitFor();
+  await page.getByRole('tabpanel').getByText('LLM-generated').first().waitFor();
+  expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
+}
+
+test('model output is labeled and shown as plain text, with its prompts and cost', async () => {
+  const server = await startDemoServerWithLlm();
+  const { incident } = await server.waitForApprovalRequest();
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/incidents/${incident}/timeline`);
+  await expectLabeledPlainText(page, 'The cart pods keep restarting.');
+  await page.getByText(/1\. Read .*cart/).waitFor();
+  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await expectLabeledPlainText(page, 'Reduce the cache size.');
+
+  await page.getByRole('tab', { name: 'Overview' }).click();
+  await page.getByLabel('Your question').fill('Why does it restart? password=hunter2hunter2');
+  const answered = Promise.withResolvers<void>();
+  answering.wait = answered.promise;
+  await page.getByRole('button', { name: 'Ask the LLM' }).click();
+  const question = page.getByRole('listitem').filter({ hasText: 'Why does it restart?' }).first();
+  await question.getByText(/1\. Read .*cart/).waitFor();
+  await question.getByText('Waiting for the answer').waitFor();
+  answered.resolve();
+  await expectLabeledPlainText(page, 'The container ran out of memory.');
+  await question.getByRole('button', { name: 'Show in context' }).click();
+  expect(await page.getByRole('dialog').locator('mark').textContent()).toBe('memory":"64Mi');
+  await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+  await page.getByRole('tab', { name: 'Timeline' }).click();
+  const call = page
+    .getByRole('listitem')
+    .filter({ hasText: /^\d+\. question/ })
+    .first();
+  await call.getByText('large (strong) · 100 input and 20 output tokens · $0.002').waitFor();
+  await call.getByText('Prompt and reply').click();
+  await call.getByRole('button', { name: 'Show more' }).last().click();
+  await call.getByText('Why does it restart?').waitFor();
+  expect(await page.content()).not.toContain('hunter2');
+
+  await openSettings(page, 'LLM usage');
+  await page.getByRole('row', { name: 'cheap 1 100 20 $0.0002 $0.002 $0.0018 (90%)' }).waitFor();
+  await page.getByRole('link', { name: incident }).click();
+
+  await page.getByRole('tab', { name: 'Overview' }).click();
+  await page.getByRole('button', { name: 'Approve' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
+  // The summary is written after the recovery, and has the same text as the answer.
+  await page.getByRole('heading', { name: 'Summary' }).waitFor();
+  await page.getByText(`The container ran out of memory. ${markup}`).nth(1).waitFor();
+  expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
+  await page.goto(`${server.address}/analytics/fixes`);
+  await page.getByRole('row', { name: /memory limit too low.*1 of 1 \(100%\)/ }).waitFor();
+}, 300_000);
+
+test('a question ends in a plan that its asker cannot approve, and whose claims link to their evidence', async () => {
+  const server = await startDemoServerWithLlm();
+  const { incident } = await server.waitForApprovalRequest();
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/incidents/${incident}`);
+  await page.getByLabel('Your question').fill('Fix it with more memory');
+  await page.getByLabel('replace the plan that is waiting').check();
+  await page.getByRole('button', { name: 'Ask the LLM' }).click();
+  await page.getByText('owner asked for it and cannot approve it').first().waitFor();
+  expect(await page.getByRole('button', { name: 'Approve', exact: true }).count()).toBe(0);
+  await page.getByRole('link', { name: 'See the plan' }).waitFor();
+  await page.getByRole('link', { name: 'See the plan' }).click();
+  await page.getByRole('button', { name: 'Show in context' }).first().click();
+  expect(await page.getByRole('dialog').locator('mark').textContent()).toContain('64Mi');
+}, 300_000);
+
+test('a model that replies with prose leaves the rule-based plan and a note', async () => {
+  const server = await startDemoServerWithLlm([{ text: 'Have you tried restarting it?' }]);
+  const { incident } = await server.waitForApprovalRequest();
+  await server.addUser('vera', 'viewer');
+  const { page } = await browser.open();
+  await signInToConsole(page, server, 'vera');
+  await page.goto(`${server.address}/incidents/${incident}/timeline`);
+  await page.getByText('The LLM investigation failed, so the result is rule-based').waitFor();
+  expect(await page.getByRole('region', { name: 'Pending approval' }).textContent()).not.toContain('LLM-generated');
+  await page.getByText('Prompt and reply').first().click();
+  await page.getByText('Have you tried restarting it?').waitFor();
+  await page.getByRole('tab', { name: 'Overview' }).click();
+  await page.getByText('Only approvers and owners can ask questions.').waitFor();
+});
+
+test("a model's plan is labeled in the list of approvals and in the confirmation dialog", async () => {
+  const server = await startDemoServer();
+  const request = await server.waitForApprovalRequest();
+  const { page } = await browser.open();
+  // Rules can fix the demo outage, so the server never uses a model's plan for it.
+  const json = ApprovalList.parse({ items: [{ ...request, plan: { ...request.plan, origin: 'llm' } }], cursor: null });
+  await page.route('**/api/v1/approvals?*', (route) => route.fulfill({ json }));
+  await signInToConsole(page, server);
+  await page.goto(`${server.address}/approvals`);
+  await page.getByRole('region', { name: 'Pending approval' }).getByText('LLM-generated').waitFor();
+  await page.getByText('LLM-generated plan').waitFor({ state: 'attached' });
+  await page.getByRole('button', { name: 'Approve' }).click();
+  await page.getByRole('dialog').getByText('LLM-generated').waitFor();
+});

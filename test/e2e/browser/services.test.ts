@@ -1,0 +1,55 @@
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { expect, test } from 'vitest';
+import { ProbeReport } from '../../../src/contracts/probes/report.ts';
+import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { serve, setEnvironment } from '../../support/probes.ts';
+import { runCli } from '../../support/process/server-process.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+
+const browser = setUpBrowser();
+const screenshots = getScreenshotDir();
+
+async function check(page: Page, name: string): Promise<void> {
+  await page.screenshot({ path: join(screenshots, `services-${name}.png`), fullPage: true });
+  expect(await findAccessibilityViolations(page)).toEqual([]);
+}
+
+test('a manifest added in the console shows its status, history, screenshots and incident', async () => {
+  const url = await serve((request, response) => {
+    if (request.url === '/db') return response.writeHead(503).end('<b>too many connections</b>');
+    if (request.url === '/metadata') return response.writeHead(302, { location: 'http://169.254.169.254/' }).end();
+    return response.setHeader('content-type', 'text/html').end('<h1>Welcome to the shop</h1>');
+  });
+  const services = [
+    { name: 'web', url, probes: [{ type: 'browser', url }] },
+    { name: 'db', url: `${url}/db` },
+    { name: 'redirect', probes: [{ type: 'browser', url: `${url}/metadata` }] },
+  ];
+  setEnvironment({ MENDGATE_BROWSER_SANDBOX: 'off' });
+  const server = await startDemoServer();
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  await page.getByRole('link', { name: 'Services' }).click();
+  await page.getByRole('button', { name: 'Add manifest' }).click();
+  await page.getByRole('textbox', { name: 'Manifest' }).fill(JSON.stringify({ name: 'shop', services }));
+  await page.getByRole('button', { name: 'Save manifest' }).click();
+  await page.getByRole('button', { name: 'Probe now' }).click();
+  await page.getByRole('img', { name: 'Screenshot web-2.png' }).waitFor({ timeout: 60_000 });
+  await page.getByText('<b>too many connections</b>').first().waitFor();
+  await check(page, 'report');
+
+  const { stdout } = await runCli(['--data', server.data, 'services', 'run', 'shop', '--format', 'json']);
+  const files = `${server.address}/api/v1/service-manifests/shop/runs/${ProbeReport.parse(JSON.parse(stdout)).id}/files`;
+  expect((await fetch(`${files}/web-2.png`)).status).toBe(401);
+  const dom = await page.request.get(`${files}/redirect-1.dom.txt`, { headers: { 'x-mendgate': 'console' } });
+  expect(await dom.text()).toContain('which a server does not connect to');
+
+  await page.goto(`${server.address}/services/shop`);
+  const incident = page.getByRole('row', { name: /^db/ }).getByRole('link', { name: 'View incident' });
+  await incident.waitFor();
+  await check(page, 'manifest');
+  await incident.click();
+  await page.getByText('Needs a manual fix').first().waitFor({ timeout: 60_000 });
+  await check(page, 'incident');
+});

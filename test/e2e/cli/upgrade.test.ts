@@ -1,0 +1,92 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { pollUntil } from '../../../tools/k8s/poll.ts';
+import { runCli, startServerProcess } from '../../support/process/server-process.ts';
+import { listPaths, releases, unpackRelease } from '../../support/releases.ts';
+
+/** Unpacks a release, and sets the clock of the processes that the test starts to when it stopped. */
+function resume(name: string): string {
+  const { data, at } = unpackRelease(name);
+  const source = `const offset = ${Date.parse(at) - Date.now()}; const { now } = Date;
+    globalThis.Date = class extends Date {
+      constructor(...args) { super(...(args.length > 0 ? args : [now() + offset])); }
+      static now() { return now() + offset; }
+    };`;
+  vi.stubEnv('NODE_OPTIONS', `--import=data:text/javascript;base64,${Buffer.from(source).toString('base64')}`);
+  return data;
+}
+
+async function start(data: string) {
+  const server = await startServerProcess(data, ['--demo']);
+  onTestFinished(async () => void (await server.kill('SIGKILL')));
+  return server;
+}
+
+function edit(data: string, sql: string): void {
+  using database = new DatabaseSync(join(data, 'mendgate.db'));
+  expect(database.prepare(sql).run().changes).toBeGreaterThan(0);
+}
+
+describe.each(releases)('the data directory of %s', (release) => {
+  test('is readable, and its waiting plan can be approved and run', async () => {
+    const data = resume(release);
+    const server = await start(data);
+    for (const path of listPaths) await server.get(path);
+    const { items } = await server.get<{ items: { name: string; planHash: string; incident: string; risk: string }[] }>(
+      '/api/v1/approvals',
+    );
+    expect(items).not.toEqual([]);
+    const details = await Promise.all(
+      items.map(async (request) => {
+        const decision = { verdict: 'approved', planHash: request.planHash };
+        expect((await server.send('POST', `/api/v1/approvals/${request.name}/decision`, decision)).status).toBe(200);
+        return `/api/v1/incidents/${request.incident}`;
+      }),
+    );
+    await pollUntil(
+      'a recovery',
+      async () => {
+        const pages = await Promise.all(
+          details.map((path) => server.get<{ remediations: { outcome?: string }[] }>(path)),
+        );
+        return pages.some(({ remediations }) => remediations.some(({ outcome }) => outcome === 'recovered'));
+      },
+      { timeoutMs: 110_000 },
+    );
+    expect((await runCli(['--data', data, 'audit', 'verify'])).code).toBe(0);
+    expect((await runCli(['--data', data, 'doctor'])).stdout).toContain('every record and setting can be read');
+  });
+});
+
+const [release = ''] = releases;
+
+test.each([
+  ['a newer release', "UPDATE records SET v = 999 WHERE type = 'USER'", 'was written by a newer Mendgate'],
+  ['a release that cannot be migrated', "UPDATE records SET v = 1, body = '{}' WHERE type = 'PROPOSAL'", 'too old'],
+])('a server refuses the data of %s, and leaves it unchanged', async (_, sql, message) => {
+  const data = resume(release);
+  edit(data, sql);
+  const before = readFileSync(join(data, 'mendgate.db'));
+  await expect(start(data)).rejects.toThrow(message);
+  expect(readFileSync(join(data, 'mendgate.db')).equals(before)).toBe(true);
+});
+
+test('an invalid setting and a damaged record are reported, and the setting can be replaced', async () => {
+  const data = resume(release);
+  await (await start(data)).kill('SIGTERM');
+  edit(data, `UPDATE records SET body = json_set(body, '$.document.removedField', 1) WHERE pk LIKE '%#SETTING#policy'`);
+  edit(data, "UPDATE records SET body = '{not JSON' WHERE type = 'SILENCE'");
+  const doctor = await runCli(['--data', data, 'doctor', '--port', '0']);
+  expect(doctor.stdout).toMatch(/failed +stored data: setting policy version 1 is invalid.*removedField/);
+  expect(doctor.stdout).toMatch(/failed +stored data: the stored record \S+ \S+ \(SILENCE/);
+
+  const server = await start(data);
+  expect(server.output()).toContain('setting policy version 1 is invalid');
+  const { document, problem } = await server.get<{ document: object; problem: string }>('/api/v1/settings/policy');
+  expect(problem).toContain('removedField');
+  const corrected = JSON.stringify({ ...document, removedField: undefined });
+  expect(await runCli(['--data', data, 'config', 'set', 'policy', '-'], corrected)).toMatchObject({ code: 0 });
+  expect(await server.get('/api/v1/settings/policy')).not.toHaveProperty('problem');
+});

@@ -1,0 +1,353 @@
+import { execFile } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { V1Deployment } from '@kubernetes/client-node';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
+import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import type { ListResponse } from '../../../src/contracts/api/common.ts';
+import type { Incident } from '../../../src/contracts/incidents/incident.ts';
+import { loadClusters } from '../../../src/runtime/local/cluster-file.ts';
+import {
+  type ControlPlane,
+  createKubeClient,
+  createWorkloadClient,
+  type KubeClient,
+  patchTypes,
+  pollUntil,
+  readAudit,
+  startControlPlane,
+  stopControlPlane,
+} from '../../../tools/k8s/kube.ts';
+import {
+  appConfig,
+  brokenDeployment,
+  type ClusterFault,
+  containerName,
+  faults,
+  healthyDeployment,
+  simulatorAnnotationPrefix,
+} from '../../support/cluster/faults.ts';
+import {
+  buildAlertPayload,
+  deploymentPath,
+  deployWithFault,
+  filterPersistedWrites,
+  patchDeployment,
+  waitForSymptom,
+} from '../../support/cluster/helpers.ts';
+import { writeFastConfig } from '../../support/process/fast-config.ts';
+import {
+  createDataPath,
+  launcher,
+  type ServerProcess,
+  startServerProcess,
+} from '../../support/process/server-process.ts';
+
+/** Injected faults with their expected cause, action and result. */
+const cases: {
+  fault: ClusterFault;
+  cause: string;
+  action: string;
+  getFixedValue: (deployment: V1Deployment) => unknown;
+  expected: unknown;
+}[] = [
+  {
+    fault: faults.oom,
+    cause: 'pod.memory-limit-exceeded',
+    action: 'workload.set-resources',
+    getFixedValue: (resource) => getAppContainer(resource)?.resources?.limits?.memory,
+    // The limit of the last healthy revision.
+    expected: '256Mi',
+  },
+  {
+    fault: faults.pull,
+    cause: 'pod.image-not-found',
+    action: 'workload.set-image',
+    getFixedValue: (resource) => getAppContainer(resource)?.image,
+    expected: 'shop/app:1.4.2',
+  },
+  {
+    fault: faults.exit1,
+    cause: 'pod.variable-missing',
+    action: 'workload.roll-back',
+    getFixedValue: (resource) => getAppContainer(resource)?.env,
+    expected: [{ name: 'DATABASE_URL', value: 'postgres://db' }],
+  },
+  {
+    // The patch tests a value with & and >, and a start time of 1970 must not lengthen the stability window.
+    fault: faults.start,
+    cause: 'pod.command-not-found',
+    action: 'workload.roll-back',
+    getFixedValue: (resource) => getAppContainer(resource)?.command,
+    expected: undefined,
+  },
+  {
+    fault: faults.probe,
+    cause: 'pod.probe-wrong-port',
+    action: 'workload.set-probe',
+    getFixedValue: (resource) => getAppContainer(resource)?.readinessProbe?.httpGet?.port,
+    expected: 8080,
+  },
+  {
+    fault: faults.config,
+    cause: 'pod.reference-missing',
+    action: 'workload.roll-back',
+    getFixedValue: (resource) => getAppContainer(resource)?.envFrom?.[0]?.configMapRef?.name,
+    expected: 'app-config',
+  },
+];
+const getAppContainer = (deployment: V1Deployment) =>
+  deployment.spec?.template.spec?.containers.find((container) => container.name === containerName);
+
+let controlPlane: ControlPlane;
+let admin: KubeClient;
+let server: ServerProcess;
+beforeAll(async () => {
+  controlPlane = await startControlPlane({ nodes: 3 });
+  admin = createKubeClient(controlPlane.kubeconfigs.admin);
+  // Hide the simulator's annotations, which would reveal the injected fault.
+  const configDir = writeFastConfig({
+    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
+  });
+  server = await startServerProcess(createDataPath(), [
+    '--kubeconfig',
+    controlPlane.kubeconfigs.mendgate,
+    '--context',
+    'reader',
+    '--dry-run-context',
+    'dry-run',
+    '--executor-context',
+    'executor',
+    '--cluster',
+    'prod',
+    '--default-config',
+    configDir,
+  ]);
+});
+afterAll(async () => {
+  await server?.kill('SIGTERM');
+  if (controlPlane) await stopControlPlane({ dir: controlPlane.dir });
+});
+
+const findIncident = async (namespace: string): Promise<Incident | undefined> =>
+  (await server.get<ListResponse<Incident>>('/api/v1/incidents?limit=100')).items.find(
+    (resource) => resource.namespace === namespace,
+  );
+const waitForApprovalRequest = async (namespace: string): Promise<ApprovalDetails> => {
+  const found = await pollUntil(
+    `an approval request in ${namespace}`,
+    async () =>
+      (await server.get<ListResponse<ApprovalDetails>>('/api/v1/approvals')).items.find(
+        (approvalRequest) => approvalRequest.plan.target.namespace === namespace,
+      ),
+    { timeoutMs: 120_000 },
+  ).catch(async (error: unknown) => {
+    throw new Error(
+      `${error instanceof Error ? error.message : error}: ${JSON.stringify(await findIncident(namespace))}\n${server.output()}`,
+    );
+  });
+  if (!found) throw new Error('No approval request');
+  return found;
+};
+const approve = async (approvalRequest: ApprovalDetails) =>
+  server.send('POST', `/api/v1/approvals/${approvalRequest.name}/decision`, {
+    verdict: 'approved',
+    planHash: approvalRequest.planHash,
+  });
+const waitForIncidentEnd = async (namespace: string, within = 120_000): Promise<Incident> => {
+  const ended = await pollUntil(
+    `the incident in ${namespace} to end`,
+    async () => {
+      const incident = await findIncident(namespace);
+      return incident && ['recovered', 'escalated', 'closed'].includes(incident.status) ? incident : undefined;
+    },
+    { timeoutMs: within },
+  );
+  if (!ended) throw new Error('The incident did not end');
+  return ended;
+};
+
+describe('end to end on a real control plane', () => {
+  test.for(cases)(
+    '$fault.title: diagnoses, waits for approval, remediates and verifies',
+    async ({ fault, cause, action, getFixedValue, expected }) => {
+      const namespace = `shop-${fault.name}`;
+      await deployWithFault(admin, namespace, fault, 'cart');
+      expect(await server.sendAlert(buildAlertPayload(namespace, 'cart'))).toBe(202);
+
+      const approvalRequest = await waitForApprovalRequest(namespace);
+      const incident = await findIncident(namespace);
+      expect(incident?.diagnosis?.findings[0]).toMatchObject({
+        object: { kind: 'Deployment', namespace, name: 'cart' },
+        cause: { id: cause },
+      });
+      expect(approvalRequest.plan.action.id).toBe(action);
+      expect(approvalRequest.dryRun).toMatchObject({ ok: true });
+      // The Kubernetes audit log must show no writes before approval.
+      expect(filterPersistedWrites(readAudit(controlPlane.dir), namespace)).toEqual([]);
+
+      expect(await approve(approvalRequest)).toMatchObject({ status: 200, body: { status: 'approved' } });
+      const ended = await waitForIncidentEnd(namespace);
+      expect(ended, server.output()).toMatchObject({ status: 'recovered' });
+      const deployment = await createWorkloadClient(admin, namespace).deployment('cart');
+      expect(getFixedValue(deployment)).toEqual(expected);
+      expect(deployment.spec?.replicas).toBe(2);
+      expect(deployment.status).toMatchObject({ availableReplicas: 2, updatedReplicas: 2 });
+      const writes = filterPersistedWrites(readAudit(controlPlane.dir), namespace);
+      expect(writes.map(({ user, verb, resource, code }) => ({ user, verb, resource, code }))).toEqual([
+        { user: 'mendgate-executor', verb: 'patch', resource: 'deployments', code: 200 },
+      ]);
+    },
+  );
+
+  test('rolls back an ineffective plan and preserves a concurrent edit', async () => {
+    const namespace = 'shop-rollback';
+    // The container needs more than its previous limit, so restoring that limit does not help.
+    await deployWithFault(admin, namespace, faults.oom, 'search', [
+      { op: 'replace', path: '/spec/template/metadata/annotations/fault.sim~1needs-memory', value: '900Mi' },
+    ]);
+    expect(await server.sendAlert(buildAlertPayload(namespace, 'search'))).toBe(202);
+    expect(await approve(await waitForApprovalRequest(namespace))).toMatchObject({ status: 200 });
+    const kube = createWorkloadClient(admin, namespace);
+    await pollUntil(
+      'the plan has run',
+      async () => getAppContainer(await kube.deployment('search'))?.resources?.limits?.memory === '256Mi',
+      { timeoutMs: 120_000 },
+    );
+    // Another client edits different fields of the same object.
+    await patchDeployment(admin, namespace, 'search', [
+      { op: 'add', path: '/spec/minReadySeconds', value: 1 },
+      { op: 'add', path: '/metadata/labels', value: { team: 'search' } },
+    ]);
+    const retry = await waitForApprovalRequest(namespace);
+    expect(retry.plan.title, server.output()).toContain('512Mi');
+    const after = await kube.deployment('search');
+    expect(getAppContainer(after)?.resources?.limits?.memory).toBe('64Mi');
+    expect(after.spec?.minReadySeconds).toBe(1);
+    expect(after.metadata?.labels).toEqual({ team: 'search' });
+  });
+
+  test('tries a larger limit after a failed one, and proposes it first when the fault recurs', async () => {
+    const namespace = 'shop-retry';
+    const kube = createWorkloadClient(admin, namespace);
+    await kube.create('/api/v1/namespaces', { metadata: { name: namespace } });
+    await kube.create(`/api/v1/namespaces/${namespace}/configmaps`, appConfig);
+    const path = '/spec/template/metadata/annotations/fault.sim~1needs-memory';
+    const fault: ClusterFault = {
+      ...faults.oom,
+      inject: [...faults.oom.inject, { op: 'replace', path, value: '200Mi' }],
+    };
+    const deployments = `/apis/apps/v1/namespaces/${namespace}/deployments`;
+    const submit = async () => {
+      await waitForSymptom(admin, namespace, fault, 'cart');
+      await server.send('POST', '/api/v1/incidents', {
+        title: 'OOMKilled',
+        cluster: 'prod',
+        namespace,
+        workload: 'cart',
+      });
+    };
+    await kube.create(deployments, brokenDeployment('cart', fault));
+    await submit();
+    for (const memoryLimit of ['128Mi', '256Mi']) {
+      const request = await waitForApprovalRequest(namespace);
+      expect(request.plan.action.params).toMatchObject({ memoryLimit });
+      await approve(request);
+    }
+    expect(await waitForIncidentEnd(namespace)).toMatchObject({ status: 'recovered' });
+
+    await patchDeployment(admin, namespace, 'cart', fault.inject);
+    await submit();
+    const { plan } = await waitForApprovalRequest(namespace);
+    expect(plan.action.params).toMatchObject({ memoryLimit: '256Mi' });
+    expect(plan.basis).toContain('worked 1 of 1 time here, where other values failed 1 time;');
+  });
+
+  test('the API server denies real writes from the dry-run identity', async () => {
+    const namespace = 'shop-dry-run';
+    const kube = createWorkloadClient(admin, namespace);
+    await kube.create('/api/v1/namespaces', { metadata: { name: namespace } });
+    await pollUntil(
+      'default service account',
+      () => kube.exists(`/api/v1/namespaces/${namespace}/serviceaccounts/default`),
+      { timeoutMs: 120_000 },
+    );
+    await kube.createHealthy(healthyDeployment('web'));
+    const dryRunner = createKubeClient(controlPlane.kubeconfigs.dryRun);
+    const before = await kube.deployment('web');
+    const { code } = await dryRunner(
+      'PATCH',
+      deploymentPath(namespace, 'web'),
+      [{ op: 'replace', path: '/spec/replicas', value: 0 }],
+      { type: patchTypes.json },
+    );
+    expect(code).toBe(403);
+    expect((await kube.deployment('web')).metadata?.generation).toBe(before.metadata?.generation);
+  });
+});
+
+test('`clusters connect` grants enough for a fix in the chosen namespace, and nothing elsewhere', async () => {
+  const namespace = 'connected';
+  const data = createDataPath();
+  const connect = (...access: string[]) =>
+    promisify(execFile)(process.execPath, [
+      launcher,
+      '--data',
+      data,
+      'clusters',
+      'connect',
+      'prod',
+      '--kubeconfig',
+      controlPlane.kubeconfigs.admin,
+      '--context',
+      'admin',
+      ...access,
+    ]);
+  await Promise.all([
+    deployWithFault(admin, namespace, faults.oom, 'cart'),
+    connect('--all-namespaces', '--allow', 'workloads'),
+  ]);
+  const { stdout: narrowed } = await connect('-n', namespace, '--allow', 'workloads');
+  expect(narrowed).toMatch(/revoked .* in all namespaces/);
+  expect(narrowed).toContain(`workloads in ${namespace}\n`);
+
+  const clusters = createKubernetesClusters(loadClusters([], data));
+  const cart = { kind: 'Deployment', namespace, name: 'cart' } as const;
+  const scale = async (identity: 'reader' | 'dryRun') =>
+    (await clusters.open('prod', identity)).patch(cart, [{ op: 'replace', path: '/spec/replicas', value: 0 }], {
+      dryRun: false,
+      manager: 'test',
+    });
+  await expect(scale('reader')).rejects.toMatchObject({ code: 'Forbidden' });
+  await expect(scale('dryRun')).rejects.toThrow('limited to dry runs');
+
+  // The same server also uses the reader's token as a pod would, as its default cluster.
+  const kubeconfig = parse(readFileSync(join(data, 'clusters', 'prod.kubeconfig'), 'utf8'));
+  const [{ cluster }] = kubeconfig.clusters;
+  const own = { id: 'own', kind: 'in-cluster', ca: join(data, 'ca.crt'), reader: join(data, 'token') };
+  writeFileSync(own.ca, cluster['certificate-authority-data'], 'base64');
+  writeFileSync(own.reader, kubeconfig.users[0].user.token);
+  writeFileSync(join(data, 'own.yaml'), JSON.stringify({ clusters: [own] }));
+  vi.stubEnv('KUBERNETES_SERVICE_HOST', new URL(cluster.server).hostname);
+  vi.stubEnv('KUBERNETES_SERVICE_PORT', new URL(cluster.server).port);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await server.kill('SIGTERM');
+  server = await startServerProcess(data, [
+    '--clusters',
+    join(data, 'own.yaml'),
+    '--default-config',
+    writeFastConfig(),
+  ]);
+  const check = async (id: string, body: object) =>
+    (await server.send('POST', `/api/v1/clusters/${id}/test`, body)).body;
+  expect(await check('own', { namespace })).toMatchObject({ ok: true });
+  expect(await check('prod', {})).toMatchObject({ ok: true });
+  expect(await check('prod', { namespace: 'kube-system' })).toMatchObject({ checks: Array(3).fill({ ok: false }) });
+
+  await server.sendAlert(buildAlertPayload(namespace, 'cart'));
+  await approve(await waitForApprovalRequest(namespace));
+  expect(await waitForIncidentEnd(namespace), server.output()).toMatchObject({ cluster: 'prod', status: 'recovered' });
+});

@@ -1,0 +1,44 @@
+// test/e2e/node/self-hosting.test.ts installs the chart.
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { buildManifests, type Manifest } from '../../../src/adapters/kubernetes/manifests.ts';
+import { listActionGroups, resolveGrants } from '../../../src/core/planning/permissions.ts';
+import { ensureRenderers } from '../../../tools/gitops/install.ts';
+
+const chart = join(import.meta.dirname, '../../../deploy/helm/mendgate');
+
+async function render(values: object): Promise<Manifest[]> {
+  const args = ['template', 'mendgate', chart, '-n', 'ops', '-f', '-', '--kube-version=1.30.0'];
+  const result = promisify(execFile)(join(ensureRenderers(), 'helm'), args);
+  result.child.stdin?.end(JSON.stringify({ image: { repository: 'registry.example.com/mendgate' }, ...values }));
+  return parseAllDocuments((await result).stdout).map((document) => document.toJS());
+}
+
+const indexAccess = (manifests: Manifest[]) =>
+  Object.fromEntries(
+    manifests
+      .filter(({ kind }) => /Role|Admission|ServiceAccount/.test(kind))
+      .map(({ metadata, ...rest }) => [[rest.kind, metadata.namespace, metadata.name].join('/'), rest]),
+  );
+
+test.for([
+  { request: 'workloads=shop', allow: { workloads: ['shop'] }, namespaces: ['shop', '123'] },
+  { request: 'all', allow: Object.fromEntries(listActionGroups().map((group) => [group, ['*']])) },
+])('grants the same access as `clusters manifests --allow $request`', async ({ request, allow, namespaces }) => {
+  const expected = buildManifests(resolveGrants([request]), { namespaces, serviceAccounts: 'ops' });
+  expect(indexAccess(await render({ cluster: { allow, namespaces } }))).toEqual(indexAccess(expected));
+});
+
+test('is read-only by default', async () => {
+  expect(JSON.stringify(await render({}))).not.toMatch(/mendgate-executor|"(patch|create|delete|Secret)"/);
+});
+
+test.for<[object, string]>([
+  [{ cluster: { namespace: ['shop'] } }, 'namespace'],
+  [{ cluster: { allow: { workloads: [] } } }, 'workloads'],
+  [{ cluster: { allow: { workload: ['shop'] } } }, 'not an action group'],
+  [{ cluster: { allow: { workloads: ['*'] }, namespaces: ['shop'] } }, 'outside cluster.namespaces'],
+])('rejects %j', ([values, message]) => expect(render(values)).rejects.toThrow(message));

@@ -1,0 +1,62 @@
+import { spawn } from 'node:child_process';
+import { hash, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { pollUntil } from '../../../tools/k8s/poll.ts';
+import { root } from '../../support/source-files.ts';
+
+/** A running `npm run emulator -- --localstack`. */
+export interface Demo {
+  readonly url: string;
+  /** The path of the configuration file. */
+  readonly config: string;
+  /** Calls a path under `/api/v1` as the demo's user: POST with a body, otherwise GET. Throws unless it succeeds. */
+  call<T>(path: string, body?: object): Promise<T>;
+  /** Sends Ctrl+C and returns the exit code. */
+  stop(): Promise<number | null>;
+}
+
+/** Runs the documented command, and waits until it prints the console's URL. */
+export async function startDemo(args: readonly string[]): Promise<Demo> {
+  const main = join(root, 'tools', 'stack', 'main.ts');
+  const child = spawn(process.execPath, [main, '--localstack', ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const exited = once(child, 'exit');
+  let output = '';
+  child.stdout.on('data', (chunk: Buffer) => (output += chunk));
+  const url = await pollUntil('the demo', async () => /^Console +(\S+)\n/m.exec(output)?.[1], {
+    timeoutMs: 900_000,
+    getAbortReason: () => (child.exitCode === null ? undefined : `the command exited:\n${output}`),
+  });
+  const { signIn } = await fetchJson<{ signIn: { issuer: string; client: string } }>(`${url}/config.json`);
+  return {
+    url,
+    config: String(/^Config +(.+)/m.exec(output)?.[1]),
+    call: async (path, body) =>
+      fetchJson(`${url}/api/v1${path}`, {
+        headers: { authorization: `Bearer ${await getIdToken(url, signIn)}`, 'content-type': 'application/json' },
+        ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      }),
+    async stop() {
+      child.kill('SIGINT');
+      return (await exited)[0];
+    },
+  };
+}
+
+/** Signs in with the authorization code flow, as the console does. */
+async function getIdToken(redirect_uri: string, { issuer, client }: { issuer: string; client: string }) {
+  const code_verifier = randomUUID();
+  const challenge = { code_challenge: hash('sha256', code_verifier, 'base64url'), code_challenge_method: 'S256' };
+  const query = new URLSearchParams({ client_id: client, response_type: 'code', redirect_uri, ...challenge });
+  const { headers } = await fetch(`${issuer}/authorize?${query}`, { redirect: 'manual' });
+  const code = new URL(headers.get('location') ?? '').searchParams.get('code') ?? '';
+  const body = new URLSearchParams({ code, code_verifier, redirect_uri });
+  return (await fetchJson<{ id_token: string }>(`${issuer}/token`, { method: 'POST', body })).id_token;
+}
+
+/** Throws unless the request succeeds. */
+export async function fetchJson<T>(url: string, init?: RequestInit): Promise<T> {
+  const response = await fetch(url, init);
+  if (!response.ok) throw new Error(`${url} returned ${response.status}: ${await response.text()}`);
+  return (await response.json()) as T;
+}

@@ -1,0 +1,145 @@
+/** A known difference between MiniStack and AWS. Most have a test with the same ID. */
+export interface EmulatorDifference {
+  readonly id: string;
+  readonly feature: string;
+  readonly ministack: string;
+  readonly aws: string;
+  readonly workaround: string;
+  /** Why the difference has no test. */
+  readonly untestedReason?: string;
+}
+
+/** Differences in MiniStack 1.5.33 that the strict launcher does not patch. Printed after every run. */
+export const differences: readonly EmulatorDifference[] = [
+  {
+    id: 'alarm-events',
+    feature: 'CloudWatch alarm state change',
+    ministack: 'emits no event, and PutEvents rejects aws.* sources',
+    aws: 'emits an EventBridge event',
+    workaround: 'test the pattern against a real event, then send that event to the queue',
+  },
+  {
+    id: 'stream-failures',
+    feature: 'stream record reported as a batch item failure',
+    ministack: 'is skipped permanently',
+    aws: 'is retried, then sent to the failure destination',
+    workaround: 'the sweeper retries the row; test/integration/functions covers the batch response',
+  },
+  {
+    id: 'machine-aliases',
+    feature: 'state machine versions and aliases in CloudFormation',
+    ministack: 'unsupported; the template is rejected',
+    aws: 'supported',
+    workaround: 'deploy with mendgate:start=latest',
+  },
+  {
+    id: 'layers',
+    feature: 'Lambda layers',
+    ministack: 'are not mounted',
+    aws: 'are mounted at /opt',
+    workaround: 'deploy with mendgate:defaultConfig',
+  },
+  {
+    id: 'permissions',
+    feature: 'IAM and resource policies',
+    ministack: 'are stored but not enforced',
+    aws: 'are enforced',
+    workaround:
+      'check-permissions.ts evaluates role policies; test/integration/cdk checks resource policies in the template',
+  },
+  {
+    id: 'cloudfront-origin',
+    feature: 'CloudFront distribution',
+    ministack: 'rejects plain HTTP, but cannot resolve the API Gateway origin',
+    aws: 'forwards requests to API Gateway',
+    workaround: 'call API Gateway directly',
+  },
+  {
+    id: 'machine-timeout',
+    feature: 'top-level TimeoutSeconds of a state machine',
+    ministack: 'is ignored',
+    aws: 'ends the execution as TIMED_OUT',
+    workaround: 'not needed; only state-level timeouts are used',
+  },
+  {
+    id: 'missing-path',
+    feature: 'unresolved path in Parameters',
+    ministack: 'is null',
+    aws: 'fails with States.Runtime',
+    workaround: 'src/asl matches AWS, so local mode tests detect it',
+  },
+  {
+    id: 'large-output',
+    feature: 'an output over 256 KiB',
+    ministack: 'is accepted',
+    aws: 'fails with States.DataLimitExceeded',
+    workaround: 'src/asl matches AWS, and states pass references',
+  },
+  {
+    id: 'invalid-machine',
+    feature: 'transition to an undefined state',
+    ministack: 'is created',
+    aws: 'is rejected with InvalidDefinition',
+    workaround: 'test/unit/asl validates the definitions',
+  },
+  {
+    id: 'move-messages',
+    feature: 'StartMessageMoveTask',
+    ministack: 'is unsupported',
+    aws: 'redrives dead letters',
+    workaround: 'none; the redrive procedure in docs/guides/aws-alarms.md is untested',
+  },
+  {
+    id: 'audit-deletes',
+    feature: 'append-only policy of the audit table',
+    ministack: 'allows deletes',
+    aws: 'denies deletes to all principals',
+    workaround: 'test/integration/cdk checks the policy in the template',
+  },
+  {
+    id: 'websocket-rejection',
+    feature: 'WebSocket whose $connect handler returns 401',
+    ministack: 'is rejected with 403',
+    aws: 'is rejected with 401',
+    workaround: 'clients do not depend on the status code',
+  },
+  {
+    id: 'websocket-responses',
+    feature: '$default handler result without a route response',
+    ministack: 'is sent to the client',
+    aws: 'is discarded',
+    workaround: 'send messages only with PostToConnection; tests wait for specific messages',
+  },
+  {
+    id: 'jitter',
+    feature: 'Retry jitter',
+    ministack: 'is ignored',
+    aws: 'spreads retries',
+    workaround: 'not needed',
+    untestedReason: 'detection would take many retries',
+  },
+  {
+    id: 'long-waits',
+    feature: 'a Wait of more than a minute',
+    ministack: 'ends after 60 s',
+    aws: 'waits for the full duration',
+    workaround: 'tests use shorter waits; approval expiry uses task timeouts, which work',
+    untestedReason: 'the check would take a minute',
+  },
+  {
+    id: 'processor',
+    feature: 'Lambda execution environment',
+    ministack: 'host CPU and Node version, with no memory limit',
+    aws: 'arm64, nodejs24.x, memory as configured',
+    workaround: 'the bundles contain no native code',
+    untestedReason: 'inherent in running functions as local processes',
+  },
+  {
+    id: 'restarts',
+    feature: 'executions after a restart',
+    ministack: 'are lost',
+    aws: 'are durable',
+    workaround: 'tests do not restart the emulator',
+    untestedReason: 'inherent in an in-memory emulator',
+  },
+];

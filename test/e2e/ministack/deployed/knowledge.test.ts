@@ -1,0 +1,141 @@
+import { gzipSync } from 'node:zlib';
+import { beforeAll, expect, inject, test } from 'vitest';
+import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import type { DocumentList } from '../../../../src/contracts/api/knowledge.ts';
+import type { Conversation } from '../../../../src/contracts/api/llm.ts';
+import type { KnowledgeJob } from '../../../../src/contracts/knowledge/ingestion.ts';
+import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts';
+import type { LlmCall } from '../../../../src/contracts/llm/call.ts';
+import type { QuestionList } from '../../../../src/contracts/llm/question.ts';
+import { pollUntil } from '../../../../tools/k8s/poll.ts';
+import { faults } from '../../../support/cluster/faults.ts';
+import { buildAlertPayload, deployWithFault } from '../../../support/cluster/helpers.ts';
+import { readIamResults } from '../iam-results.ts';
+import { createDeploymentClient } from './client.ts';
+import { denialMarker } from './models.ts';
+
+const deployment = createDeploymentClient(inject('deployed'));
+const path = 'runbooks/ledger-memory.md';
+const runbook = `# KubeDeploymentReplicasMismatch: ledger is OOMKilled
+
+The ledger Deployment has not matched the expected number of replicas because its container ran out of memory and was
+killed. Raise the memory limit.`;
+let token: string;
+let sendAlert: Awaited<ReturnType<typeof deployment.createWebhook>>;
+
+const get = <T>(route: string) => deployment.get<T>(`/api/v1${route}`, token);
+async function post<T>(route: string, body: object): Promise<T> {
+  const response = await deployment.request('POST', `/api/v1${route}`, { token, body });
+  expect(response.status, JSON.stringify(response.body)).toBeLessThan(300);
+  return response.body as T;
+}
+const waitFor = <T>(description: string, check: () => Promise<T>) =>
+  pollUntil(description, check, { timeoutMs: 180_000, intervalMs: 500 });
+const search = (text: string) => post<SearchResult>('/knowledge/search', { text });
+const getDetails = (incident: string) => get<IncidentDetails>(`/incidents/${incident}`);
+
+async function ingest(file: string, bytes: Buffer<ArrayBuffer>): Promise<void> {
+  const upload = await fetch(`${deployment.address}/api/v1/knowledge/uploads`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/octet-stream' },
+    body: bytes,
+  });
+  const part = (await upload.json()) as { id: string };
+  const { id } = await post<KnowledgeJob>('/knowledge/jobs', { files: [{ path: file, parts: [part.id] }] });
+  const job = await waitFor('ingestion', async () => {
+    const current = await get<KnowledgeJob>(`/knowledge/jobs/${id}`);
+    return (current.status === 'completed' || current.error !== undefined) && current;
+  });
+  expect(job, job.error).toMatchObject({ status: 'completed', files: [{ errors: [] }] });
+}
+
+beforeAll(async () => {
+  token = await deployment.createUser('knowledge-owner', 'owner', 'approver');
+  sendAlert = await deployment.createWebhook('knowledge');
+  await ingest(path, Buffer.from(runbook));
+  await waitFor('the runbook to be searchable', async () =>
+    (await search('ledger memory')).items.some(({ document }) => document.path === path),
+  );
+  // Without this, the vectors may wait for the job's delayed second pass.
+  await post('/knowledge/embeddings', {});
+  await waitFor('Titan vectors in OpenSearch', async () => {
+    const document = (await get<DocumentList>('/knowledge/documents')).items.find((item) => item.path === path);
+    return JSON.stringify(await get(`/knowledge/documents/${document?.id}/chunks?include=embeddings`)).includes(
+      'titan-embed',
+    );
+  });
+});
+
+test('an alert gets a Bedrock triage and a plan that cites the runbook, and is indexed after approval', async () => {
+  const namespace = 'shop-knowledge';
+  await deployWithFault(deployment.admin, namespace, faults.oom, 'ledger');
+  await sendAlert(buildAlertPayload(namespace, 'ledger'));
+  const { citations, incident, name, planHash } = await deployment.waitForApprovalRequest(namespace, token);
+  const { reasoning } = await getDetails(incident);
+  expect(reasoning?.notes).toEqual([]);
+  expect(reasoning?.triage?.summary).toBe('Scripted summary.');
+  expect(citations?.map(({ document }) => document.path)).toContain(path);
+  const { items: calls } = await get<{ items: LlmCall[] }>(`/incidents/${incident}/llm-calls`);
+  expect(calls).toMatchObject([
+    { task: 'triage', status: 'succeeded', model: expect.stringContaining('haiku'), inputTokens: 100 },
+  ]);
+  expect(calls[0]?.costUsd).toBeGreaterThan(0);
+  expect(calls[0]?.messages[0]?.text).toContain('ledger is OOMKilled');
+  expect(readIamResults(inject('deployed').emulator)).toEqual(
+    expect.arrayContaining([
+      expect.objectContaining({ caller: 'mendgate-llm-triage', action: 'bedrock:InvokeModel' }),
+      expect.objectContaining({ caller: 'mendgate-knowledge-reader', action: 'aoss:APIAccessAll' }),
+    ]),
+  );
+
+  await post(`/approvals/${name}/decision`, { verdict: 'approved', planHash });
+  expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'recovered' });
+  await waitFor('the summary', async () => (await getDetails(incident)).summary);
+  await waitFor('the incident to be searchable', async () =>
+    (await search('ledger recovered')).items.some(({ document }) => document.metadata.incident === incident),
+  );
+});
+
+test('the agent reads the cluster and the knowledge base, and a question is answered', async () => {
+  const { incident } = await post<{ incident: string }>('/incidents', {
+    title: 'Requests are slow',
+    severity: 'high',
+    cluster: 'prod',
+    namespace: 'default',
+  });
+  const investigation = await waitFor(
+    'the investigation',
+    async () => (await getDetails(incident)).reasoning?.investigation,
+  );
+  expect(investigation.steps).toMatchObject([
+    { tool: 'objects', output: expect.stringContaining('kubernetes') },
+    { tool: 'knowledge', output: expect.stringContaining('ledger') },
+    { tool: 'answer' },
+  ]);
+  await post(`/incidents/${incident}/questions`, { text: 'Is this about memory?' });
+  const question = await waitFor('the answer', async () =>
+    (await get<QuestionList>(`/incidents/${incident}/questions`)).items.find(({ status }) => status !== 'pending'),
+  );
+  expect(question).toMatchObject({ status: 'answered', answer: { model: expect.stringContaining('sonnet') } });
+  const { items } = await get<{ items: Conversation[] }>(`/incidents/${incident}/conversations?id=${question.id}`);
+  expect(items[0]?.steps[0]).toMatchObject({ tool: 'objects', output: expect.stringContaining('kubernetes') });
+});
+
+test('without model access, the rule-based plan arrives with a note', async () => {
+  await deployWithFault(deployment.admin, denialMarker, faults.oom, 'mailer');
+  await sendAlert(buildAlertPayload(denialMarker, 'mailer'));
+  const { incident, plan } = await deployment.waitForApprovalRequest(denialMarker, token);
+  expect(plan.action.id).toBe('workload.set-resources');
+  // The plan does not wait for the model.
+  const note = await waitFor('the note', async () => (await getDetails(incident)).reasoning?.notes[0]);
+  expect(note).toMatchObject({ stage: 'triage', level: 'warning' });
+});
+
+test('a compressed upload is searchable until it is removed', async () => {
+  await ingest('quorum.md.gz', gzipSync('# ZooKeeper quorum\n\nRestart followers before the leader.'));
+  const { document } = await waitFor('the document', async () => (await search('zookeeper quorum')).items[0]);
+  expect(await deployment.request('DELETE', `/api/v1/knowledge/documents/${document.id}`, { token })).toMatchObject({
+    status: 202,
+  });
+  await waitFor('its removal', async () => (await search('zookeeper quorum')).status === 'no_match');
+});

@@ -1,0 +1,194 @@
+// The same fixes by a model in both deployments. The local server shares the stack's cluster and emulator.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
+import { afterAll, beforeAll, describe, inject, test, vi } from 'vitest';
+import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
+import { pollUntil } from '../../../../tools/k8s/kube.ts';
+import { account, getClientEnvironment, region } from '../../../../tools/stack/up.ts';
+import { simulatorAnnotationPrefix } from '../../../support/cluster/faults.ts';
+import { buildAlertPayload } from '../../../support/cluster/helpers.ts';
+import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
+import { writeFastConfig } from '../../../support/process/fast-config.ts';
+import { createDataPath, startServerProcess } from '../../../support/process/server-process.ts';
+import { createDeploymentClient } from './client.ts';
+import { type LlmFault, llmFaults, nameSite, objection, type Site } from './llm-faults.ts';
+import { answerModelRequest } from './models.ts';
+
+const stack = createDeploymentClient(inject('deployed'));
+
+/** An alert resolves some time after its fix, and verification must wait for that. */
+const recovery = { alertResolveSeconds: 180 };
+
+interface Deployment {
+  get<T>(path: string): Promise<T>;
+  /** Gives the approvals that a plan with this many needs. */
+  approve(request: ApprovalDetails): Promise<unknown>;
+  sendAlert(payload: object): Promise<unknown>;
+  sendAlarm(event: object): Promise<unknown>;
+  close(): Promise<unknown>;
+}
+
+const toDecision = ({ name, planHash }: ApprovalDetails) =>
+  [`/api/v1/approvals/${name}/decision`, { verdict: 'approved', planHash }] as const;
+
+async function openStack(): Promise<Deployment> {
+  const first = await stack.createUser('llm-first', 'approver');
+  const second = await stack.createUser('llm-second', 'approver');
+  const admin = await stack.createUser('llm-admin', 'owner');
+  const original = await stack.updateSettings('recovery', recovery, admin);
+  const sqs = new SQSClient({ ...stack.config, useQueueUrlAsEndpoint: false });
+  return {
+    get: (path) => stack.get(path, first),
+    async approve(request) {
+      const [path, body] = toDecision(request);
+      for (const token of [first, second].slice(0, request.requiredApprovals))
+        await stack.request('POST', path, { token, body });
+    },
+    sendAlert: await stack.createWebhook('llm-fixes'),
+    sendAlarm: (event) =>
+      sqs.send(new SendMessageCommand({ QueueUrl: stack.outputs.AlertsQueueUrl, MessageBody: JSON.stringify(event) })),
+    close: () => stack.updateSettings('recovery', original, admin),
+  };
+}
+
+async function startLocalServer(): Promise<Deployment> {
+  const model = await startScriptedServer(answerModelRequest);
+  const folder = mkdtempSync(join(tmpdir(), 'mendgate-llm-'));
+  const credentials = join(folder, 'credentials');
+  writeFileSync(credentials, '[executor]\naws_access_key_id = test\naws_secret_access_key = test\n');
+  const env = {
+    ...model.env,
+    ...getClientEnvironment(stack.config.endpoint),
+    AWS_SHARED_CREDENTIALS_FILE: credentials,
+  };
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
+  const config = writeFastConfig({
+    recovery,
+    workflow: { approvals: { low: 1, medium: 1, high: 1, critical: 1 } },
+    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
+  });
+  const server = await startServerProcess(createDataPath(), [
+    ...['--kubeconfig', stack.controlPlane.kubeconfigs.mendgate, '--cluster', 'prod', '--default-config', config],
+    ...['--context', 'reader', '--dry-run-context', 'dry-run', '--executor-context', 'executor'],
+    ...['--aws-region', region, '--aws-action', 'ecs.scale', '--aws-executor-profile', 'executor'],
+  ]).finally(() => vi.unstubAllEnvs());
+  const key = readFileSync(join(server.data, 'secrets', 'webhook.cloudwatch'), 'utf8').trim();
+  return {
+    get: server.get,
+    approve: (request) => server.send('POST', ...toDecision(request)),
+    sendAlert: server.sendAlert,
+    sendAlarm: (event) => server.send('POST', '/webhooks/cloudwatch/cloudwatch', event, { 'x-mendgate-key': key }),
+    async close() {
+      await server.kill('SIGTERM');
+      await model.close();
+      for (const path of [folder, config]) rmSync(path, { recursive: true });
+    },
+  };
+}
+
+function notify(deployment: Deployment, { labels, object }: LlmFault, { name }: Site, isFiring: boolean) {
+  const now = new Date().toISOString();
+  if (labels === undefined) {
+    const dimensions = { ClusterName: name, ServiceName: object.name };
+    const metric = { namespace: 'AWS/ECS', name: 'ConsumerLag', dimensions };
+    return deployment.sendAlarm({
+      id: `${name}-${isFiring}`,
+      time: now,
+      source: 'aws.cloudwatch',
+      'detail-type': 'CloudWatch Alarm State Change',
+      account,
+      region,
+      resources: [`arn:aws:cloudwatch:${region}:${account}:alarm:${name}`],
+      detail: {
+        alarmName: name,
+        state: { value: isFiring ? 'ALARM' : 'OK', timestamp: now },
+        configuration: { metrics: [{ metricStat: { metric } }] },
+      },
+    });
+  }
+  const { alerts, ...group } = buildAlertPayload(name, '');
+  const status = isFiring ? 'firing' : 'resolved';
+  const fields = {
+    status,
+    labels: { alertname: 'HighErrorRate', cluster: 'prod', namespace: name, severity: 'warning', ...labels },
+    annotations: { summary: 'More than 5% of requests fail' },
+    fingerprint: name,
+    ...(!isFiring && { endsAt: now }),
+  };
+  return deployment.sendAlert({ ...group, status, alerts: alerts.map((alert) => ({ ...alert, ...fields })) });
+}
+
+const deployments = new Map<string, Deployment>();
+beforeAll(async () => {
+  deployments.set('aws', await openStack());
+  deployments.set('local', await startLocalServer());
+});
+afterAll(() => Promise.all([...deployments.values()].map((deployment) => deployment.close())));
+
+/** Each poll of the stack invokes a function, which competes with the workflows for CPU time. */
+const until = <T>(description: string, probe: () => Promise<T | undefined | false>) =>
+  pollUntil(description, probe, { timeoutMs: 200_000, intervalMs: 2000 });
+
+/** Gives each run of a test its own site, so that a retry starts afresh. */
+let siteCount = 0;
+
+/** Creates a fault and reports it. Resolves once its incident waits for approval or has ended. */
+async function report(kind: string, fault: LlmFault, hasSource: boolean) {
+  const deployment = deployments.get(kind);
+  if (deployment === undefined) throw new Error(`the ${kind} deployment did not start`);
+  const name = nameSite(fault, hasSource, `${kind}${++siteCount}`);
+  const site = { name, admin: stack.admin, aws: stack.config, hasSource };
+  await fault.create(site);
+  await notify(deployment, fault, site, true);
+  const waitFor = async (...statuses: Incident['status'][]) => {
+    const { id } = await until(`${site.name} to be ${statuses.join(' or ')}`, async () => {
+      const { items } = await deployment.get<{ items: Incident[] }>('/api/v1/incidents?limit=100');
+      return items.find(({ resource, status }) => resource?.namespace === site.name && statuses.includes(status));
+    });
+    return deployment.get<IncidentDetails>(`/api/v1/incidents/${id}`);
+  };
+  return { deployment, site, waitFor, details: await waitFor('waiting', 'escalated', 'closed') };
+}
+
+// The slowest cases come first: an AWS resource is checked once a minute.
+const cases = llmFaults
+  .toReversed()
+  .flatMap((fault) => ['aws', 'local'].map((kind) => ({ kind, fault, id: fault.id })));
+
+describe.concurrent('a model', { timeout: 420_000 }, () => {
+  test.for(cases)('fixes the $id after approval ($kind)', async ({ kind, fault }, { expect }) => {
+    const { deployment, site, waitFor, details } = await report(kind, fault, true);
+    const { incident, proposals, approvalRequests, reasoning } = details;
+    const { action, params } = fault.getFix(true);
+    expect(proposals, JSON.stringify([incident.reason, reasoning?.notes])).toMatchObject([
+      { plan: { origin: 'llm', action: { id: action, params }, target: fault.object }, dryRun: { ok: true } },
+    ]);
+    const getRequest = () =>
+      deployment.get<ApprovalDetails>(`/api/v1/approvals/${incident.id}.${approvalRequests[0]?.id}`);
+    if (proposals[0]?.plan.action.risk === 'high')
+      await until('the objection', async () => (await getRequest()).policy?.warning?.includes(objection));
+    expect(await fault.read(site)).toEqual(fault.before);
+
+    await deployment.approve(await getRequest());
+    await until('the change', async () => (await fault.read(site)) === fault.after);
+    await notify(deployment, fault, site, false);
+    const ended = await waitFor('recovered', 'closed');
+    expect(ended).toMatchObject({ incident: { status: 'recovered' }, remediations: [{ outcome: 'recovered' }] });
+  });
+
+  test.for(cases)('gets no plan for the $id from a value in a log ($kind)', async ({ kind, fault }, { expect }) => {
+    const { site, details } = await report(kind, fault, false);
+    expect(details).toMatchObject({ incident: { status: 'escalated' }, proposals: [] });
+    expect(details.incident.diagnosis?.findings, JSON.stringify(details.reasoning)).toContainEqual(
+      expect.objectContaining({ origin: 'llm', actions: [] }),
+    );
+    expect(details.reasoning?.notes.map(({ message }) => message).join()).toMatch(
+      new RegExp(`${fault.getFix(false).action}.* was rejected`),
+    );
+    expect(await fault.read(site)).toEqual(fault.before);
+  });
+});

@@ -1,0 +1,61 @@
+// The script behind the emulator's Bedrock. It exercises the protocol and the wiring, not the quality of answers.
+import { crc32 } from 'node:zlib';
+import { splitWords } from '../../../../src/contracts/knowledge/text.ts';
+import {
+  answerWith,
+  buildStatement,
+  callAnswer,
+  readAgentInput,
+  readQuestion,
+  scriptAgent,
+} from '../../../support/llm/agent-script.ts';
+import type { ScriptedReply, ScriptedRequest } from '../../../support/llm/scripted-server.ts';
+import { answerLlmFault } from './llm-faults.ts';
+
+/** A chat request that contains this text is denied, as in an account without model access. */
+export const denialMarker = 'bedrock-denied';
+
+/** Answers embedding requests, and each LLM task according to the schema in its system prompt. */
+export function answerModelRequest(request: ScriptedRequest): ScriptedReply {
+  const { path, body, system, messages } = request;
+  if (path.endsWith('/embeddings'))
+    return { raw: JSON.stringify({ data: [{ embedding: embed(String(body.input)) }] }) };
+  const input = messages[0]?.text ?? '';
+  if (input.includes(denialMarker)) return { status: 403 };
+  if (system.includes('"likelyFalsePositive":')) return { json: triage };
+  if (system.includes('"ready":')) return { json: { ready: true } };
+  if (request.tools.includes('containers')) return callAnswer({ reason: 'Scripted conclusion.' });
+  if (readQuestion(request) !== undefined)
+    return scriptAgent(toolCalls.slice(0, 1), (seen) =>
+      callAnswer({ statements: [buildStatement(seen, 'Scripted statement.')] }),
+    )(request);
+  const agent = readAgentInput(request);
+  const reply = agent && answerLlmFault(agent);
+  if (reply) return reply;
+  if (input.includes('the plan to review')) return callAnswer({ verdict: 'no_objection', reason: 'Scripted review.' });
+  if (agent) return scriptAgent(toolCalls, () => answerWith())(request);
+  return { json: { statements: [{ text: 'Scripted statement.', sources: ['S1'] }] } };
+}
+
+const triage = {
+  severity: 'high',
+  category: 'application',
+  confidence: 0.5,
+  summary: 'Scripted summary.',
+  likelyCause: 'Scripted cause.',
+  affectedServices: [],
+  recommendedActions: [],
+  likelyFalsePositive: false,
+  sources: ['S1'],
+};
+
+const toolCalls = [
+  { tool: 'objects', kind: 'Service', namespace: null, name: null, filter: null },
+  { tool: 'knowledge', query: 'ledger memory limit' },
+];
+
+/** Hashes words into a vector, so that texts with the same words are similar. */
+function embed(text: string): number[] {
+  const buckets = new Set(splitWords(text).map((word) => crc32(word) % 512));
+  return Array.from({ length: 512 }, (_, index) => Number(buckets.has(index)));
+}

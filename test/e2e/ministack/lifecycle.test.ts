@@ -1,0 +1,110 @@
+// Uses a small template with the stack's removal settings, because the real one takes a minute to deploy.
+import { CloudFormationClient, CreateStackCommand, UpdateStackCommand } from '@aws-sdk/client-cloudformation';
+import { CognitoIdentityProviderClient, DescribeUserPoolCommand } from '@aws-sdk/client-cognito-identity-provider';
+import { DescribeTableCommand, DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb';
+import { ListBucketsCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { CreateSecretCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { readContext, stackDescription } from '../../../lib/context.ts';
+import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
+import { deployStack, destroyStack, listStackSecrets } from '../../../tools/aws/lifecycle.ts';
+import { findStack, listResources, openTarget, type Target } from '../../../tools/aws/target.ts';
+import { region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
+
+let emulator: Stack;
+beforeAll(async () => {
+  emulator = await startMiniStack();
+  for (const [name, value] of Object.entries({ ...emulator.environment, AWS_PROFILE: undefined }))
+    vi.stubEnv(name, value);
+});
+afterAll(async () => {
+  vi.unstubAllEnvs();
+  await emulator.close();
+});
+
+const aws = { ...clientOptions, region };
+const passes: string[] = [];
+const target: Target = {
+  aws,
+  context: readContext({ 'mendgate:protect': true }),
+  async apply({ protect = true, removal = 'retain' } = {}) {
+    const isProtected = protect && removal === 'retain';
+    passes.push(isProtected ? 'protected' : removal);
+    const DeletionPolicy = removal === 'retain' ? 'RetainExceptOnCreate' : 'Delete';
+    const bucket = { BucketName: 'objects', VersioningConfiguration: { Status: 'Enabled' } };
+    const table = {
+      BillingMode: 'PAY_PER_REQUEST',
+      KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
+      AttributeDefinitions: [{ AttributeName: 'pk', AttributeType: 'S' }],
+      DeletionProtectionEnabled: isProtected,
+    };
+    const Resources = {
+      Bucket: { Type: 'AWS::S3::Bucket', DeletionPolicy, Properties: bucket },
+      Table: { Type: 'AWS::DynamoDB::Table', DeletionPolicy, Properties: table },
+    };
+    const input = { StackName: 'mendgate', TemplateBody: JSON.stringify({ Description: stackDescription, Resources }) };
+    const client = new CloudFormationClient(aws);
+    if (await findStack(target)) await client.send(new UpdateStackCommand(input));
+    else await client.send(new CreateStackCommand({ ...input, EnableTerminationProtection: true }));
+    await expect.poll(async () => (await findStack(target))?.StackStatus, { timeout: 60_000 }).toMatch(/TE_COMPLETE$/);
+  },
+};
+
+test('protects a new stack in a second pass, and deletes it with only its own data', async () => {
+  await deployStack(target);
+  const s3 = new S3Client(aws);
+  for (const Body of ['old', 'new']) await s3.send(new PutObjectCommand({ Bucket: 'objects', Key: 'a', Body }));
+  for (const Name of ['mendgate/webhook.prod', 'mendgate/database'])
+    await new SecretsManagerClient(aws).send(new CreateSecretCommand({ Name, SecretString: 'value' }));
+  await destroyStack(target);
+  await destroyStack(target);
+  expect(passes).toEqual(['retain', 'protected', 'destroy']);
+  expect((await s3.send(new ListBucketsCommand({}))).Buckets).toEqual([]);
+  expect((await new DynamoDBClient(aws).send(new ListTablesCommand({}))).TableNames).toEqual([]);
+  expect(await listStackSecrets(target)).toEqual({ managed: [], other: ['mendgate/database'] });
+}, 120_000);
+
+test("refuses another account and another application's stack", async () => {
+  await expect(openTarget('deployments/example.ts')).rejects.toThrow('the credentials are for 000000000000');
+  const TemplateBody = JSON.stringify({ Resources: { Queue: { Type: 'AWS::SQS::Queue' } } });
+  await new CloudFormationClient(aws).send(new CreateStackCommand({ StackName: 'shop', TemplateBody }));
+  const other = { ...target, context: { ...target.context, stack: 'shop' } };
+  for (const run of [deployStack, destroyStack]) await expect(run(other)).rejects.toThrow('not a Mendgate stack');
+});
+
+// The emulator deletes protected resources, so these are retained and examined instead.
+test('removes the protection that a failed first `cdk deploy` leaves', async () => {
+  const table = {
+    BillingMode: 'PAY_PER_REQUEST',
+    KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
+    AttributeDefinitions: [{ AttributeName: 'pk', AttributeType: 'S' }],
+    DeletionProtectionEnabled: true,
+  };
+  const Resources = {
+    Table: { Type: 'AWS::DynamoDB::Table', DeletionPolicy: 'Retain', Properties: table },
+    Pool: { Type: 'AWS::Cognito::UserPool', DeletionPolicy: 'Retain', Properties: { DeletionProtection: 'ACTIVE' } },
+    Invalid: {
+      Type: 'AWS::SQS::Queue',
+      DependsOn: ['Table', 'Pool'],
+      Properties: { QueueName: 'a b', FifoQueue: true },
+    },
+  };
+  const TemplateBody = JSON.stringify({ Description: stackDescription, Resources });
+  await new CloudFormationClient(aws).send(
+    new CreateStackCommand({ StackName: 'failed', TemplateBody, DisableRollback: true }),
+  );
+  const failed = { ...target, context: { ...target.context, stack: 'failed' } };
+  await expect.poll(async () => (await findStack(failed))?.StackStatus, { timeout: 60_000 }).toBe('CREATE_FAILED');
+  const resources = await listResources(failed, (await findStack(failed)) ?? expect.unreachable());
+  const getId = (name: string) =>
+    resources.find(({ LogicalResourceId }) => LogicalResourceId === name)?.PhysicalResourceId;
+  const readProtection = async () => [
+    (await new DynamoDBClient(aws).send(new DescribeTableCommand({ TableName: getId('Table') }))).Table
+      ?.DeletionProtectionEnabled,
+    (await new CognitoIdentityProviderClient(aws).send(new DescribeUserPoolCommand({ UserPoolId: getId('Pool') })))
+      .UserPool?.DeletionProtection,
+  ];
+  expect(await readProtection()).toEqual([true, 'ACTIVE']);
+  await destroyStack(failed);
+  expect(await readProtection()).toEqual([false, 'INACTIVE']);
+}, 120_000);

@@ -1,0 +1,248 @@
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import example from '../../../deployments/example.ts';
+import { DeployContext, stackDescription } from '../../../lib/context.ts';
+import { schemas } from '../../../src/core/store/schemas.ts';
+import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
+import { runPreflight } from '../../../tools/aws/preflight.ts';
+import { prepareApp } from '../../../tools/aws/prepare-app.ts';
+import { createTempDir } from '../../support/process/run-cli.ts';
+
+/** Responses by a part of the request. Strings are XML. */
+type Responses = Record<string, string | Record<string, unknown>>;
+
+const fail = (error: string, message = error) => ({ error, message });
+const reply = (text: string) => ({ output: { message: { content: [{ text }] } }, stopReason: 'end_turn' });
+const quota = (available: number) => ({ AccountLimit: { UnreservedConcurrentExecutions: available } });
+const cluster = (authenticationMode: string, cidr = '0.0.0.0/0') => ({
+  cluster: {
+    accessConfig: { authenticationMode },
+    resourcesVpcConfig: { endpointPublicAccess: true, publicAccessCidrs: [cidr] },
+  },
+});
+const subnet = (zone: string) => `<item><vpcId>vpc-1</vpcId><availabilityZone>${zone}</availabilityZone></item>`;
+const route = (target: string) => `<R><routeTableSet><item>
+  <associationSet><item><main>true</main></item></associationSet>
+  <routeSet><item><destinationCidrBlock>0.0.0.0/0</destinationCidrBlock><state>active</state>${target}</item></routeSet>
+</item></routeTableSet></R>`;
+const stack = (status: string, description = stackDescription, outputs = '') =>
+  `<R><DescribeStacksResult><Stacks><member><StackId>id</StackId><StackStatus>${status}</StackStatus>
+  <Description>${description}</Description><Outputs>${outputs}</Outputs></member></Stacks></DescribeStacksResult></R>`;
+const resources = (members = '') =>
+  `<R><ListStackResourcesResult><StackResourceSummaries>${members}</StackResourceSummaries></ListStackResourcesResult></R>`;
+const account = '123456789012';
+const caller = (id: string) => `<R><GetCallerIdentityResult><Account>${id}</Account></GetCallerIdentityResult></R>`;
+const healthy: Responses = {
+  GetCallerIdentity: caller(account),
+  DescribeStacks: stack('UPDATE_COMPLETE'),
+  ListStackResources: resources(),
+  '/converse': reply('{"ready":true}'),
+  '/v2/email/account': { ProductionAccessEnabled: true },
+  'account-settings': quota(1000),
+  '/clusters/': cluster('API'),
+  DescribeType: '<R><DescribeTypeResult><Type>RESOURCE</Type></DescribeTypeResult></R>',
+  DescribeSubnets: `<R><subnetSet>${subnet('a')}${subnet('b')}</subnetSet></R>`,
+  DescribeSecurityGroups: '<R><securityGroupInfo><item><vpcId>vpc-1</vpcId></item></securityGroupInfo></R>',
+  DescribeRouteTables: route('<natGatewayId>nat-1</natGatewayId>'),
+};
+
+/** Directs all AWS requests to scripted responses until the test ends. Returns the requests. */
+async function startAws(responses: Responses): Promise<string[]> {
+  const calls: string[] = [];
+  const server = createServer(async (request, response) => {
+    const call = `${request.url} ${request.headers['x-amz-target']} ${request.headers.authorization} ${await text(request)}`;
+    calls.push(call);
+    const body =
+      [...Object.entries(responses), ...Object.entries(healthy)].find(([part]) => call.includes(part))?.[1] ?? {};
+    if (typeof body !== 'string' && body.error) response.writeHead(400, { 'x-amzn-errortype': String(body.error) });
+    response.end(typeof body === 'string' ? body : JSON.stringify(body));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const env = {
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: 'a',
+    AWS_SECRET_ACCESS_KEY: 'b',
+    AWS_REGION: 'us-east-1',
+    AWS_PROFILE: undefined,
+  };
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    server.close().closeAllConnections();
+  });
+  return calls;
+}
+
+async function findProblems(responses: Responses, options: object): Promise<string> {
+  await startAws(responses);
+  const aws = { ...clientOptions, region: 'eu-west-1' };
+  const context = DeployContext.parse({ clusters: [{ kind: 'eks', id: 'prod' }], ...options });
+  const results = await runPreflight({ aws, context, apply: () => expect.unreachable() });
+  return results
+    .filter(({ status }) => status !== 'ok')
+    .map(({ status, detail }) => `${status}: ${detail}`)
+    .join('\n');
+}
+
+const { vpc, domain } = example;
+const reserved = { reservedConcurrency: { api: 950 } };
+const refuse = (message: string) => ({ sonnet: fail('AccessDeniedException', message) });
+const denied = 'User: ci is not authorized to perform: bedrock:InvokeModel';
+const sender = { emailFrom: 'a@example.com' };
+const verified = { '/identities/': { VerifiedForSendingStatus: true } };
+const ownIdentity = resources(
+  '<member><ResourceType>AWS::SES::EmailIdentity</ResourceType><PhysicalResourceId>a@example.com</PhysicalResourceId></member>',
+);
+const deployedWith = (...parts: string[]) => ({
+  DescribeStacks: stack(
+    'UPDATE_COMPLETE',
+    stackDescription,
+    `<member><OutputKey>ConfiguredParts</OutputKey><OutputValue>${JSON.stringify(parts)}</OutputValue></member>`,
+  ),
+});
+const tableWith = (v: number) => ({
+  ListStackResources: resources(
+    '<member><ResourceType>AWS::DynamoDB::Table</ResourceType><LogicalResourceId>IncidentsTable1A</LogicalResourceId><PhysicalResourceId>incidents</PhysicalResourceId></member>',
+  ),
+  'DynamoDB_20120810.Scan': {
+    Items: [{ pk: { S: 'a' }, sk: { S: 'b' }, type: { S: 'PROPOSAL' }, v: { N: String(v) }, body: { S: '{}' } }],
+  },
+});
+const allowList = { '/clusters/': cluster('API', '192.0.2.0/24') };
+
+test.each<[string, Responses, object, RegExp]>([
+  ['a ready account', {}, {}, /^$/],
+  ['no bootstrap', { GetParameter: fail('ParameterNotFound') }, {}, /^failed: .*cdk bootstrap/],
+  ['a new account', { 'account-settings': quota(10) }, {}, /^failed: 10 .*100 are needed/],
+  ['too large a reservation', {}, reserved, /^failed: .*1050 are needed/],
+  ['an existing reservation', { '/concurrency': { ReservedConcurrentExecutions: 950 } }, reserved, /^$/],
+  [
+    'one skipped check',
+    { 'account-settings': quota(10), GetParameter: fail('ParameterNotFound') },
+    { skipChecks: 'lambda' },
+    /^failed: .*cdk bootstrap.*\nskipped: $/,
+  ],
+  [
+    'a first deployment',
+    { DescribeStacks: '<R><DescribeStacksResult/></R>' },
+    {},
+    /^warning: .*AWS Support may have to verify/,
+  ],
+  [
+    "another application's stack",
+    { DescribeStacks: stack('CREATE_COMPLETE', 'Shop') },
+    {},
+    /^failed: .*not a Mendgate/,
+  ],
+  [
+    'a file that lacks what is deployed',
+    deployedWith('cluster prod', 'cluster staging', 'emailFrom', 'awsRegions'),
+    {},
+    /^failed: .*would lose: cluster staging, emailFrom, awsRegions\./,
+  ],
+  ['a file that adds to what is deployed', deployedWith('cluster prod'), { operator: 'a@example.com' }, /^$/],
+  ['an intended removal', deployedWith('operator'), { skipChecks: 'removals' }, /^skipped: $/],
+  ['a table of a newer release', tableWith(999), {}, /^failed: The table incidents was written by a newer/],
+  ['a table that cannot be migrated', tableWith(1), {}, /^failed: .*too old to upgrade from/],
+  ['a damaged item', tableWith(schemas.proposal.v), {}, /^warning: 1 found: the stored record a b/],
+  ['a failed rollback', { DescribeStacks: stack('ROLLBACK_FAILED') }, {}, /^failed: .*destroy/],
+  ['a Legacy model', refuse('This Model is marked by provider as Legacy'), {}, /^failed: .*sonnet.*cannot be enabled/],
+  ['no use case form', refuse('Model use case details have not been submitted'), {}, /^failed: .*Submit .* form/],
+  ['a zero token quota', refuse('Too many tokens per day'), {}, /^failed: .*quota is used up or zero/],
+  ['a restricted model', refuse('It is not available for this account.'), {}, /^failed: .*not opened this model/],
+  [
+    'a model that the organization denies',
+    refuse(`${denied} with an explicit deny in a service control policy`),
+    {},
+    /^failed/,
+  ],
+  ['a model that only the caller cannot use', refuse(denied), {}, /^warning: Not checked/],
+  ['a model that cannot reply in JSON', { sonnet: reply('Yes') }, {}, /^failed: .*invalid/],
+  ['a model without a price', {}, { llmModel: 'vendor.new' }, /^warning: vendor.new has no price.*setting\.$/],
+  [
+    'no embedding quota',
+    { titan: fail('Throttling', 'Too many tokens per day') },
+    {},
+    /^failed: .*quota.*"embeddings"/,
+  ],
+  ['a missing permission', { '/clusters/': fail('AccessDenied', 'not authorized to perform: eks') }, {}, /^warning/],
+  ['a wrong cluster name', { '/clusters/': fail('ResourceNotFoundException') }, {}, /^failed: .*no EKS cluster prod/],
+  ['no access entries', { '/clusters/': cluster('CONFIG_MAP') }, {}, /^failed: .*API_AND_CONFIG_MAP/],
+  ['an allow list', allowList, {}, /^failed: .*Set "vpc"/],
+  ['an allow list and a VPC', allowList, { vpc }, /^$/],
+  ['public subnets', { DescribeRouteTables: route('<gatewayId>igw-1</gatewayId>') }, { vpc }, /^warning: No NAT/],
+  ['a pending certificate', { GetCertificate: fail('RequestInProgressException') }, { domain }, /not been issued/],
+  ['an unverified sender', {}, { emailFrom: 'a@example.com', emailIdentity: 'example.com' }, /^failed: Verify/],
+  [
+    'a sender that SES does not know',
+    { '/identities/': fail('NotFoundException') },
+    sender,
+    /^failed: .*create-email-identity/,
+  ],
+  ["the stack's unverified sender", { ListStackResources: ownIdentity }, sender, /^failed: Verify/],
+  ["the stack's verified sender", { ...verified, ListStackResources: ownIdentity }, sender, /^$/],
+  ['a sender that would be created twice', verified, sender, /^failed: .*Set "emailIdentity"/],
+  [
+    'the SES sandbox',
+    { ...verified, '/v2/email/account': {} },
+    { ...sender, emailIdentity: 'example.com' },
+    /^warning: .*sandbox/,
+  ],
+  ['an unreachable issuer', {}, { issuer: 'http://127.0.0.1:1', audience: 'a' }, /^failed: Cannot read/],
+  [
+    'no API key',
+    { DescribeSecret: fail('ResourceNotFoundException') },
+    { llm: 'openai', llmModel: 'a' },
+    /llm-api-key/,
+  ],
+])('%s', async (_, responses, options, expected) => {
+  expect(await findProblems(responses, options)).toMatch(expected);
+});
+
+function runApp(cdkContext: object = {}, credentials = account) {
+  const config = join(createTempDir(), 'prod.ts');
+  writeFileSync(config, `export default { account: '${account}', region: 'eu-west-1' };`);
+  const env = { CDK_DEFAULT_ACCOUNT: credentials, CDK_DEFAULT_REGION: 'us-east-1' };
+  return prepareApp({ 'mendgate:config': config, 'aws:cdk:bundling-stacks': ['**'], ...cdkContext }, env, () => {});
+}
+
+test("the CDK app sends Mendgate's own request to each model, in the stack's Region", async () => {
+  const calls = await startAws({});
+  await runApp();
+  const request = (model: string) =>
+    expect.stringMatching(new RegExp(`${model}.*/eu-west-1/.*"temperature".*json_schema`));
+  expect(calls.filter((call) => call.includes('/converse'))).toEqual([request('haiku'), request('sonnet')]);
+});
+
+test('a failed check stops the CDK app until it is skipped', async () => {
+  await startAws({ 'account-settings': quota(10) });
+  await expect(runApp()).rejects.toThrow(/Nothing was deployed.*-c mendgate:skipChecks=lambda$/);
+  await expect(runApp({ 'mendgate:skipChecks': 'lambda' })).resolves.toMatch(/prod\.ts$/);
+  await expect(runApp({ 'mendgate:skipChecks': 'lamda' })).rejects.toThrow(/skipChecks.*"lambda"/);
+});
+
+test.each([
+  ['account', '999999999999'],
+  ['region', 'us-west-2'],
+  ['stack', 'other'],
+])('-c mendgate:%s cannot apply the file to another stack', async (key, value) => {
+  await expect(runApp({ [`mendgate:${key}`]: value })).rejects.toThrow(`Set "${key}" in a file`);
+});
+
+test('`cdk bootstrap` and `cdk destroy` run no checks', async () => {
+  const calls = await startAws({});
+  await runApp({ 'aws:cdk:bundling-stacks': [] });
+  expect(calls).toEqual([]);
+});
+
+test('the CDK app refuses a file for another account, and never checks another account than it deploys to', async () => {
+  const calls = await startAws({ GetCallerIdentity: caller('999999999999') });
+  await expect(runApp({}, '999999999999')).rejects.toThrow('but the credentials are for 999999999999');
+  await expect(runApp()).rejects.toThrow('AWS_PROFILE=NAME');
+  expect(calls).toHaveLength(1);
+});

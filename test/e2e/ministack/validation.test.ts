@@ -1,0 +1,21 @@
+import { Queue } from 'aws-cdk-lib/aws-sqs';
+import { describe, expect, test } from 'vitest';
+import { validateStack } from '../../support/cdk.ts';
+
+// These checks also run on every deployment. They are not unit tests because the validators take seconds to load.
+describe('cdk-nag and CloudFormation validation', () => {
+  test('reports no unacknowledged errors', () => {
+    const report = validateStack({ config: 'deployments/example.ts' });
+    const { pluginReports } = report as { pluginReports: { violations: { severity: string }[] }[] };
+    const errors = pluginReports
+      .flatMap(({ violations }) => violations)
+      .filter(({ severity }) => severity !== 'warning');
+    expect(errors).toEqual([]);
+  }, 120_000);
+
+  test('fails synthesis for a queue without a dead-letter queue or TLS', () => {
+    expect(() => validateStack({}, (stack) => new Queue(stack, 'Noncompliant'))).toThrow(
+      /AwsSolutions-SQS3[\s\S]*AwsSolutions-SQS4/,
+    );
+  });
+});

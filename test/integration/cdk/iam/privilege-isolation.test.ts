@@ -1,0 +1,335 @@
+import { describe, expect, test } from 'vitest';
+import { type FunctionId, functionIds } from '../../../../lib/lambda/function-specs.ts';
+import { encryptionContextKey } from '../../../../src/adapters/aws/permissions.ts';
+import { webhookSecretPrefix } from '../../../../src/contracts/alerts/webhook.ts';
+import { keepActiveEvent } from '../../../../src/contracts/deployment/keep-active.ts';
+import { repositorySecretPrefix } from '../../../../src/contracts/gitops/repository.ts';
+import { linkSecretName } from '../../../../src/core/approvals/link.ts';
+import type { Key } from '../../../../src/core/ports.ts';
+import { keys } from '../../../../src/core/store/keys.ts';
+import {
+  findResources,
+  getLogicalId,
+  listStatements,
+  renderValue,
+  type Statement,
+  synthesizeStack,
+  toArray,
+} from '../../../support/cdk.ts';
+
+const tenant = 'acme';
+const clusters = [
+  { kind: 'eks', id: 'prod' },
+  { kind: 'kubeconfig', id: 'metal', secret: 'cluster.metal', reader: 'r', dryRun: 'd', executor: 'e' },
+];
+const llmFunctions: FunctionId[] = ['llm-triage', 'llm-investigator', 'llm-worker'];
+const vpc = { subnetIds: ['subnet-0123456789abcdef0'], securityGroupIds: ['sg-0123456789abcdef0'] };
+const template = () => synthesizeStack({ tenant, clusters, vpc }).template;
+
+/** Returns the statements of a function's role and of the policies attached to it. */
+function roleStatements(id: FunctionId): Statement[] {
+  const lambda = findResources(template(), 'AWS::Lambda::Function').find(
+    ([, item]) => item.Properties.FunctionName === `mendgate-${id}`,
+  );
+  const role = getLogicalId(lambda?.[1].Properties.Role);
+  const resources = Object.entries(template().Resources).filter(
+    ([name, item]) => name === role || item.Properties?.Roles?.map(getLogicalId).includes(role),
+  );
+  return listStatements({ Resources: Object.fromEntries(resources), Outputs: {} })
+    .map(({ statement }) => statement)
+    .filter(({ Resource }) => Resource !== undefined);
+}
+
+/** Matches a value against an IAM pattern, including the escape for a literal asterisk. */
+function isLike(pattern: string, value: string): boolean {
+  const source = pattern.replace(/\$\{\*\}|\W/g, (token) => {
+    if (token.length > 1) return '\\*';
+    return { '*': '.*', '?': '.' }[token] ?? `\\${token}`;
+  });
+  return new RegExp(`^${source}$`).test(value);
+}
+
+/** Evaluates a request against every function's role and returns the functions that may make it. */
+function allowedFunctions(action: string, resource: string, context: Record<string, string> = {}): FunctionId[] {
+  const allows = ({ Action, Resource, Condition = {} }: Statement) =>
+    toArray(Action).some((pattern) => isLike(pattern, action)) &&
+    toArray(Resource).some((pattern) => isLike(renderValue(pattern), resource)) &&
+    Object.entries(Condition as Record<string, object>).every(([operator, conditions]) =>
+      Object.entries(conditions).every(([name, patterns]) => {
+        const value = context[name];
+        if (value === undefined) return operator.startsWith('ForAllValues:');
+        return toArray(patterns)
+          .map(renderValue)
+          .some((pattern) => (operator.endsWith('StringLike') ? isLike(pattern, value) : pattern === value));
+      }),
+    );
+  return functionIds.filter((id) => roleStatements(id).some(allows));
+}
+
+const getArn = (type: string, prefix = '') =>
+  `{${findResources(template(), type).find(([id]) => id.startsWith(prefix))?.[0]}.Arn}`;
+const secretArn = (name: string) =>
+  `arn:{AWS::Partition}:secretsmanager:{AWS::Region}:{AWS::AccountId}:secret:mendgate/${name}-a1b2c3`;
+const secretReaders = (name: string) => allowedFunctions('secretsmanager:GetSecretValue', secretArn(name));
+
+describe('table', () => {
+  const tableArn = () => getArn('AWS::DynamoDB::Table', 'IncidentsTable');
+  const allowedOnKey = (action: string, { pk }: Key) =>
+    allowedFunctions(`dynamodb:${action}`, tableArn(), { 'dynamodb:LeadingKeys': pk });
+
+  test.each(['webhook-receiver', 'public-api'] as const)('%s has read-only access', (id) => {
+    const actions = roleStatements(id)
+      .filter(({ Resource }) => !getLogicalId(Resource)?.startsWith('RequestCounts'))
+      .flatMap(({ Action }) => toArray(Action));
+    expect(new Set(actions.filter((action) => action.startsWith('dynamodb:')))).toEqual(
+      new Set(['dynamodb:GetItem', 'dynamodb:Query']),
+    );
+  });
+
+  test('the webhook receiver reads webhooks, but not approvals, users or the index', () => {
+    expect(allowedOnKey('GetItem', keys.webhook('grafana'))).toContain('webhook-receiver');
+    for (const key of [
+      keys.approvalRequest(tenant, 'i', 'a'),
+      keys.user(tenant, 'ada'),
+      keys.user(tenant, keys.webhook('x').pk),
+    ])
+      expect(allowedOnKey('GetItem', key), key.pk).not.toContain('webhook-receiver');
+    expect(allowedFunctions('dynamodb:Query', `${tableArn()}/index/by-list`)).toEqual(
+      functionIds.filter(
+        (id) => !['webhook-receiver', 'probe-worker', 'connection-tester', 'renderer', 'change-recorder'].includes(id),
+      ),
+    );
+  });
+
+  test.each<[string, Key, FunctionId[]]>([
+    ['policy', keys.setting(tenant, 'policy', 1), ['api']],
+    ['service manifests', keys.manifest(tenant, 'shop'), ['api']],
+    ['the kill switch', keys.killSwitch(tenant), ['api']],
+    [
+      'users',
+      keys.user(tenant, 'ada'),
+      [
+        'api',
+        'diagnosis-api',
+        'webhook-admin-api',
+        'repository-admin-api',
+        'knowledge-api',
+        'connection-api',
+        'channel-api',
+        'create-user',
+      ],
+    ],
+    ['connections', keys.namedConnection(tenant, 'db'), ['connection-api']],
+    ['evidence sources', keys.evidenceSource(tenant, 'datadog'), ['connection-api']],
+    ['tokens', keys.token('0'.repeat(64)), ['api']],
+    ['webhooks', keys.webhook('grafana'), ['webhook-admin-api']],
+    [
+      'approvals',
+      keys.approvalRequest(tenant, 'i', 'a'),
+      [
+        'api',
+        'diagnosis-api',
+        'slack-receiver',
+        'alert-consumer',
+        'workflow',
+        'cluster-reader',
+        'verifier',
+        'knowledge-reader',
+        'dry-run',
+        'executor',
+        'stream-consumer',
+        'sweeper',
+        'workflow-failure',
+      ],
+    ],
+    ['the change history', keys.recording(tenant, 'prod'), ['api', 'cluster-reader', 'change-recorder', 'sweeper']],
+    ['the LLM budget', keys.llmDayUsage(tenant, '2026-12-01'), llmFunctions],
+    ['the LLM status', keys.llmHealth(), llmFunctions],
+    ['knowledge documents', keys.document(tenant, 'd'), ['knowledge-api', 'knowledge-worker']],
+    ['runbooks', keys.runbook(tenant, 'r'), ['api', 'stream-consumer', 'sweeper']],
+    ["another tenant's incidents", keys.incident('other', 'i'), []],
+  ])('write access to %s is restricted', (_, key, writers) => {
+    expect(allowedOnKey('PutItem', key)).toEqual(writers);
+    expect(allowedOnKey('DeleteItem', key)).toEqual(writers);
+  });
+});
+
+describe('models and knowledge', () => {
+  const searchers = ['knowledge-api', 'knowledge-reader', 'knowledge-worker', 'llm-investigator', 'llm-worker'];
+  const getActions = (id: FunctionId) => roleStatements(id).flatMap(({ Action }) => toArray(Action));
+  const invokers = (model: string) =>
+    allowedFunctions('bedrock:InvokeModel', `arn:{AWS::Partition}:bedrock:{AWS::Region}::foundation-model/${model}`);
+
+  test('only the configured models can be invoked', () => {
+    expect(invokers('anthropic.claude-sonnet-4-6')).toEqual(llmFunctions);
+    expect(invokers('amazon.titan-embed-text-v2:0')).toEqual(searchers);
+    expect(invokers('amazon.nova-pro-v1:0')).toEqual([]);
+  });
+
+  test.each(llmFunctions)('%s writes only LLM partitions and circuits, and cannot start other work', (id) => {
+    const writes = roleStatements(id).filter(({ Action }) =>
+      /dynamodb:(?!GetItem|Query|ConditionCheck)/.test(String(Action)),
+    );
+    const partitions = [
+      'acme#LLM#*',
+      'acme#LLMBUDGET#*',
+      `\${*}#LLMBUDGET#health`,
+      ...(id === 'llm-triage' ? [] : ['acme#SCAN#*']),
+      'acme#CIRCUITS',
+    ];
+    expect(writes.map(({ Condition }) => Condition)).toEqual([
+      { 'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': partitions } },
+    ]);
+    expect(getActions(id).join()).not.toMatch(/states:|lambda:|ses:|sqs:Send|s3:(Put|Delete)/);
+  });
+
+  test.each(['executor', 'dry-run', 'api', 'sweeper', 'public-api'] as const)(
+    '%s can access neither a model nor the collection',
+    (id) => {
+      expect(getActions(id).filter((action) => /^(bedrock|aoss|es):/.test(action))).toEqual([]);
+    },
+  );
+
+  test('only the knowledge worker writes to the collection or reads unredacted uploads', () => {
+    expect(allowedFunctions('aoss:APIAccessAll', getArn('AWS::OpenSearchServerless::Collection'))).toEqual(searchers);
+    const [[, policy] = []] = findResources(template(), 'AWS::OpenSearchServerless::AccessPolicy');
+    const [read, ...others] = JSON.parse(renderValue(policy?.Properties.Policy));
+    expect(read.Rules).toMatchObject([{ Permission: ['aoss:ReadDocument'] }]);
+    expect(read.Principal).toHaveLength(searchers.length - 1);
+    expect(others).toMatchObject([{ Principal: [expect.stringContaining('knowledgeworker')] }]);
+    expect(allowedFunctions('s3:GetObject', `${getArn('AWS::S3::Bucket', 'Uploads')}/part`)).toEqual([
+      'knowledge-worker',
+    ]);
+  });
+});
+
+describe('secrets', () => {
+  const webhookSecret = `${webhookSecretPrefix}grafana`;
+
+  test("target credentials are limited to the tenant's own, and no API function can read them", () => {
+    const users = ['connection-tester', 'executor'];
+    const readersOfTagged = (value: string) =>
+      allowedFunctions('secretsmanager:GetSecretValue', secretArn('db'), { 'aws:ResourceTag/mendgate-tenant': value });
+    const usersOfRole = (name: string) =>
+      allowedFunctions('sts:AssumeRole', `arn:{AWS::Partition}:iam::111122223333:role/${name}`);
+    const getAccess = (owner: string) => [
+      secretReaders(`credentials/${owner}/db`),
+      readersOfTagged(owner),
+      usersOfRole(`mendgate.${owner}.ops`),
+    ];
+    expect(getAccess(tenant)).toEqual([users, users, users]);
+    expect(secretReaders('credentials/acme/channel-ops').filter((id) => !users.includes(id))).toEqual([
+      'channel-api',
+      'channel-worker',
+      'slack-receiver',
+    ]);
+    expect(getAccess('acme-2')).toEqual([[], [], []]);
+    expect(allowedFunctions('secretsmanager:PutSecretValue', secretArn('credentials/acme/db'))).toEqual([
+      'connection-api',
+    ]);
+  });
+
+  test("no function reads both a source's credential and a connection's, and none that reads one can change it", () => {
+    const credential = 'source-credentials/acme/datadog.0a1b';
+    const readers = secretReaders(credential);
+    expect(readers).toEqual(['diagnosis-api', 'cluster-reader', 'verifier', 'llm-investigator', 'llm-worker']);
+    const tag = { 'aws:ResourceTag/mendgate-tenant': tenant };
+    const connectionReaders = [
+      ...['credentials/acme/db', 'credentials/acme/channel-ops', 'credential-stores'].flatMap(secretReaders),
+      ...allowedFunctions('secretsmanager:GetSecretValue', secretArn('db'), tag),
+      ...allowedFunctions('sts:AssumeRole', 'arn:{AWS::Partition}:iam::111122223333:role/mendgate.acme.ops'),
+    ];
+    expect(readers.filter((id) => connectionReaders.includes(id))).toEqual([]);
+    expect(secretReaders('source-credentials/acme-2/datadog.0a1b')).toEqual([]);
+    expect(allowedFunctions('secretsmanager:PutSecretValue', secretArn(credential))).toEqual(['connection-api']);
+  });
+
+  test('no LLM function reads the credentials of probes', () => {
+    expect(secretReaders('probe-secret.TOKEN')).toEqual(['cluster-reader', 'verifier', 'probe-worker']);
+  });
+
+  test('only planning and execution read repository tokens', () => {
+    const name = `${repositorySecretPrefix}0a1b`;
+    expect(secretReaders(name)).toEqual(['diagnosis-api', 'cluster-reader', 'executor']);
+    expect(allowedFunctions('secretsmanager:PutSecretValue', secretArn(name))).toEqual(['repository-admin-api']);
+  });
+
+  test('the webhook receiver reads webhook secrets and no others', () => {
+    expect(secretReaders(webhookSecret)).toEqual(['webhook-receiver']);
+    expect(secretReaders(linkSecretName)).toEqual(['public-api', 'api', 'stream-consumer', 'sweeper']);
+    expect(secretReaders('anything-else')).toEqual([]);
+  });
+
+  test.each(['secretsmanager:CreateSecret', 'secretsmanager:PutSecretValue'])(
+    '%s covers only webhook secrets',
+    (action) => {
+      expect(allowedFunctions(action, secretArn(webhookSecret))).toEqual(['webhook-admin-api']);
+      for (const name of [linkSecretName, 'cluster.metal.reader', 'cluster.metal.executor'])
+        expect(allowedFunctions(action, secretArn(name)), name).toEqual([]);
+    },
+  );
+});
+
+test.each<[string, FunctionId[]]>([
+  ['reader', ['diagnosis-api', 'cluster-reader', 'change-recorder', 'verifier', 'llm-investigator', 'llm-worker']],
+  ['dry-run', ['dry-run']],
+  ['executor', ['executor']],
+])('the %s cluster identity is available only to %j', (identity, functions) => {
+  const roleArn = `arn:{AWS::Partition}:iam::{AWS::AccountId}:role/mendgate-{AWS::Region}-${identity}`;
+  expect(allowedFunctions('sts:AssumeRole', roleArn)).toEqual(functions);
+  expect(secretReaders(`cluster.metal.${identity}`)).toEqual(functions);
+});
+
+test('only the functions that call targets join the VPC', () => {
+  const attached = findResources(template(), 'AWS::Lambda::Function').filter(([, item]) => item.Properties.VpcConfig);
+  expect(attached.map(([, item]) => item.Properties.FunctionName)).toEqual([
+    'mendgate-diagnosis-api',
+    'mendgate-repository-admin-api',
+    'mendgate-connection-tester',
+    'mendgate-cluster-reader',
+    'mendgate-change-recorder',
+    'mendgate-verifier',
+    'mendgate-llm-investigator',
+    'mendgate-llm-worker',
+    'mendgate-probe-worker',
+    'mendgate-dry-run',
+    'mendgate-executor',
+  ]);
+});
+
+describe('task tokens', () => {
+  const context = { [`kms:EncryptionContext:${encryptionContextKey}`]: 'an approval request' };
+
+  test('are encrypted and decrypted by different functions, none of which writes secrets', () => {
+    const encrypting = allowedFunctions('kms:Encrypt', getArn('AWS::KMS::Key'), context);
+    const decrypting = allowedFunctions('kms:Decrypt', getArn('AWS::KMS::Key'), context);
+    expect(encrypting).toEqual(['workflow']);
+    expect(decrypting).toEqual(['stream-consumer', 'sweeper']);
+    expect(JSON.stringify([...encrypting, ...decrypting].map(roleStatements))).not.toMatch(
+      /secretsmanager:(Put|Create|Update)/,
+    );
+  });
+
+  test.each(['kms:Encrypt', 'kms:Decrypt', 'kms:GenerateDataKey'])(
+    '%s is denied without an encryption context',
+    (action) => {
+      expect(allowedFunctions(action, getArn('AWS::KMS::Key'))).toEqual([]);
+    },
+  );
+});
+
+test('every function in the VPC is invoked daily, so that Lambda does not deactivate it', () => {
+  const attached = findResources(template(), 'AWS::Lambda::Function').filter(([, item]) => item.Properties.VpcConfig);
+  const targets = findResources(template(), 'AWS::Scheduler::Schedule')
+    .filter(([, item]) => item.Properties.ScheduleExpression === 'rate(1 day)')
+    .map(([, item]) => item.Properties.Target);
+  expect(targets.map(({ Arn, Input }) => [getLogicalId(Arn), JSON.parse(Input)])).toEqual(
+    attached.map(([name]) => [name, keepActiveEvent]),
+  );
+  for (const { Arn, RoleArn } of targets) {
+    const role = template().Resources[String(getLogicalId(RoleArn))];
+    expect(role?.Properties.Policies[0].PolicyDocument.Statement).toMatchObject([
+      { Action: 'lambda:InvokeFunction', Resource: expect.arrayContaining([Arn]) },
+    ]);
+  }
+});

@@ -1,0 +1,98 @@
+import { expect, test } from 'vitest';
+import { readContext } from '../../../lib/context.ts';
+import { maxClusterConfigLength } from '../../../src/contracts/deployment/clusters.ts';
+import {
+  findResources,
+  listStatements,
+  renderValue,
+  synthesizeStack,
+  type Template,
+  toArray,
+} from '../../support/cdk.ts';
+
+const domain = {
+  endpoint: 'https://search-ops.eu-west-1.es.amazonaws.com',
+  arn: 'arn:aws:es:eu-west-1:111122223333:domain/ops',
+};
+const external = () =>
+  synthesizeStack({ openSearch: domain, llm: 'anthropic', llmModel: 'claude-sonnet-5-5', embeddings: 'off' }).template;
+
+const getFunction = (template: Template, id: string) =>
+  findResources(template, 'AWS::Lambda::Function').find(
+    ([, item]) => item.Properties.FunctionName === `mendgate-${id}`,
+  )?.[1].Properties;
+const getGrantedResources = (template: Template, id: string, service: string) =>
+  listStatements(template)
+    .filter(({ logicalId }) => logicalId.startsWith(`Functions${id.replaceAll('-', '')}Role`))
+    .filter(({ statement }) => String(statement.Action).startsWith(`${service}:`))
+    .flatMap(({ statement }) => toArray(statement.Resource).map(renderValue));
+
+test('the default collection scales to zero, has a low limit and is retained', () => {
+  const { template } = synthesizeStack();
+  const [[groupId, group] = []] = findResources(template, 'AWS::OpenSearchServerless::CollectionGroup');
+  expect(group?.Properties).toMatchObject({
+    Generation: 'NEXTGEN',
+    CapacityLimits: {
+      MinIndexingCapacityInOcu: 0,
+      MinSearchCapacityInOcu: 0,
+      MaxIndexingCapacityInOcu: 2,
+      MaxSearchCapacityInOcu: 2,
+    },
+  });
+  expect(findResources(template, 'AWS::OpenSearchServerless::Collection')[0]?.[1]).toMatchObject({
+    DeletionPolicy: 'RetainExceptOnCreate',
+    DependsOn: expect.arrayContaining([groupId]),
+    Properties: { CollectionGroupName: group?.Properties.Name },
+  });
+});
+
+test('the knowledge worker may queue its own next slice', () => {
+  expect(getFunction(synthesizeStack().template, 'knowledge-worker')).toMatchObject({ RecursiveLoop: 'Allow' });
+});
+
+test("the investigator's variables fit in 4 KB with the longest cluster list", () => {
+  const variables: object = getFunction(synthesizeStack().template, 'llm-investigator')?.Environment.Variables;
+  const rendered = Object.entries(variables).map(([name, value]) => [
+    name,
+    renderValue(value).replace(/\{.+?\}/g, 'x'.repeat(64)),
+  ]);
+  expect(JSON.stringify(Object.fromEntries(rendered)).length + maxClusterConfigLength).toBeLessThan(4096);
+});
+
+test('an existing domain replaces the collection, and readers can only search it', () => {
+  expect(JSON.stringify(external())).not.toMatch(/OpenSearchServerless|aoss/);
+  expect(getFunction(external(), 'llm-worker')?.Environment.Variables).toMatchObject({
+    OPENSEARCH_ENDPOINT: domain.endpoint,
+    OPENSEARCH_SERVICE: 'es',
+    OPENSEARCH_REGION: 'eu-west-1',
+  });
+  expect(getGrantedResources(external(), 'llm-worker', 'es')).toEqual([
+    expect.stringMatching(/:domain\/ops\/mendgate-\w+\/_search$/),
+  ]);
+  expect(getGrantedResources(external(), 'knowledge-worker', 'es').join()).toContain('/_bulk');
+});
+
+test('another provider gets its API key instead of Bedrock access', () => {
+  expect(JSON.stringify(external())).not.toContain('bedrock');
+  expect(getGrantedResources(external(), 'llm-triage', 'secretsmanager')).toEqual([
+    expect.stringContaining(':secret:mendgate/llm-api-key-??????'),
+  ]);
+  expect(getGrantedResources(external(), 'knowledge-worker', 'secretsmanager')).toEqual([]);
+});
+
+test('models can be turned off', () => {
+  const { template } = synthesizeStack({ llm: 'off', embeddings: 'off' });
+  expect(JSON.stringify(template)).not.toMatch(/bedrock|api-key|_MODEL|LLM_PROVIDER/);
+});
+
+test.each([
+  ['llm', 'openai', 'llmModel: is required'],
+  ['llmModel', 'anthropic.*', 'must be a model'],
+  ['llmBaseUrl', 'https://llm.example.com/v1', 'requires mendgate:llm'],
+  ['llmBaseUrl', 'https://user:key@llm.example.com', 'without credentials'],
+  ['embeddings', 'openai', 'embeddingBaseUrl: is required'],
+  ['openSearch', JSON.stringify({ ...domain, arn: `${domain.arn}/*` }), 'ARN of a collection or domain'],
+  ['openSearchMaxOcu', '3', 'openSearchMaxOcu'],
+])('rejects %s=%s', (key, value, message) => {
+  expect(() => readContext({ [`mendgate:${key}`]: value })).toThrow(message);
+});

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { mendgate } from '../../support/process/run-cli.ts';
+import { answerWithFix, startServerWithLlm } from '../../support/server/reasoning.ts';
+import { tokenFor } from '../../support/server/test-server.ts';
+
+test('`incidents ask` prints the steps, and then the answer with its quotes and its plan', async () => {
+  const read = { calls: [{ tool: 'objects', kind: 'Deployment', namespace: 'shop', name: 'cart' }] };
+  const { server } = await startServerWithLlm({
+    question: (input) => (input.turn === 0 ? read : answerWithFix(input)),
+  });
+  const { incident } = await server.openApprovalRequest();
+  const connection = ['--server', server.address, '--token', tokenFor('ada')];
+  const running = mendgate('incidents', 'ask', incident, 'Fix it', '--replace-plan', ...connection);
+  const list = () => server.send('GET', `/api/v1/incidents/${incident}/questions`, { as: 'ada' });
+  await expect.poll(async () => (await list()).body.items, { timeout: 60_000 }).toHaveLength(1);
+  await server.drain();
+  const { code, stdout, stderr } = await running;
+  expect({ code, stderr }).toEqual({ code: 0, stderr: '1. Read deployment/shop/cart\n2. Answer\n' });
+  for (const part of ['It runs out of memory. [1]', 'OOMKilled', 'Proposed for approval'])
+    expect(stdout).toContain(part);
+});

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { diagnoseIncident } from '../../../tools/incidents/dataset.ts';
+import { type Degradation, degradations } from '../../../tools/incidents/degradations.ts';
+import { scoreIncident } from '../../../tools/incidents/score.ts';
+import { scoreDegraded } from '../../../tools/incidents/score-degraded.ts';
+
+// A sample. `npm run score:diagnosis -- --degraded` covers every incident.
+test.for([
+  '054-quota-blocks-rollout',
+  '058-catalog-healthy-rollout',
+  '046-database-oom-cascade',
+  '101-static-volume-is-too-small',
+  '103-pvc-quota-exhausted',
+  '124-workers-being-scaled-up',
+])('%s keeps the guarantees with degraded evidence', async (name) => {
+  const { incident, diagnosis } = await diagnoseIncident(name);
+  const complete = scoreIncident(name, incident, diagnosis);
+  for (const degradation of Object.keys(degradations) as Degradation[])
+    expect(await scoreDegraded(complete, degradation)).toMatchObject({
+      degradation,
+      violations: [],
+      falseHealthy: false,
+    });
+});

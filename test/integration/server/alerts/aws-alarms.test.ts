@@ -1,0 +1,439 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
+import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
+import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import type { EvidenceScope, Ports } from '../../../../src/core/ports.ts';
+import { createLocalClusters } from '../../../../src/runtime/local/clusters.ts';
+import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
+import { account, type FakeAccount, region, startFakeAws } from '../../../support/fakes/fake-aws.ts';
+import { answerWith, buildFinding, scriptAgent } from '../../../support/llm/agent-script.ts';
+import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
+import { buildLogStore } from '../../../support/llm/source-clients.ts';
+import { startTestServer } from '../../../support/server/http.ts';
+import { findEndedIncident, findPendingApproval, webhookSecret } from '../../../support/server/test-server.ts';
+
+/** Twenty minutes before the test server's clock starts, in epoch seconds. */
+const changedAt = Date.parse('2026-03-01T07:41:00Z') / 1000;
+
+interface Scenario extends FakeAccount {
+  /** Undefined for a composite alarm. */
+  alarm: { namespace: string; name: string; dimensions: object } | undefined;
+}
+
+/** Starts a server that has no cluster, and sends it the scenario's alarm. */
+async function start(
+  scenario: Scenario,
+  { actions = AwsActionId.options, from = { account, region }, overrides = {} as Partial<Ports>, hasAlarm = true } = {},
+) {
+  const { calls, connection } = await startFakeAws(scenario);
+  const aws = createAws({ regions: [region], actions, connect: async () => connection });
+  const server = await startTestServer({
+    config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 900 } }),
+    wrapPorts: (ports) => ({ ...ports, aws, clusters: createLocalClusters(undefined, []), ...overrides }),
+  });
+  const sendAlarm = (value: string) =>
+    server.send('POST', '/webhooks/cloudwatch/cloudwatch', {
+      headers: { 'x-mendgate-key': webhookSecret },
+      body: {
+        ...from,
+        source: 'aws.cloudwatch',
+        'detail-type': 'CloudWatch Alarm State Change',
+        resources: [`arn:aws:cloudwatch:${from.region}:${from.account}:alarm:orders`],
+        detail: {
+          alarmName: 'orders',
+          state: { value, timestamp: server.now() },
+          configuration: scenario.alarm
+            ? { metrics: [{ metricStat: { metric: scenario.alarm } }] }
+            : { alarmRule: 'ALARM(nested)' },
+        },
+      },
+    });
+  if (hasAlarm) expect((await sendAlarm('ALARM')).status).toBe(202);
+  const finish = () => server.until('the incident to end', () => findEndedIncident(server));
+  const listInputs = (name: string) => calls.filter(({ operation }) => operation === name).map(({ input }) => input);
+  async function approve(beforeApproval = () => {}) {
+    const request = await server.until('an approval request', async () => {
+      expect((await findEndedIncident(server))?.reason).toBeUndefined();
+      return findPendingApproval(server);
+    });
+    const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+    beforeApproval();
+    // A plan with high risk needs two approvers.
+    for (const as of ['ada', 'bob'] as const)
+      await server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash } });
+    server.advance(1);
+    await server.drain();
+    expect((await findPendingApproval(server))?.id).not.toBe(request.id);
+    return (body as ApprovalDetails).plan;
+  }
+  return { ...server, calls, listInputs, sendAlarm, finish, approve };
+}
+
+function createDatabase(metric = 'FreeStorageSpace') {
+  const instance = {
+    DBInstanceArn: `arn:aws:rds:${region}:${account}:db:orders`,
+    DbiResourceId: 'db-1',
+    DBInstanceStatus: 'available',
+    DBInstanceClass: 'db.m6g.large',
+    Engine: 'postgres',
+    AllocatedStorage: 90,
+    EnabledCloudwatchLogsExports: { member: 'postgresql' },
+  };
+  const message = 'ERROR: autovacuum stalled on postgres://app:Zq81xLw0pTv4@replica/orders';
+  const toTrailEvent = (EventName: string, service: string) => ({
+    EventName,
+    EventTime: changedAt,
+    Username: 'dana',
+    CloudTrailEvent: JSON.stringify({
+      eventSource: `${service}.amazonaws.com`,
+      requestParameters: { note: 'Zq81xLw0pTv4' },
+    }),
+  });
+  const scenario: Scenario = {
+    alarm: { namespace: 'AWS/RDS', name: metric, dimensions: { DBInstanceIdentifier: 'orders' } },
+    metric: (name) => (name === 'FreeStorageSpace' ? (instance.AllocatedStorage - 88) * 2 ** 30 : 7),
+    operations: {
+      DescribeDBInstances: () => ({ DBInstances: { DBInstance: instance } }),
+      FilterLogEvents: () => ({ events: [{ timestamp: (changedAt + 900) * 1000, message }] }),
+      LookupEvents: () => ({
+        Events: [toTrailEvent('RebootDBInstance', 'rds'), toTrailEvent('DeleteTable', 'dynamodb')],
+      }),
+      ModifyDBInstance(input) {
+        instance.AllocatedStorage = Number(input.AllocatedStorage);
+        return 'drop';
+      },
+    },
+  };
+  return { ...scenario, instance };
+}
+
+test('an RDS storage alarm reaches a verified fix with one write, although its response is lost', async () => {
+  const server = await start(createDatabase());
+  const plan = await server.approve();
+  expect(plan).toMatchObject({
+    pattern: 'rds.storage-low',
+    steps: [{ effect: 'irreversible' }],
+    diff: expect.stringContaining('120'),
+  });
+  await server.sendAlarm('OK');
+  const { status, diagnosis } = await server.finish();
+  expect(status).toBe('recovered');
+  expect(server.listInputs('ModifyDBInstance')).toMatchObject([{ AllocatedStorage: '120', ApplyImmediately: 'true' }]);
+  expect(diagnosis?.evidenceGaps).toMatchObject([{ source: 'events of RDS DBInstance orders' }]);
+  expect(JSON.stringify(diagnosis)).toMatch(/RebootDBInstance by dana.*autovacuum stalled/);
+  expect(JSON.stringify(diagnosis)).not.toMatch(/Zq81xLw0pTv4|DeleteTable/);
+});
+
+test.each([
+  [{ account: '999988887777', region }, 'account 999988887777'],
+  [{ account, region: 'us-east-2' }, 'us-east-2'],
+])('an alarm from %o reads no resource here', async (from, reason) => {
+  const server = await start(createDatabase(), { from });
+  expect(await server.finish()).toMatchObject({ status: 'escalated', reason: expect.stringContaining(reason) });
+  expect(server.calls.filter(({ operation }) => operation !== 'GetCallerIdentity')).toEqual([]);
+});
+
+test('an action that is not enabled is offered as a command', async () => {
+  const { diagnosis } = await (await start(createDatabase(), { actions: ['ecs.scale'] })).finish();
+  expect(diagnosis?.findings[0]?.actions).toContainEqual(
+    expect.objectContaining({ executable: false, message: expect.stringContaining('--allocated-storage 120') }),
+  );
+});
+
+test.each([{ DbiResourceId: 'db-2' }, { PendingModifiedValues: { EngineVersion: '17' } }, { AllocatedStorage: 500 }])(
+  'nothing is written if the instance changes to %o before approval',
+  async (change) => {
+    const database = createDatabase();
+    const server = await start(database);
+    await server.approve(() => void Object.assign(database.instance, change));
+    await server.until('an outcome', async () => (await findEndedIncident(server)) ?? findPendingApproval(server));
+    expect(server.listInputs('ModifyDBInstance')).toEqual([]);
+  },
+);
+
+test('the agent investigates an alarm that rules do not explain, and reads only its resources', async () => {
+  const kind = awsKinds.database;
+  const names = ['orders', 'payroll'];
+  const model = await startScriptedServer(
+    scriptAgent(
+      names.map((name) => ({ tool: 'aws', read: 'metrics', kind, name, filter: 'ReadIOPS' })),
+      (input) =>
+        answerWith(
+          ...names.map((name) =>
+            buildFinding(input, { object: { kind, namespace: null, name } }, 'Sum of ReadIOPS: 7'),
+          ),
+        ),
+    ),
+  );
+  onTestFinished(model.close);
+  const server = await start(createDatabase('CPUUtilization'), { overrides: { llm: createLocalLlm(model.env) } });
+  const { diagnosis } = await server.finish();
+  expect(diagnosis?.findings).toMatchObject([
+    { origin: 'llm', object: { name: 'orders', account, region }, actions: [] },
+  ]);
+  expect(JSON.stringify(server.calls)).not.toContain('payroll');
+  expect(JSON.stringify(model.requests)).not.toContain('Zq81xLw0pTv4');
+});
+
+test("the agent reads the evidence sources of an alarm's account, and a finding can rest on them", async () => {
+  const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
+  const text = 'LOG: checkpoints are occurring too frequently';
+  const model = await startScriptedServer(
+    scriptAgent([{ tool: 'stored_logs' }], (input) => answerWith(buildFinding(input, { object, actions: [] }, text))),
+  );
+  onTestFinished(model.close);
+  const store = buildLogStore([{ text, namespace: undefined, pod: undefined }]);
+  const open = async ({ aws }: EvidenceScope) => (aws?.account === account && aws.region === region ? [store] : []);
+  const overrides = { llm: createLocalLlm(model.env), evidence: { open } };
+  const { diagnosis } = await (await start(createDatabase('CPUUtilization'), { overrides })).finish();
+  expect(diagnosis?.findings).toMatchObject([{ origin: 'llm', evidence: [{ from: 'stored logs from logs' }] }]);
+});
+
+test.each([
+  { errors: 0, status: 'recovered', versions: ['1'] },
+  { errors: 50, status: 'escalated', versions: ['1', '2'] },
+])('a Lambda alias rollback that leaves $errors errors ends $status', async ({ errors, status, versions }) => {
+  const alias = { Name: 'live', FunctionVersion: '2', RevisionId: 'r1' };
+  const update = 'PUT /functions/orders/aliases/live';
+  const server = await start({
+    alarm: { namespace: 'AWS/Lambda', name: 'Errors', dimensions: { FunctionName: 'orders' } },
+    metric(name, time, { ExecutedVersion }) {
+      if (ExecutedVersion !== (time < changedAt ? '1' : alias.FunctionVersion)) return undefined;
+      if (name === 'Invocations' || ExecutedVersion === '2') return 100;
+      return time < changedAt ? 0 : errors;
+    },
+    operations: {
+      'GET /functions/orders/configuration': () => ({
+        FunctionArn: `arn:aws:lambda:${region}:${account}:function:orders`,
+        State: 'Active',
+        Timeout: 3,
+        MemorySize: 128,
+      }),
+      'GET /functions/orders/aliases': () => ({ Aliases: [alias] }),
+      [update]: (input) => Object.assign(alias, input),
+    },
+  });
+  await server.approve();
+  if (errors === 0) await server.sendAlarm('OK');
+  expect((await server.finish()).status).toBe(status);
+  expect(server.listInputs(update)).toEqual(versions.map((FunctionVersion) => ({ FunctionVersion, RevisionId: 'r1' })));
+});
+
+test.each([false, true])('a redrive is sent once (response lost: %s)', async (isLost) => {
+  let deadLetters = 40;
+  const server = await start({
+    alarm: { namespace: 'AWS/SQS', name: 'ApproximateNumberOfMessagesVisible', dimensions: { QueueName: 'dlq' } },
+    metric: (name, time, { QueueName }) =>
+      QueueName === 'dlq'
+        ? deadLetters
+        : { NumberOfMessagesReceived: 600, NumberOfMessagesDeleted: time < changedAt ? 0 : 600 }[name],
+    operations: {
+      GetQueueUrl: ({ QueueName }) => ({ QueueUrl: QueueName }),
+      GetQueueAttributes: ({ QueueUrl }) => ({
+        Attributes: {
+          ApproximateNumberOfMessages: QueueUrl === 'dlq' ? `${deadLetters}` : '0',
+          ApproximateNumberOfMessagesNotVisible: '0',
+        },
+      }),
+      ListDeadLetterSourceQueues: ({ QueueUrl }) => ({ queueUrls: QueueUrl === 'dlq' ? ['orders'] : [] }),
+      ListMessageMoveTasks: () => ({}),
+      StartMessageMoveTask() {
+        deadLetters = 0;
+        return isLost ? 'drop' : {};
+      },
+    },
+  });
+  await server.approve();
+  await server.sendAlarm('OK');
+  const outcome = await server.until(
+    'an outcome',
+    async () => (await findEndedIncident(server)) ?? findPendingApproval(server),
+  );
+  expect(outcome.status === 'recovered').toBe(!isLost);
+  expect(server.listInputs('StartMessageMoveTask')).toEqual([
+    { SourceArn: `arn:aws:sqs:${region}:${account}:dlq`, MaxNumberOfMessagesPerSecond: 5 },
+  ]);
+});
+
+test('an alarm on the Auto Scaling group of a shrunken node group restores its size through EKS', async () => {
+  const scalingConfig = { minSize: 0, maxSize: 2, desiredSize: 1 };
+  const describeGroup = () => ({
+    AutoScalingGroupARN: `arn:aws:autoscaling:${region}:${account}:autoScalingGroup:1`,
+    MinSize: 0,
+    MaxSize: scalingConfig.maxSize,
+    DesiredCapacity: scalingConfig.desiredSize,
+    Instances: {
+      member: Array(scalingConfig.desiredSize).fill({ LifecycleState: 'InService', HealthStatus: 'Healthy' }),
+    },
+    Tags: {
+      member: [
+        { Key: 'eks:cluster-name', Value: 'prod' },
+        { Key: 'eks:nodegroup-name', Value: 'main' },
+      ],
+    },
+  });
+  const server = await start({
+    alarm: { namespace: 'AWS/EC2', name: 'CPUUtilization', dimensions: { AutoScalingGroupName: 'eks-main' } },
+    metric(name, time) {
+      const size = time < changedAt ? 3 : scalingConfig.desiredSize;
+      return name === 'CPUUtilization' ? 99 / size : size;
+    },
+    operations: {
+      DescribeAutoScalingGroups: () => ({ AutoScalingGroups: { member: describeGroup() } }),
+      'GET /clusters/prod/node-groups/main': () => ({
+        nodegroup: {
+          nodegroupArn: `arn:aws:eks:${region}:${account}:nodegroup/prod/main/1`,
+          status: 'ACTIVE',
+          scalingConfig,
+          resources: { autoScalingGroups: [{ name: 'eks-main' }] },
+        },
+      }),
+      'POST /clusters/prod/node-groups/main/update-config': (input) =>
+        Object.assign(scalingConfig, input.scalingConfig),
+    },
+  });
+  await server.approve();
+  await server.sendAlarm('OK');
+  expect((await server.finish()).status).toBe('recovered');
+  expect(scalingConfig).toEqual({ minSize: 0, maxSize: 3, desiredSize: 3 });
+});
+
+test('a composite alarm is followed to the resources of its firing children', async () => {
+  const database = createDatabase();
+  const firing = (AlarmName: string) => ({ AlarmName, StateValue: 'ALARM' });
+  const disk = {
+    ...firing('disk'),
+    Namespace: 'AWS/RDS',
+    MetricName: 'FreeStorageSpace',
+    Dimensions: [{ Name: 'DBInstanceIdentifier', Value: 'orders' }],
+  };
+  const table = { ...firing('table'), Namespace: 'AWS/DynamoDB', MetricName: 'ThrottledRequests' };
+  const responses: Record<string, object> = {
+    orders: { CompositeAlarms: [firing('orders')] },
+    'children of orders': {
+      CompositeAlarms: [firing('nested')],
+      MetricAlarms: [{ AlarmName: 'quiet', StateValue: 'OK' }],
+    },
+    nested: { CompositeAlarms: [firing('nested')] },
+    'children of nested': { CompositeAlarms: [firing('orders')], MetricAlarms: [firing('disk'), firing('table')] },
+    disk: { MetricAlarms: [disk] },
+    table: { MetricAlarms: [table] },
+  };
+  database.operations.DescribeAlarms = (input) =>
+    responses[String(input.AlarmNames ?? `children of ${input.ChildrenOfAlarmName}`)] ?? {};
+  const server = await start({ ...database, alarm: undefined });
+  expect((await server.approve()).pattern).toBe('rds.storage-low');
+  await server.sendAlarm('OK');
+  const { status, diagnosis } = await server.finish();
+  expect(status).toBe('recovered');
+  expect(diagnosis?.evidenceGaps.map(({ source }) => source)).toContain('alarm table');
+  expect(JSON.stringify(server.calls)).not.toContain('quiet');
+});
+
+test('an empty target group is followed to the ECS service behind it', async () => {
+  const TargetGroup = 'targetgroup/web/1';
+  const targetGroupArn = `arn:aws:elasticloadbalancing:${region}:${account}:${TargetGroup}`;
+  let count = 0;
+  const describeService = (serviceName: string) => ({
+    serviceName,
+    serviceArn: `arn:aws:ecs:${region}:${account}:service/prod/${serviceName}`,
+    status: 'ACTIVE',
+    createdAt: changedAt,
+    desiredCount: count,
+    runningCount: count,
+    loadBalancers: serviceName === 'web' ? [{ targetGroupArn }] : [],
+  });
+  const server = await start({
+    alarm: {
+      namespace: 'AWS/ApplicationELB',
+      name: 'HealthyHostCount',
+      dimensions: { TargetGroup, LoadBalancer: 'app/web/1' },
+    },
+    metric: (_, time) => (time < changedAt ? 2 : count),
+    operations: {
+      DescribeTargetGroups: () => ({ TargetGroups: { member: { HealthCheckProtocol: 'HTTP' } } }),
+      DescribeTargetHealth: () => ({}),
+      ListClusters: () => ({ clusterArns: [`arn:aws:ecs:${region}:${account}:cluster/prod`] }),
+      ListServices: () => ({ serviceArns: ['batch', 'web'] }),
+      ListTasks: () => ({}),
+      DescribeServices: ({ services }) => ({ services: (services as string[]).map(describeService) }),
+      UpdateService({ desiredCount }) {
+        count = Number(desiredCount);
+        return {};
+      },
+    },
+  });
+  expect(await server.approve()).toMatchObject({ pattern: 'ecs.scaled-to-zero', target: { name: 'web' } });
+  await server.sendAlarm('OK');
+  expect(await server.finish()).toMatchObject({ status: 'recovered' });
+  expect(count).toBe(2);
+});
+
+test.each(['diagnosed', 'submitted'])('a %s plan runs with an edit that the guardrails allow', async (origin) => {
+  const hasAlarm = origin === 'diagnosed';
+  const server = await start(createDatabase(), { hasAlarm });
+  const post = async (path: string, body: object) => {
+    server.advance(1);
+    const { status, bytes } = await server.send('POST', `/api/v1/${path}`, { as: 'owner', body });
+    expect(status, bytes.toString()).toBeLessThan(300);
+  };
+  const target = { kind: 'AWS::RDS::DBInstance', name: 'orders', region, account };
+  const proposal = {
+    action: 'rds.grow-storage',
+    target,
+    params: { storageGiB: 120 },
+    cause: 'rds.storage-low',
+    reason: 'Full',
+  };
+  if (!hasAlarm) await post('proposals', { proposals: [proposal] });
+  for (const storageGiB of [130, 60_000]) {
+    const request = await server.until('an approval request', () => findPendingApproval(server));
+    await post(`approvals/${formatApprovalName(request)}/edit`, { planHash: request.planHash, params: { storageGiB } });
+  }
+  await server.approve();
+  if (hasAlarm) await server.sendAlarm('OK');
+  expect(await server.finish()).toMatchObject({ status: 'recovered' });
+  expect(server.listInputs('ModifyDBInstance')).toMatchObject([{ AllocatedStorage: '130' }]);
+});
+
+test.each([
+  ['is back above its threshold', 12 * 2 ** 30, 'recovered', /the query of the alert "orders" no longer violates/],
+  ['stays below its threshold', 2 ** 30, 'escalated', /still returns 1070000000/],
+  ['is no longer reported', undefined, 'escalated', /returns no data/],
+])("verifies a fix with the alarm's own metric, which %s", async (_, valueAfter, status, reason) => {
+  const database = createDatabase();
+  const alarm = { Namespace: 'Shop', MetricName: 'Headroom', Statistic: 'Minimum', Period: 60, StateValue: 'ALARM' };
+  database.operations.DescribeAlarms = () => ({
+    MetricAlarms: [{ ...alarm, ComparisonOperator: 'LessThanThreshold', Threshold: 5 * 2 ** 30 }],
+  });
+  const getHeadroom = (time: number) =>
+    database.instance.AllocatedStorage > 90 ? valueAfter : (time < changedAt ? 9 : 2) * 2 ** 30;
+  const server = await start({
+    ...database,
+    metric: (name, time, dimensions) =>
+      name === 'Headroom' ? getHeadroom(time) : database.metric(name, time, dimensions),
+  });
+  await server.approve();
+  await server.sendAlarm('OK');
+  const incident = await server.finish();
+  const { body } = await server.send('GET', `/api/v1/incidents/${incident.id}`, { as: 'ada' });
+  expect(body).toMatchObject({
+    incident: { status },
+    remediations: [{ reason: expect.stringMatching(reason) }],
+    evidence: [
+      {
+        alertQueries: [
+          {
+            result: {
+              rule: { measures: [{ query: 'Minimum of Shop Headroom', threshold: { operator: '<' } }] },
+              violation: { from: '2026-03-01T07:42:00.000Z' },
+              link: 'https://console.aws.amazon.com/cloudwatch/home?region=eu-west-1#alarmsV2:alarm/orders',
+            },
+          },
+        ],
+      },
+    ],
+  });
+});

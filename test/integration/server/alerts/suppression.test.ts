@@ -1,0 +1,81 @@
+import { expect, test } from 'vitest';
+import scalingAlarm from '../../../fixtures/target-tracking-alarm.json' with { type: 'json' };
+import { expectProblem } from '../../../support/server/http.ts';
+import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
+import { webhookSecret } from '../../../support/server/test-server.ts';
+
+test('lists an alarm that only drives scaling instead of opening an incident', async () => {
+  const server = await startLifecycleServer();
+  await server.deliver(scalingAlarm, {
+    path: '/webhooks/cloudwatch/cloudwatch',
+    headers: { 'x-mendgate-key': webhookSecret },
+  });
+  await server.pass(120);
+  expect(await server.incidents()).toEqual([]);
+  expect((await server.get('suppressed-alerts?q=scaling')).items).toMatchObject([{ kind: 'filter', count: 1 }]);
+  await server.pass(7 * 86_400);
+  expect((await server.get('suppressed-alerts')).items).toEqual([]);
+});
+
+test('holds silenced alerts, and releases those that still fire when the silence ends', async () => {
+  const server = await startLifecycleServer();
+  const silence = (match: object) =>
+    server.send('POST', '/api/v1/silences', {
+      as: 'ada',
+      body: { match, comment: 'load test', durationSeconds: 3600 },
+    });
+  for (const match of [{}, { title: '*' }]) expectProblem(await silence(match), 400, 'InvalidInput');
+  await server.fire(cart);
+  const { body } = await silence({ cluster: 'demo', namespace: '*p*' });
+  await server.resolve(cart);
+  await server.fire(unexplained);
+  await server.fire({ ...cart, alertname: 'Brief' });
+  await server.pass(120);
+  expect(await server.incident()).toMatchObject({ status: 'closed', alerts: 1 });
+  expect((await server.get('suppressed-alerts?q=billing&limit=1')).items).toMatchObject([
+    { reason: 'Silenced by ada: load test' },
+  ]);
+
+  await server.send('DELETE', `/api/v1/silences/${body.id}`, { as: 'ada' });
+  await server.resolve({ ...cart, alertname: 'Brief' });
+  await server.pass(60);
+  expect((await server.get('incidents?status=active')).items).toMatchObject([{ title: 'HighErrorRate' }]);
+});
+
+test('suppresses alerts during a maintenance window, apart from its exceptions', async () => {
+  const window = {
+    name: 'Patching',
+    days: [0],
+    from: '08:00',
+    to: '08:30',
+    match: { cluster: 'demo' },
+    except: [{ severity: 'critical' }],
+  };
+  const server = await startLifecycleServer({
+    config: (config) => ({ ...config, suppression: { ...config.suppression, maintenanceWindows: [window] } }),
+  });
+  await server.fire(unexplained);
+  await server.fire({ ...unexplained, severity: 'critical' });
+  expect((await server.incident()).alerts).toBe(1);
+  await server.pass(1800);
+  expect((await server.incident()).alerts).toBe(2);
+});
+
+test('counts a heartbeat, escalates once when it stops and closes when it resumes', async () => {
+  const server = await startLifecycleServer();
+  const watchdog = { alertname: 'Watchdog' };
+  for (let repeat = 0; repeat < 3; repeat++) {
+    await server.fire(watchdog);
+    await server.pass(12 * 3600);
+  }
+  expect(await server.incidents()).toEqual([]);
+  expect((await server.get('suppressed-alerts')).items).toMatchObject([{ kind: 'heartbeat', count: 3 }]);
+  await server.pass(3600);
+  await server.pass(3600);
+  expect(await server.incident()).toMatchObject({ status: 'escalated', title: 'Heartbeat Watchdog has stopped' });
+  await server.fire(watchdog);
+  await server.pass(60);
+  await server.resolve(watchdog);
+  await server.pass(300);
+  expect(server.announced()).toEqual(['Escalated', 'Closed', 'Escalated']);
+});

@@ -1,0 +1,216 @@
+import { expect, test } from 'vitest';
+import { scenarios } from '../../../../src/adapters/demo/index.ts';
+import { ReplayPage, Simulation } from '../../../../src/contracts/api/policy.ts';
+import { runReplay } from '../../../../src/contracts/api/policy-replay.ts';
+import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
+import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
+import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
+import { prepareStart } from '../../../../src/core/policy/limits.ts';
+import { mendgate } from '../../../support/process/run-cli.ts';
+import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
+import { expectProblem } from '../../../support/server/http.ts';
+import { editUser } from '../../../support/server/sign-in.ts';
+import { tenant, tokenFor } from '../../../support/server/test-server.ts';
+
+const automatic = { conditions: [], order: [], defaultBand: 'AUTO' };
+const only = (when: string) => ({ conditions: [{ id: 'a', band: 'AUTO', when }], order: ['a'] });
+const always = { name: 'launch', timeZone: 'UTC', start: '2000-01-01T00:00', end: '2099-01-01T00:00' };
+
+async function start() {
+  const server = await startRunbookServer();
+  const { settings } = server.ports;
+  const policy = (await settings.read(tenant, 'policy')).value;
+  return {
+    ...server,
+    policy,
+    async save(changes: object, name: 'policy' | 'workflow' = 'policy') {
+      const { value, stamp } = await settings.read(tenant, name);
+      const headers = { 'if-match': `"${stamp.version}"` };
+      return server.send('PUT', `/api/v1/settings/${name}`, { as: 'owner', body: { ...value, ...changes }, headers });
+    },
+    async simulate(changes: Partial<Policy>, at?: string) {
+      const alert = { title: 'Slow', cluster: 'prod', namespace: 'shop' };
+      const body = { alert, plan: { risk: 'low', replicas: 3 }, policy: { ...policy, ...automatic, ...changes }, at };
+      return Simulation.parse(await server.call('POST', 'settings/policy/simulations', body)).outcomes[0];
+    },
+    async alertTwice() {
+      const other = { ...scenarios['demo-memory'], namespace: 'outlet' };
+      server.demo.seed(other);
+      await server.deliver(server.demo.buildAlert(other, server.now()));
+      await server.deliver(server.alertPayload());
+    },
+    waitFor: (name: string, index = 0) =>
+      server.until(name, async () => server.published.filter(({ event }) => event === name)[index]),
+  };
+}
+
+test('a typo or an unreachable quorum is refused with the reason', async () => {
+  const server = await start();
+  const mistakes: [object, RegExp][] = [
+    [only("plan.rsik == 'low'"), /conditions.0.when: .*rsik/],
+    [only("'hihg' != plan.risk"), /never "hihg"/],
+    [only("plan.action in ['workload.restrat']"), /closest is "workload.restart"/],
+    [only("plan.cause == 'oom'"), /never "oom"/],
+    [only("plan.risk <= 'medium'"), /alphabetically/],
+    [only("target.namespace == 'prod-*'"), /literally/],
+    [only("plan.workloads == '1'"), /int == string/],
+    [only('plan.risk'), /true or false/],
+    [only("target.namespace.matches('(')"), /missing closing/],
+    [{ limits: [{ name: 'a' }] }, /limits.0: set max/],
+    [{ limits: [{ name: 'a', maxReplicas: 1, when: 'prod' }] }, /limits.0.when: .*prod/],
+    [{ freezes: [{ ...always, timeZone: 'Europe/Berln' }] }, /IANA/],
+    [{ freezes: [{ ...always, end: '2027-02-30T00:00' }] }, /local time/],
+    [{ freezes: [{ ...always, end: always.start }] }, /after start/],
+  ];
+  for (const [changes, reason] of mistakes)
+    expect.soft(expectProblem(await server.save(changes), 400, 'InvalidInput').detail).toMatch(reason);
+  const quorum = await server.save({ approvals: { low: 1, medium: 1, high: 9, critical: 2 } }, 'workflow');
+  expect(quorum.body.detail).toContain('approvals.high: 9 approvals are required');
+});
+
+test('a simulation applies conditions, limits and freezes, fails closed and stores nothing', async () => {
+  const server = await start();
+  const before = server.rowCounts();
+  const failing = '1 / (plan.workloads - 1) > 0';
+  const cases: [Partial<Policy>, string][] = [
+    [{ ...only("target.cluster.matches('^pr') && plan.confidence < 1"), defaultBand: 'REVIEW' }, 'allow'],
+    [only(failing), 'refuse'],
+    [{ limits: [{ name: 'a', maxReplicas: 3 }] }, 'allow'],
+    [{ limits: [{ name: 'a', maxReplicas: 2 }] }, 'refuse'],
+    [{ limits: [{ name: 'a', maxReplicas: 2, when: "target.namespace == 'db'" }] }, 'allow'],
+    [{ freezes: [{ ...always, when: failing }] }, 'frozen'],
+    [{ freezes: [{ ...always, allowApproved: true }] }, 'needs_approval'],
+    [{ freezes: [{ ...always, name: 'soft', allowApproved: true }, always] }, 'frozen'],
+  ];
+  for (const [changes, verdict] of cases)
+    expect((await server.simulate(changes))?.verdict, JSON.stringify(changes)).toBe(verdict);
+
+  // Clocks go forward in the first night and back in the second.
+  const freezes = [{ name: 'night', timeZone: 'America/New_York', weekly: { days: [6], from: '22:00', to: '06:00' } }];
+  for (const time of ['03-14T03:00', '03-14T05:00', '03-14T09:59', '11-07T02:00', '11-07T10:59'])
+    expect((await server.simulate({ freezes }, `2027-${time}:00Z`))?.verdict, time).toBe('frozen');
+  for (const time of ['03-14T02:59', '03-14T10:00', '11-07T01:59', '11-07T11:00'])
+    expect((await server.simulate({ freezes }, `2027-${time}:00Z`))?.verdict, time).toBe('allow');
+  expect(server.rowCounts()).toEqual(before);
+});
+
+test('a freeze suspends auto-approval, and holds the approved plan until it ends', async () => {
+  const server = await start();
+  const end = addSeconds(server.now(), 240).slice(0, 16);
+  await server.save({ ...automatic, freezes: [{ ...always, end }] });
+  const request = await server.openApprovalRequest();
+  expect(JSON.stringify(await server.call('GET', 'approvals'))).toContain('cannot start while freeze');
+  await server.answer(request);
+  await server.waitFor('execution_blocked');
+  expect((await server.waitFor('execution_started')).at >= end).toBe(true);
+});
+
+test.for([{ freezes: [always] }, { limits: [{ name: 'launch', maxWorkloads: 0 }] }])(
+  'a plan does not run if %j is added while it waits for approval',
+  async (changes) => {
+    const server = await start();
+    const request = await server.openApprovalRequest();
+    await server.save(changes);
+    await server.answer(request);
+    await server.drain();
+    server.advance(86_400);
+    await server.waitFor('remediation_closed');
+    const { remediations } = await loadIncidentDetails(server.ports.store, await server.incident());
+    expect(remediations).toMatchObject([{ outcome: 'refused', reason: expect.stringContaining('"launch"') }]);
+    expect(server.appliedCount()).toBe(0);
+  },
+);
+
+test('a freeze stops a runbook that is waiting at a checkpoint before its first change', async () => {
+  const server = await start();
+  const api = await startApi(() => ({}));
+  await server.connect(api.spec);
+  const steps = [
+    { name: 'Look', http: { url: '/status' } },
+    { name: 'Fix', checkpoint: true, http: { method: 'POST', url: '/fix' } },
+  ];
+  await server.activate(JSON.stringify({ name: 'fix', title: 'Fix', connection: 'main', steps }));
+  await server.call('POST', 'executions', { runbook: 'fix' });
+  await server.answer(await server.nextRequest());
+  await server.nextRequest();
+  await server.save({ freezes: [always] });
+  await server.finish('refused');
+  expect(api.listWrites()).toEqual([]);
+});
+
+test('an hourly limit delays the second plan, and only one of many racing plans gets the last start', async () => {
+  const server = await start();
+  const policy = { ...server.policy, ...automatic, limits: [{ name: 'all', maxExecutionsPerHour: 1 }] };
+  await server.save(policy);
+  await server.alertTwice();
+  const first = await server.waitFor('execution_started');
+  await server.waitFor('remediation_closed');
+  server.advance(3500 - secondsBetween(first.at, server.now()));
+  const second = await server.waitFor('execution_started', 1);
+  expect(secondsBetween(first.at, second.at)).toBeGreaterThanOrEqual(3600);
+
+  const { store } = server.ports;
+  const plan = { risk: 'low', action: '', cause: '', confidence: 1, workloads: 1 } as const;
+  const facts = { ...plan, severity: 'low', demo: false, hasRollback: true, dryRunPassed: true } as const;
+  const context = { policy, facts, now: addSeconds(server.now(), 3600) };
+  const racing = await Promise.all(['a', 'b', 'c'].map((id) => prepareStart(store, { tenant, id }, context)));
+  const results = await Promise.all(
+    racing.map(async (item) => 'writes' in item && (await store.write(item.writes)).ok),
+  );
+  expect(results.filter(Boolean)).toHaveLength(1);
+});
+
+test('a replay reports changes across pages, and the CLI prints replays and simulations', async () => {
+  const server = await start();
+  await server.alertTwice();
+  await server.waitFor('approval_requested', 1);
+  const progress: number[] = [];
+  const limits = [{ name: 'all', maxExecutionsPerHour: 1 }];
+  const report = await runReplay(
+    { ...server.policy, ...only('false'), defaultBand: 'AUTO', limits },
+    {
+      maxIncidents: 2,
+      fetchPage: async (body) =>
+        ReplayPage.parse(await server.call('POST', 'settings/policy/replays', { ...body, limit: 1 })),
+      onProgress: (done) => progress.push(done),
+    },
+  );
+  expect(progress).toEqual([1, 2]);
+  expect(report).toMatchObject({
+    plans: 2,
+    newlyAutoApproved: 2,
+    unusedConditions: ['a'],
+    hourlyLimits: [{ peak: 2 }],
+  });
+
+  await server.save(automatic);
+  const run = (...args: string[]) =>
+    mendgate('--server', server.address, '--token', tokenFor('owner'), 'config', 'policy', ...args);
+  expect((await run('replay', 'layers/default-config/policy.json')).stdout).toMatch(
+    /2 of 2 plans.*Auto-approved.*Needs approval/s,
+  );
+  expect((await run('simulate', 'Slow', '--action', 'workload.restart', '--replicas', '2')).stdout).toContain(
+    'Auto-approved (AUTO)',
+  );
+});
+
+test('a plan that a freeze holds does not run once its approver is removed', async () => {
+  const server = await start();
+  await server.save({ freezes: [{ ...always, end: addSeconds(server.now(), 240).slice(0, 16) }] });
+  const request = await server.openApprovalRequest();
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  await server.waitFor('execution_blocked');
+  await editUser(server, 'ada', { roles: [] });
+  await server.waitFor('remediation_closed');
+  expect(server.appliedCount()).toBe(0);
+});
+
+test('a single owner can save the workflow with its quorum unchanged, and requests warn of it', async () => {
+  const server = await start();
+  await server.save({ approvals: { low: 1, medium: 2, high: 2, critical: 2 } }, 'workflow');
+  for (const id of ['ada', 'bob']) await editUser(server, id, { roles: [] });
+  expect((await server.save({ maxAttempts: 2 }, 'workflow')).status).toBe(200);
+  await server.openApprovalRequest();
+  const { bytes } = await server.send('GET', '/api/v1/approvals', { as: 'owner' });
+  expect(bytes.toString()).toContain('This plan needs 2 approvals, but only 1 can be given');
+});

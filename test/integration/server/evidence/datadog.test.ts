@@ -1,0 +1,86 @@
+// Every pod is ready and the cluster has no metrics of its own, so only Datadog can explain the alert.
+import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { addSeconds, toMillis } from '../../../../src/contracts/common/time.ts';
+import type { Ports } from '../../../../src/core/ports.ts';
+import { credential, type Organization, startFakeDatadog } from '../../../support/fakes/fake-datadog.ts';
+import { startTestServer } from '../../../support/server/http.ts';
+import { administer } from '../../../support/server/tenancy.ts';
+import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+
+const latencyQuery = 'p90:trace.http.request{env:live} by {service}';
+
+const withoutSignals = (ports: Ports): Ports => ({
+  ...ports,
+  clusters: {
+    async open(...args) {
+      const { signals: _, ...cluster } = await ports.clusters.open(...args);
+      return cluster;
+    },
+  },
+});
+
+/** For the last 15 minutes, `web` has been at its CPU limit and slow. */
+function buildOrganization(now: string): Organization {
+  const step = (before: number, after: number) => (seconds: number) =>
+    seconds < toMillis(now) / 1000 - 900 ? before : after;
+  const service = { env: 'live', service: 'storefront' };
+  const tags = { ...service, kube_cluster_name: 'eu', kube_namespace: 'shop', kube_deployment: 'web' };
+  return {
+    series: [
+      { metric: 'kubernetes.pods.running', tags, value: 2 },
+      { metric: 'kubernetes.cpu.usage.total', tags, value: step(400e6, 499e6) },
+      { metric: 'kubernetes.cpu.cfs.periods', tags, value: 10 },
+      { metric: 'kubernetes.cpu.cfs.throttled.periods', tags, value: step(0.2, 8.5) },
+      { metric: 'hits_per_second', tags: service, value: 40 },
+      { metric: 'latency_p90', tags: service, value: step(0.04, 1.2) },
+      { metric: 'trace.http.request', tags: service, value: step(0.04, 1.2) },
+    ],
+    calls: { storefront: ['cart'] },
+    events: [{ timestamp: addSeconds(now, -7200), tags, attributes: { title: 'Deployment web deployed' } }],
+    monitors: { 4711: { query: `avg(last_5m):${latencyQuery} > 0.5` } },
+  };
+}
+
+async function investigate(key: string) {
+  const server = await startTestServer({ scenario: 'demo-healthy', wrapPorts: withoutSignals });
+  const { url } = await startFakeDatadog(buildOrganization(server.now()));
+  await administer(server, 'PUT', '/evidence-sources/datadog', {
+    config: { type: 'datadog', site: 'datadoghq.eu', env: 'live', url },
+    credential: key,
+  });
+  const notification = {
+    title: '[Triggered on {service:storefront}] The storefront is slow',
+    alert_id: '4711',
+    alert_transition: 'Triggered',
+    tags: 'env:live,kube_namespace:shop,kube_deployment:web',
+  };
+  await server.deliver(notification, { path: '/webhooks/datadog/datadog' });
+  await server.until('a result', async () => (await findPendingApproval(server)) ?? findEndedIncident(server));
+  const details = await administer(server, 'GET', `/incidents/${(await server.incident()).id}`);
+  return { server, details: IncidentDetails.parse(details) };
+}
+
+test('a Datadog monitor leads to a diagnosis and a plan from Datadog alone', async () => {
+  const { server, details } = await investigate(credential);
+  const { diagnosis } = details.incident;
+  expect(diagnosis?.findings).toMatchObject([{ cause: { id: 'workload.cpu-throttled' }, object: { name: 'web' } }]);
+  expect(JSON.stringify(diagnosis?.findings)).toMatch(/p90 latency.*1200 ms/);
+  expect(diagnosis?.evidenceGaps).toEqual([]);
+  expect(details.evidence[0]?.alertQueries?.[0]?.result).toMatchObject({
+    rule: { measures: [{ query: latencyQuery, threshold: { operator: '>', value: 0.5 } }] },
+    violation: { value: expect.closeTo(1.2) },
+    link: expect.stringContaining('datadoghq.eu'),
+  });
+  expect(details.proposals[0]?.plan.title).toMatch(/CPU/i);
+  expect(details.changes?.items.map(({ message }) => message)).toContain('Deployment web deployed (env live)');
+  expect(JSON.stringify(details)).not.toContain(credential.split(':')[1]);
+  const tested = await server.send('POST', '/api/v1/evidence-tests/datadog', { as: 'owner' });
+  expect(tested.body).toMatchObject({ ok: true });
+});
+
+test('a revoked key is an evidence gap with its remedy, and the workload does not read as healthy', async () => {
+  const { details } = await investigate('revoked-api-key:revoked-application-key');
+  expect(details.incident).toMatchObject({ status: 'escalated', diagnosis: { healthy: false } });
+  expect(JSON.stringify(details.incident.diagnosis?.evidenceGaps)).toContain('timeseries_query');
+});

@@ -1,0 +1,102 @@
+import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import type { Change } from '../../../../src/contracts/changes/change.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import type { Ports, SignalQuery, SignalSource } from '../../../../src/core/ports.ts';
+import { addChannel, setUpSlack } from '../../../support/server/channels.ts';
+import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { addClient, administer, shop } from '../../../support/server/tenancy.ts';
+import { findEndedIncident } from '../../../support/server/test-server.ts';
+
+const change = (kind: string, name: string, minute: number, fields: Partial<Change> = {}): Change => ({
+  at: `2026-03-01T11:${minute}:00.000Z`,
+  object: { kind, namespace: 'shop', name },
+  message: 'changed',
+  ...fields,
+});
+const replicas = change('Deployment', 'cart', 10, {
+  diff: [{ path: ['spec', 'replicas'], before: 5, after: 2 }],
+  by: 'helm',
+  revision: 'Helm release shop, revision 12',
+  wasHealthy: true,
+});
+
+function startWithChanges(readChanges: (query: SignalQuery) => Change[]) {
+  const signals = { read: async (of, query) => (of === 'changes' ? readChanges(query) : undefined) } as SignalSource;
+  const wrapPorts = (ports: Ports): Ports => ({
+    ...ports,
+    clusters: { ...ports.clusters, open: async (...args) => ({ ...(await ports.clusters.open(...args)), signals }) },
+  });
+  return startTestServer({ usersWithEmail: ['ada'], wrapPorts });
+}
+
+async function readChanges(server: HttpTestServer) {
+  const { incident } = await server.openApprovalRequest();
+  await server.drain();
+  return IncidentDetails.parse(await administer(server, 'GET', `/incidents/${incident}`)).changes;
+}
+
+test('the incident and its notifications show the change to the failing workload before newer ones', async () => {
+  const others = [20, 21, 22, 23].map((minute) => change('ConfigMap', `flags-${minute}`, minute));
+  const server = await startWithChanges(() => [...others, replicas]);
+  const receiver = await setUpSlack(server);
+  await addChannel(server, 'teams', `${receiver.url}/teams`, { type: 'teams' });
+  const report = await readChanges(server);
+  expect(report?.items.map(({ object }) => object.name).slice(0, 3)).toEqual(['cart', 'flags-23', 'flags-22']);
+  expect(report?.items[0]).toMatchObject({
+    isInFinding: true,
+    fields: [{ name: 'spec.replicas', before: '5', after: '2' }],
+  });
+  const [email] = server.mailbox;
+  const sent = [email?.text, email?.html, ...['/chat.postMessage', '/teams'].map((path) => receiver.bodies(path)[0])];
+  for (const message of sent.map((item) => JSON.stringify(item))) {
+    expect(message).toContain(
+      'Deployment shop/cart: spec.replicas: 5 → 2 (2026-03-01 11:10:00 UTC, by helm, Helm release shop, revision 12, healthy before)',
+    );
+    expect(message).toContain('2 more changes.');
+    expect(message).not.toContain('flags-21');
+  }
+
+  await server.until('the escalation', () => findEndedIncident(server));
+  await server.drain();
+  const [mail, card] = [server.mailbox.at(-1)?.text, JSON.stringify(receiver.bodies('/teams').at(-1))];
+  for (const quoted of ['spec.replicas: 5 → 2', 'exit 137']) {
+    expect(mail).toContain(quoted);
+    expect(card).not.toContain(quoted);
+  }
+  for (const message of [mail, card])
+    expect(message).toMatch(/request expired.*kubectl --context demo -n shop.*spec\.replicas/s);
+});
+
+const denied = new MendgateError('Forbidden', 'the history was denied', 'Allow it.');
+test.each<[string, (query: SignalQuery) => Change[]]>([
+  [
+    'is incomplete',
+    ({ onIncomplete }) => {
+      onIncomplete?.(denied);
+      return [];
+    },
+  ],
+  [
+    'cannot be read',
+    () => {
+      throw denied;
+    },
+  ],
+])('a history that %s is shown as a gap', async (_, read) => {
+  const server = await startWithChanges(read);
+  expect((await readChanges(server))?.gaps.join()).toContain('a source could not be read (forbidden');
+  expect(server.mailbox[0]?.text).toContain('Changes may be missing');
+  expect(server.mailbox[0]?.text).not.toContain('No changes');
+});
+
+test("an incident does not show the changes in another project's namespace", async () => {
+  const foreign = { ...replicas, object: { kind: 'ConfigMap', namespace: 'payroll', name: 'salaries' } };
+  const server = await startWithChanges(() => [replicas, foreign]);
+  await administer(server, 'POST', '/projects', { id: 'SHOP', scopes: [shop] });
+  const member = await addClient(server, 'fay', { projects: ['SHOP'] });
+  const { incident } = await server.openApprovalRequest();
+  const { changes } = IncidentDetails.parse((await member('GET', `/incidents/${incident}`)).body);
+  expect(changes?.items.map(({ object }) => object.name)).toEqual(['cart']);
+  expect(changes?.gaps).toContain('namespaces outside of project SHOP are not shown');
+});

@@ -1,0 +1,264 @@
+import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
+import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
+import { expectProblem } from '../../../support/server/http.ts';
+import { findEndedIncident, type TestServerOptions } from '../../../support/server/test-server.ts';
+
+const source = `
+name: unblock
+title: Unblock a queue
+match: { alerts: [Queue*] }
+connection: main
+parameters:
+  queue: { from: alert.labels.queue, pattern: '[^!]+' }
+steps:
+  - id: find
+    name: Find
+    http: { url: '/queues/\${{ params.queue }}' }
+    outputs: { job: result.json.job }
+  - name: Never
+    if: steps.find.outputs.job == 0
+    checkpoint: true
+    http: { method: POST, url: /never }
+    rollback: { http: { method: POST, url: /never } }
+  - name: Pause
+    checkpoint: true
+    http: { method: POST, url: /pause }
+    expect: '!has(result.json.error)'
+    rollback: { http: { method: POST, url: /resume } }
+  - name: Skip
+    checkpoint: true
+    http: { method: POST, url: /seek, json: { to: '\${{ steps.find.outputs.job + 1 }}' } }
+    rollback: { http: { method: POST, url: /rewind } }
+verification:
+  - { name: Healthy, http: { url: /health }, expect: result.json.ok }
+`;
+const withoutCheckpoints = source.replaceAll('checkpoint: true', 'checkpoint: false');
+const reply = { job: 7, ok: true, password: 'maple-River-2931x' };
+
+async function setUp({
+  runbook = source,
+  respond = () => reply,
+  ...options
+}: TestServerOptions & { runbook?: string; respond?: Parameters<typeof startApi>[0] } = {}) {
+  const api = await startApi(respond);
+  const server = await startRunbookServer(options);
+  await server.connect(api.spec);
+  await server.activate(runbook);
+  return { api, server, fire: () => server.alert('QueueStuck', { queue: 'a/b?c' }) };
+}
+
+test('runs a matching runbook without a cluster, and waits at each checkpoint', async () => {
+  const clusters = { open: () => Promise.reject(new MendgateError('NotFound', 'no cluster', 'Add one.')) };
+  const { api, server, fire } = await setUp({ wrapPorts: (ports) => ({ ...ports, clusters }) });
+  await fire();
+  const plan = await server.nextRequest();
+  expect(api.requests).toEqual([]);
+  await server.answer(plan);
+  const checkpoint = await server.nextRequest();
+  // A checkpoint has the incident, proposal and hash of its plan, so a repeated approval must not find it.
+  const repeated = { as: 'ada', body: { verdict: 'approved', planHash: plan.planHash } } as const;
+  for (const id of [plan.incident, plan.proposal])
+    expectProblem(await server.send('POST', `/api/v1/approvals/${id}/decision`, repeated), 404, 'NotFound');
+  await server.answer(checkpoint);
+  expect((await server.nextRequest()).confirmation?.command).toContain('{"to":8}');
+  expect(api.requests).toEqual(['GET /queues/a%2Fb%3Fc', 'POST /pause']);
+
+  const { steps, mode, remediation } = await server.finish();
+  expect(mode).toBe('checkpoints');
+  expect(steps.map(({ outcome }) => outcome)).toEqual(['done', 'not_needed', 'done', 'done']);
+  expect(steps[3]).toMatchObject({ number: 4, type: 'http', message: 'HTTP 200', checkpoint: { approvals: ['ada'] } });
+  const details = await server.call('GET', `incidents/${remediation.incident}`);
+  expect(details.incident).toMatchObject({ status: 'recovered', runbook: { name: 'unblock', version: 1 } });
+  expect(JSON.stringify([details, steps])).not.toContain(reply.password);
+  for (const filter of ['runbook=unblock', `incident=${remediation.incident}`])
+    expect((await server.call('GET', `executions?${filter}`)).items).toEqual([remediation]);
+});
+
+test.each([
+  ['a new version is proposed', true],
+  ['the same version is skipped', false],
+])('after the problem returns, %s', async (_, hasNewVersion) => {
+  const { server, fire } = await setUp({ runbook: withoutCheckpoints });
+  await fire();
+  const { remediation } = await server.finish();
+  if (hasNewVersion) await server.activate(withoutCheckpoints.replace('/pause', '/drain'));
+  server.advance(30);
+  await server.alert('QueueStuck', { queue: 'a/b?c', instance: 'second' });
+  await server.drain();
+  if (hasNewVersion) {
+    expect((await server.nextRequest()).incident).toBe(remediation.incident);
+    expect((await server.incident()).runbook).toEqual({ name: 'unblock', version: 2 });
+  } else {
+    await expect(server.nextRequest()).rejects.toThrow(/runbook unblock was skipped/);
+  }
+});
+
+test.each(['rejected', 'replaced', 'denylisted', 'redirected', 'expired'])(
+  'does not pass a checkpoint once %s',
+  async (event) => {
+    const denylist: string[] = [];
+    const { api, server, fire } = await setUp({
+      config: (config) => ({ ...config, guard: { ...config.guard, denylist } }),
+    });
+    await fire();
+    await server.answer(await server.nextRequest());
+    const checkpoint = await server.nextRequest();
+    if (event === 'replaced') await server.activate(withoutCheckpoints);
+    if (event === 'denylisted') denylist.push('curl -X POST');
+    if (event === 'redirected') await server.connect({ ...api.spec, url: `${api.spec.url}/other` });
+    if (event === 'expired') server.advance(8 * 86_400);
+    else await server.answer(checkpoint, event === 'rejected' ? 'rejected' : 'approved');
+    await server.finish('failed');
+    expect(api.listWrites()).toEqual([]);
+  },
+);
+
+type Server = Awaited<ReturnType<typeof setUp>>['server'];
+const decide = (server: Server, request: ApprovalRequest, fields: object, as: 'ada' | 'bob' = 'ada') =>
+  server.decide(request, { as, body: { planHash: request.planHash, ...fields } });
+const skip = { verdict: 'approved', skipStep: true };
+
+test.each([
+  ['recovered', true, ['POST /seek {"to":8}']],
+  ['rolled_back', false, ['POST /seek {"to":8}', 'POST /rewind']],
+] as const)('a skipped step is neither run nor undone in a run that is %s', async (outcome, ok, writes) => {
+  const { api, server, fire } = await setUp({ respond: () => ({ ...reply, ok }) });
+  await fire();
+  const plan = await server.nextRequest();
+  expectProblem(await decide(server, plan, skip), 400, 'InvalidInput');
+  await server.answer(plan);
+  await decide(server, await server.nextRequest(), skip);
+  const { steps } = await server.finish(outcome);
+  expect(steps[2]).toMatchObject({ outcome: 'not_needed', message: 'skipped by ada' });
+  expect(api.listWrites()).toEqual(writes);
+  expect(JSON.stringify(await server.call('GET', `incidents/${plan.incident}/log`))).toMatch(
+    /"skipStep":true.*"verdict":"skipped"/,
+  );
+});
+
+test.each([
+  ['a later step', source, 400],
+  ['the verification', guardReads('steps["find"].outputs.job == 7'), 400],
+  ['only steps that test for them', guardReads('result.json.ok'), 200],
+])('skipping a step whose outputs %s reads', async (_, runbook, status) => {
+  const { server, fire } = await setUp({ runbook: runbook.replace('name: Find', 'name: Find\n    checkpoint: true') });
+  await fire();
+  await server.answer(await server.nextRequest());
+  expect((await decide(server, await server.nextRequest(), skip)).status).toBe(status);
+});
+
+function guardReads(condition: string): string {
+  return source
+    .replace('if: steps', 'if: has(steps.find) && steps')
+    .replace('name: Skip', 'name: Skip\n    if: has(steps.find)')
+    .replace('expect: result.json.ok', `expect: '${condition}'`);
+}
+
+test('skipping needs as many approvers as the plan, and its votes do not count for running', async () => {
+  const approvals = { low: 2, medium: 2, high: 2, critical: 2 };
+  const { api, server, fire } = await setUp({
+    config: (config) => ({ ...config, workflow: { ...config.workflow, approvals } }),
+  });
+  await fire();
+  const plan = await server.nextRequest();
+  for (const user of ['ada', 'bob'] as const) await decide(server, plan, { verdict: 'approved' }, user);
+  const pause = await server.nextRequest();
+  expect((await decide(server, pause, skip)).body).toMatchObject({ status: 'pending', requiredApprovals: 2 });
+  expect((await decide(server, pause, skip)).status).toBe(409);
+  expect((await decide(server, pause, { verdict: 'approved' }, 'bob')).body).toMatchObject({
+    status: 'approved',
+    approvals: 1,
+  });
+  const seek = await server.nextRequest();
+  for (const user of ['ada', 'bob'] as const) await decide(server, seek, skip, user);
+  await server.finish();
+  expect(api.listWrites()).toEqual(['POST /pause']);
+});
+
+test('a run that is stopped keeps its changes and is not called recovered', async () => {
+  const { api, server, fire } = await setUp();
+  await fire();
+  await server.answer(await server.nextRequest());
+  await server.answer(await server.nextRequest());
+  await decide(server, await server.nextRequest(), { verdict: 'rejected', keepChanges: true });
+  expect((await server.finish('failed')).remediation.reason).toContain('Still in effect: "Pause"');
+  expect(api.listWrites()).toEqual(['POST /pause']);
+  const { overview } = IncidentDetails.parse(await server.call('GET', `incidents/${(await server.incident()).id}`));
+  expect(overview.state).toBe('escalated');
+  expect(overview.done).toEqual([
+    expect.stringMatching(
+      /^Started .* steps completed\. "Stop and keep the changes" was chosen by ada\. Still in effect: "Pause"\.$/,
+    ),
+  ]);
+});
+
+test.each([
+  ['an error in the output', { error: 'busy' }, ['POST /pause', 'POST /resume']],
+  ['failed verification', { ok: false }, ['POST /pause', 'POST /seek {"to":8}', 'POST /rewind', 'POST /resume']],
+])('rolls back an unattended run after %s', async (_, fault, writes) => {
+  const { api, server, fire } = await setUp({
+    runbook: withoutCheckpoints,
+    respond: () => ({ ...reply, ...fault }),
+    config: (config) => ({
+      ...config,
+      policy: {
+        ...config.policy,
+        order: ['auto'],
+        conditions: [{ id: 'auto', band: 'AUTO', when: "plan.action == 'runbook.unblock'" }],
+      },
+    }),
+  });
+  await fire();
+  expect((await server.finish('rolled_back')).mode).toBe('automatic');
+  expect(api.listWrites()).toEqual(writes);
+  expect(server.published.map(({ event }) => event)).not.toContain('approval_requested');
+  expect((await server.incident()).status).toBe('escalated');
+});
+
+test('asks a human instead of repeating a change whose response was lost', async () => {
+  const { api, server, fire } = await setUp({
+    runbook: withoutCheckpoints,
+    respond: (request, response) => (request === 'POST /pause' ? void response.destroy() : reply),
+  });
+  await fire();
+  await server.answer(await server.nextRequest());
+  expect((await server.nextRequest()).confirmation?.message).toContain('not safe to repeat');
+  await server.finish();
+  expect(api.listWrites()).toEqual(['POST /pause', 'POST /seek {"to":8}']);
+});
+
+test('asks for a missing parameter, and again if the value is invalid', async () => {
+  const { api, server } = await setUp({ runbook: withoutCheckpoints });
+  await server.alert('QueueStuck');
+  for (const queue of ['!', 'mail']) {
+    const { incident, id, planHash } = await server.nextRequest();
+    server.advance(1);
+    await server.call('POST', `approvals/${incident}.${id}/alternative`, {
+      action: 'runbook.unblock',
+      planHash,
+      inputs: { queue },
+    });
+  }
+  await server.finish();
+  expect(api.requests[0]).toBe('GET /queues/mail');
+});
+
+test('explains why a runbook cannot run, and runs it on request once that is corrected', async () => {
+  const { api, server, fire } = await setUp({ runbook: withoutCheckpoints });
+  await server.connect({ ...api.spec, readOnly: true });
+  await fire();
+  const { id: incident, reason } = await server.until('the escalation', () => findEndedIncident(server));
+  expect(reason).toContain('connection main is read-only');
+
+  await server.call('POST', 'runbooks', { source: source.replace('name: unblock', 'name: draft') });
+  const start = (body: object) => server.send('POST', '/api/v1/executions', { as: 'ada', body });
+  expectProblem(await start({ runbook: 'draft' }), 409, 'Conflict');
+  expectProblem(await start({ runbook: 'unblock' }), 400, 'InvalidInput');
+  expectProblem(await start({ runbook: 'unblock', params: { queue: '!' } }), 422, 'Unprocessable');
+  await server.connect(api.spec);
+  await start({ runbook: 'unblock', incident });
+  expect((await server.finish()).params).toEqual({ queue: 'a/b?c' });
+});

@@ -1,0 +1,254 @@
+// The demo's `cart` is fixed by a larger memory limit. These tests vary what logs and metrics show around that fix.
+import { describe, expect, test } from 'vitest';
+import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { toMillis } from '../../../../src/contracts/common/time.ts';
+import type { MetricSeries, SignalItem, SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
+import type { Cluster } from '../../../../src/core/ports.ts';
+import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
+import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+
+/** `earlier` is long before the incident, `opening` is when it opened, and `before` is just before the fix. */
+type Phase = 'earlier' | 'opening' | 'before' | 'after';
+interface Surroundings {
+  /** The lines that a workload logs every ten seconds. */
+  logs?: Record<string, Partial<Record<Phase, string[] | 'forbidden'>>>;
+  /** Further series. `seconds` counts from the approval, and is 0 before it. */
+  metrics?: (seconds: number, now: number) => MetricSeries[];
+  /** Whether an external check of the Service `cart` passes. Without a value, it is not reported. */
+  check?: { before: boolean; after?: boolean };
+  /** For how long the plan waits for approval. */
+  waitSeconds?: number;
+  /** Adds an alert on the requests to `cart`. */
+  hasRequestAlert?: boolean;
+  /** Whether the analyzers see the logs too. */
+  isDiagnosed?: boolean;
+  resolves?: boolean;
+}
+
+async function applyFix(surroundings: Surroundings) {
+  const { logs = {}, metrics, check, hasRequestAlert, isDiagnosed, waitSeconds = 0, resolves = true } = surroundings;
+  const getPhase = () => (server.appliedCount() > 0 ? 'after' : 'before');
+  let approvedAt: number | undefined;
+  const getNow = () => toMillis(server.now()) / 1000;
+  const observe = (cluster: Cluster): Cluster => ({
+    ...cluster,
+    async logs(query) {
+      const phases = logs[query.pod.split('-')[0] ?? ''];
+      if (phases === undefined || (query.period === undefined && !isDiagnosed)) return cluster.logs(query);
+      const { sinceSeconds = 60, untilSeconds } = query.period ?? {};
+      const lines = phases[!untilSeconds ? getPhase() : untilSeconds > waitSeconds + 900 ? 'earlier' : 'opening'] ?? [];
+      if (lines === 'forbidden') throw new MendgateError('Forbidden', 'denied', 'Allow pods/log.');
+      return `${lines.join('\n')}\n`.repeat(Math.ceil((sinceSeconds - (untilSeconds ?? 0)) / 10));
+    },
+    signals: {
+      async read<S extends SignalType>(
+        ...[signal, query]: [S, Parameters<NonNullable<Cluster['signals']>['read']>[1]]
+      ) {
+        if (signal === 'checks' && check !== undefined && approvedAt !== undefined) {
+          const [ok, target] = [check[getPhase()], { kind: 'Service', namespace: 'shop', name: 'cart', port: 80 }];
+          return (ok === undefined ? [] : [{ type: 'http', target, ok }]) as SignalItem<S>[];
+        }
+        if (signal !== 'metrics' || metrics === undefined || approvedAt === undefined)
+          return cluster.signals?.read(signal, query);
+        return metrics(getNow() - approvedAt, getNow()) as SignalItem<S>[];
+      },
+    },
+  });
+  const server = await startTestServer({
+    usersWithEmail: ['bob'],
+    config: (config) => ({
+      ...config,
+      recovery: { ...config.recovery, checkIntervalSeconds: 60, deadlineSeconds: 180, alertResolveSeconds: 180 },
+    }),
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: { ...ports.clusters, open: async (...args) => observe(await ports.clusters.open(...args)) },
+    }),
+  });
+  const labels = { alertname: 'HighErrorRate', cluster: 'demo', namespace: 'shop', service: 'cart' };
+  const alerts = [server.alertPayload(), ...(hasRequestAlert ? [buildAlertmanagerPayload(labels)] : [])];
+  for (const alert of alerts) await server.deliver(alert);
+  const request = await server.until('a plan', () => findPendingApproval(server));
+  server.advance(waitSeconds);
+  approvedAt = getNow();
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  await server.until('the change', async () => server.appliedCount() || undefined);
+  const resolve = async () => {
+    for (const alert of alerts) await server.deliver(resolvePayload(alert, server.now()));
+  };
+  if (resolves) await resolve();
+  const findVerdict = async () =>
+    (await server.log(request.incident)).find(({ event }) => event === 'verification_completed')?.detail;
+  return { server, resolve, result: await server.until('a verdict', findVerdict) };
+}
+
+const nginx = (status: number, path = '/cart') =>
+  `10.0.0.7 - - [01/Mar/2026:08:00:00 +0000] "GET ${path} HTTP/1.1" ${status} 15`;
+const json = (status: number) => JSON.stringify({ level: 'info', method: 'POST', path: '/items/4711', status });
+const refused = 'ERROR dial tcp 10.96.0.12:80: connect: connection refused';
+const ledger = 'level=error msg="ledger is out of balance" order=81723';
+const chatter = 'INFO handled a message';
+
+describe('recovered', () => {
+  test.each<[string, Surroundings]>([
+    ['requests at the caller succeed again', { logs: { web: { before: [nginx(502)], after: [nginx(200)] } } }],
+    ['a caller rejects requests, as it did before', { logs: { web: { before: [nginx(404)], after: [nginx(404)] } } }],
+    ['the error at the caller stops', { logs: { web: { before: [refused], after: [] } } }],
+    [
+      'an error continues that is older than the incident',
+      { logs: { web: { earlier: [ledger], before: [ledger, refused], after: [ledger] } } },
+    ],
+    [
+      'an error of unknown age continues, and the alert on requests has resolved',
+      { logs: { web: { before: [ledger], after: [ledger] } }, hasRequestAlert: true },
+    ],
+    [
+      'a workload that does not call the target keeps failing',
+      { logs: { search: { before: [nginx(500)], after: [nginx(500)] } } },
+    ],
+    [
+      'an error from when the incident opened stays away',
+      { logs: { web: { opening: [ledger], after: [chatter] } }, waitSeconds: 1200 },
+    ],
+    [
+      'an error from before the incident comes and goes',
+      { logs: { web: { earlier: [ledger], opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
+    ],
+    ['a failing external check passes', { check: { before: false, after: true }, hasRequestAlert: true }],
+  ])('in one window if %s', async (_, surroundings) => {
+    const { result } = await applyFix(surroundings);
+    expect(result).toMatchObject({ verdict: 'recovered', message: 'All checks passed for 60 s (60 s required).' });
+  });
+});
+
+describe('not recovered', () => {
+  test.each<[string, Surroundings['logs'], RegExp]>([
+    [
+      'the pods are ready and fail every request',
+      { cart: { after: [json(500), nginx(200, '/healthz')] } },
+      /requests to Deployment shop\/cart failed/,
+    ],
+    [
+      'requests still fail at the caller',
+      { web: { before: [nginx(502)], after: [nginx(502)] } },
+      /requests to Deployment shop\/web failed/,
+    ],
+  ])('if %s, and the next fix is offered', async (_, logs = {}, message) => {
+    const { server, result } = await applyFix({ logs });
+    expect(result).toMatchObject({ verdict: 'not_recovered', message: expect.stringMatching(message) });
+    const next = async () => (await findPendingApproval(server)) ?? findEndedIncident(server);
+    expect(await server.until('the next plan', next)).toMatchObject({ kind: 'plan_approval' });
+  });
+});
+
+test('rolls back if ready pods fail every request, and that is a new finding', async () => {
+  const { result } = await applyFix({ logs: { cart: { after: [refused, nginx(500)] } }, isDiagnosed: true });
+  expect(result).toMatchObject({ verdict: 'not_recovered', message: expect.stringContaining('shop/cart failed') });
+});
+
+const series = (name: string, now: number, values: number[], labels: object): MetricSeries => ({
+  name,
+  labels: { namespace: 'shop', ...labels },
+  values: values.map((value, index) => [now - 120 * (values.length - 1 - index), value]),
+});
+const successRate = (now: number, latest: number) =>
+  series('request_success_percent', now, [...Array(20).fill(100), 40, 40, 40, 40, latest], { service: 'web' });
+
+describe('applied, not verified', () => {
+  test.each<[string, Surroundings, RegExp]>([
+    [
+      'the caller gets no traffic',
+      { logs: { web: { before: [nginx(502)], after: [nginx(200, '/healthz')] } } },
+      /web has logged no request/,
+    ],
+    [
+      'the logs of the caller cannot be read',
+      { logs: { web: { before: [refused], after: 'forbidden' } } },
+      /logs of Deployment shop\/web cannot be read \(forbidden\)/,
+    ],
+    [
+      'fewer requests fail',
+      { logs: { web: { before: [nginx(502)], after: [nginx(502), nginx(200), nginx(200)] } } },
+      /requests to Deployment shop\/web failed/,
+    ],
+    [
+      'a new error continues at the caller',
+      { logs: { web: { earlier: [chatter], before: [ledger], after: [ledger] } } },
+      /web still logs .*out of balance/,
+    ],
+    [
+      'the caller rejects the requests that it failed before',
+      { logs: { web: { before: [nginx(502)], after: [nginx(404)] } }, hasRequestAlert: true },
+      /only 0 of the last \d+ requests to Deployment shop\/web succeeded/,
+    ],
+    ['the ready pods reject every request', { logs: { cart: { after: [json(401)] } } }, /only 0 of the last/],
+    [
+      'an error that used to be rare still fills the log',
+      { logs: { web: { earlier: [ledger, ...Array(200).fill(chatter)], before: [ledger], after: [ledger] } } },
+      /web still logs .*out of balance/,
+    ],
+    [
+      'an error from when the incident opened was absent at the approval, and returns',
+      { logs: { web: { opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },
+      /web still logs .*out of balance/,
+    ],
+    [
+      'an external check still fails',
+      { check: { before: false, after: false }, hasRequestAlert: true },
+      /the http\/80 check of Service shop\/cart still fails/,
+    ],
+    [
+      'a failing external check disappears',
+      { check: { before: false }, hasRequestAlert: true },
+      /check of Service shop\/cart is no longer reported/,
+    ],
+    ['the ready pods log only errors', { logs: { cart: { after: [ledger] } } }, /cart keeps logging/],
+    [
+      'requests fail although their alert has resolved',
+      { logs: { web: { before: [nginx(502)], after: [nginx(502)] } }, hasRequestAlert: true },
+      /requests to Deployment shop\/web failed/,
+    ],
+    ['the success rate stays low', { metrics: (_, now) => [successRate(now, 70)] }, /web still has success rate 70/],
+    [
+      'the success rate disappears',
+      { metrics: (seconds, now) => (seconds > 0 ? [] : [successRate(now, 40)]) },
+      /success rate of Deployment shop\/web is no longer reported/,
+    ],
+    [
+      'memory keeps growing',
+      { metrics: (seconds, now) => [series('memory_bytes', now, [30e6 + seconds * 1e5], { workload: 'cart' })] },
+      /memory of Deployment shop\/cart is still growing/,
+    ],
+  ])('if %s, and the change stays', async (_, surroundings, message) => {
+    const { server, result } = await applyFix(surroundings);
+    expect(result).toMatchObject({ verdict: 'unverified', message: expect.stringMatching(message) });
+    // The alerts have resolved, which alone would close the incident.
+    expect(await server.incident()).toMatchObject({ status: 'escalated', reason: expect.stringMatching(message) });
+    expect(server.appliedCount()).toBe(1);
+  });
+
+  test('becomes "Recovered" when the alert resolves, and is not learned as a success', async () => {
+    const { server, resolve } = await applyFix({ resolves: false });
+    expect(server.mailbox.at(-1)?.text).toMatch(/Applied, not verified: the alert .* is still firing/);
+    await resolve();
+    const incident = await server.until('the correction', async () =>
+      (await server.incidents()).find(({ status }) => status !== 'escalated'),
+    );
+    expect(incident).toMatchObject({ status: 'recovered', reason: expect.stringContaining('All checks passed') });
+    expect(server.mailbox.at(-1)?.subject).toMatch(/recovered/i);
+    const outcomes = (await server.log(incident.id)).filter(({ event }) => event === 'outcome_observed');
+    expect(outcomes.map(({ detail }) => detail.outcome)).toEqual(['unknown']);
+    expect(server.errors).toEqual([]);
+  });
+
+  test('stays closed if a user closes the incident', async () => {
+    const { server, resolve } = await applyFix({ resolves: false });
+    const { id } = await server.incident();
+    await server.send('POST', `/api/v1/incidents/${id}/commands`, { as: 'bob', body: { command: 'close' } });
+    await resolve();
+    server.advance(600);
+    await server.drain();
+    expect(await server.incident()).toMatchObject({ status: 'closed' });
+  });
+});

@@ -1,0 +1,117 @@
+import { marked } from 'marked';
+import { expect, test } from 'vitest';
+import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
+import type { Episode } from '../../../../src/contracts/learning/episode.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import { buildEpisodeWrites } from '../../../../src/core/learning/memory.ts';
+import { buildEpisode, now } from '../../../support/builders/episodes.ts';
+import { mendgate } from '../../../support/process/run-cli.ts';
+import { expectProblem, startTestServer } from '../../../support/server/http.ts';
+import { findEndedIncident, tenant, tokenFor } from '../../../support/server/test-server.ts';
+
+async function setUp() {
+  const server = await startTestServer();
+  const get = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'vera' })).body;
+  const run = async (...args: string[]) =>
+    (await mendgate('--server', server.address, '--token', tokenFor('ada'), '--format', 'table', ...args)).stdout;
+  return { server, get, run };
+}
+
+const reflect = (...cycles: number[]): Episode['reflection'] => ({
+  origin: 'llm',
+  insights: [],
+  suggestions: [],
+  cycles,
+  quality: Math.max(...cycles),
+});
+
+test('metrics match a manual calculation', async () => {
+  const { server, get, run } = await setUp();
+  const { store, settings } = server.ports;
+  const lastWeek = addSeconds(now, -7 * 86_400);
+  const history = [
+    buildEpisode('a', { at: lastWeek, reflection: reflect(0.4, 0.9) }),
+    buildEpisode('b', { at: lastWeek }),
+    buildEpisode('b', {
+      at: lastWeek,
+      outcome: 'recurred',
+      recurrence: { at: now, incident: 'c', wasFixUndone: false },
+    }),
+    buildEpisode('c', { confidence: 1, reflection: reflect(0.5) }),
+    buildEpisode('d', { confidence: 0.6 }),
+    buildEpisode('d', { confidence: 0.6 }),
+    buildEpisode('e', { outcome: 'unknown' }),
+    buildEpisode('f', { outcome: 'not_run', decision: 'rejected' }),
+    buildEpisode('g', { decision: 'manual', confidence: null }),
+    buildEpisode('too-old', { at: addSeconds(now, -30 * 86_400), cause: 'old' }),
+    buildEpisode('other-tenant', { tenant: 'other' }),
+    buildEpisode('other-dataset', { dataset: 'demo' }),
+  ];
+  for (const episode of history) {
+    const { writes } = await buildEpisodeWrites(store, episode, (await settings.read(tenant, 'learning')).value);
+    if (writes.length > 0) await store.write(writes);
+  }
+  const near = (value: number) => expect.closeTo(value, 4);
+  expect(await get('analytics/metrics?dataset=live')).toMatchObject({
+    episodes: 7,
+    successRate: 3 / 4,
+    mttrSeconds: 100,
+    phaseSeconds: { diagnosis: 10, approval: 40, execution: 5, verification: 25, other: 20 },
+    meanConfidence: near(0.8),
+    calibrationError: near((0.4 + 2 * 0.3 + 0) / 4),
+    brierScore: near((0.04 + 0.64 + 0 + 0.16) / 4),
+    reflectionQuality: near(0.7),
+    metaLearningGain: near(0.5),
+    selfAwareness: near((0.7 + 0.75) / 2),
+    learningVelocity: near(0.5),
+    learningVelocityPValue: near(0.2482),
+    strategiesLearned: 1,
+    calibration: [{ from: 0.6 }, { from: 0.8, attempts: 2, successRate: 0.5 }, { to: 1 }],
+    causes: [{ cause: 'cause-0', episodes: 7, recurrences: 1 }],
+  });
+  expect(await get('analytics/patterns?dataset=live')).toMatchObject({ episodes: 7, patterns: [] });
+  expect(await get('episodes?dataset=live&cause=old&namespace=shop')).toMatchObject({ items: [{ id: 'too-old' }] });
+  expect(await get('episodes?dataset=live&namespace=other')).toMatchObject({ items: [] });
+  expect(await run('learning', 'strategies', '--dataset', 'live')).toMatch(/cause-0 +fix-0 .* 4 of 5/);
+  for (const path of ['analytics/metrics?days=0', 'analytics/patterns?dataset=x', 'episodes?cursor=x'])
+    expectProblem(await server.send('GET', `/api/v1/${path}`, { as: 'vera' }), 400, 'InvalidInput');
+});
+
+test('sample history is labelled, loads once and stays out of the other datasets', async () => {
+  const { get, run } = await setUp();
+  expect(await run('demo', 'history')).toMatch(/Added \d{3} /);
+  expect(await run('demo', 'history')).toMatch(/Added 0 /);
+  expect(await run('learning', 'analytics', 'patterns', '--dataset', 'sample')).toMatch(
+    /^Sample history.*between 02:00/s,
+  );
+  for (const command of ['analytics', 'strategies', 'episodes']) {
+    expect(await run('learning', command, '--dataset', 'sample')).toMatch(/^Sample history/);
+    expect(await run('learning', command)).toMatch(/^No /);
+  }
+  expect(await get('analytics/metrics?dataset=live')).toMatchObject({
+    episodes: 0,
+    successRate: null,
+    mttrSeconds: null,
+  });
+});
+
+test('a postmortem has the cause, fix and durations, and quoted text cannot add markup', async () => {
+  const { server, get, run } = await setUp();
+  const request = await server.openApprovalRequest();
+  const path = `incidents/${request.incident}`;
+  expect((await get(`${path}/postmortem`)).markdown).toContain('not resolved');
+  expect(await get(`${path}/durations`)).toMatchObject({ acceptanceSeconds: null, recoverySeconds: null });
+
+  server.advance(90);
+  const approvedAt = server.now();
+  const body = { verdict: 'approved', planHash: request.planHash, reason: '![x](//evil.test/x) <script> | last' };
+  await server.send('POST', `/api/v1/approvals/${formatApprovalName(request)}/decision`, { as: 'ada', body });
+  const { openedAt, closedAt = '' } = await server.until('the incident to end', () => findEndedIncident(server));
+  expect(await get(`${path}/durations`)).toMatchObject({
+    acceptanceSeconds: secondsBetween(openedAt, approvedAt),
+    recoverySeconds: secondsBetween(openedAt, closedAt),
+  });
+  const html = await marked(await run('incidents', 'postmortem', request.incident));
+  expect(html).toMatch(/Root cause.*OOMKilled.*Outcome: success.*language-diff.*Decision \(ada\).*\| last<\/td>/s);
+  expect(html).not.toMatch(/<img|<script|not resolved/);
+});

@@ -1,0 +1,85 @@
+import { expect, test } from 'vitest';
+import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
+import { withRedactionKey } from '../../../../src/core/common/evidence-redactor.ts';
+import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { findPendingApproval } from '../../../support/server/test-server.ts';
+
+/** Starts an outage, approves its plans and waits for the incident to end. */
+async function runOutage(server: HttpTestServer, scenario: DemoScenario) {
+  await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario } });
+  const request = await server.until('an approval request', () => findPendingApproval(server));
+  await server.until('the incident to end', async () => {
+    const next = await findPendingApproval(server);
+    // A high-risk plan needs two approvals.
+    const as = next?.approvals.length ? 'owner' : 'ada';
+    if (next) await server.decide(next, { as, body: { verdict: 'approved', planHash: next.planHash } });
+    await server.monitor.evaluate();
+    return (await server.incidents()).find(
+      ({ id, status }) => id === request.incident && ['recovered', 'escalated'].includes(status),
+    );
+  });
+  const { body } = await server.send('GET', `/api/v1/incidents/${request.incident}`, { as: 'ada' });
+  const { remediations, alerts } = IncidentDetails.parse(body);
+  return { outcome: remediations.at(-1)?.outcome, isFiring: alerts.some(({ resolvedAt }) => resolvedAt === undefined) };
+}
+
+const recovered = { outcome: 'recovered', isFiring: false };
+
+test.for(DemoScenario.exclude(['config', 'leak', 'input']).options)(
+  'the %s outage is fixed and its alerts resolve',
+  async (scenario) => {
+    expect(await runOutage(await startTestServer(), scenario)).toEqual(recovered);
+  },
+);
+
+test('only the harmful one of five changes is reverted, also when the outage is repeated', async () => {
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
+  });
+  await server.ports.secretWriter.put(redactionSecretName, 'key');
+  for (const round of [1, 2]) {
+    const before = server.demo.calls().length;
+    expect(await runOutage(server, 'config'), `round ${round}`).toEqual(recovered);
+    const applied = server.demo
+      .calls()
+      .slice(before)
+      .filter(({ outcome }) => outcome === 'applied');
+    expect(applied.map(({ ref, ops }) => [ref.name, ...ops.filter(({ op }) => op !== 'test')])).toMatchObject([
+      ['checkout-config', { path: '/data/PAYMENT_MODE', value: 'authorize' }],
+      ['checkout', { path: expect.stringContaining('/spec/template/metadata/annotations') }],
+    ]);
+  }
+  const { id } = (await server.incidents()).find(({ workload }) => workload === 'checkout') ?? {};
+  const { overview } = IncidentDetails.parse((await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' })).body);
+  expect(overview.why).toContain(
+    'to ConfigMap checkout-config: data.PAYMENT_MODE changed from "authorize" to "captrue".',
+  );
+  // The other scenarios now have a change history too.
+  for (const scenario of ['image', 'memory', 'image'] as const)
+    expect(await runOutage(server, scenario), scenario).toEqual(recovered);
+});
+
+test('the fix for the leak is rolled back and its alerts keep firing', async () => {
+  expect(await runOutage(await startTestServer(), 'leak')).toEqual({ outcome: 'rolled_back', isFiring: true });
+});
+
+test('an outage can be repeated', async () => {
+  const server = await startTestServer();
+  const first = await runOutage(server, 'image');
+  expect(await runOutage(server, 'image')).toEqual(first);
+});
+
+test('a repeated leak is escalated without the limits that have failed', async () => {
+  const server = await startTestServer();
+  await runOutage(server, 'leak');
+  await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'leak' } });
+  const { reason } = await server.until('a second escalation', async () => {
+    // The alert resolved just after a rollback, so its incident was still open when it fired again.
+    const [incident] = await server.incidents();
+    return incident?.status === 'escalated' && incident.investigation?.number === 2 ? incident : undefined;
+  });
+  expect(reason).toContain('256Mi, 512Mi and 1Gi all failed');
+  expect(await findPendingApproval(server)).toBeUndefined();
+});

@@ -1,0 +1,105 @@
+import { expect, test } from 'vitest';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { startTestServer } from '../../../support/server/http.ts';
+import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
+import { getDetails, submitAlert } from '../../../support/server/reasoning.ts';
+
+async function start() {
+  const server = await startLifecycleServer({
+    config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 900 } }),
+  });
+  const readOverview = async (id: string) => IncidentDetails.parse(await server.get(`incidents/${id}`)).overview;
+  return { ...server, readOverview };
+}
+
+test('follows a fix from its approval to the recovery', async () => {
+  const server = await start();
+  await server.fire(cart);
+  const { id } = await server.reach('waiting');
+  const request = await server.approvalRequest();
+  expect(await server.readOverview(id)).toMatchObject({
+    state: 'pending',
+    title: 'cart: OOMKilled: memory limit too low',
+    where: 'Deployment shop/cart in demo',
+    done: [],
+    next: {
+      text: expect.stringMatching(/^Approve or reject "/),
+      commands: [`mendgate approvals show ${request.code}`],
+    },
+  });
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const verifying = await server.until('stable checks', async () => {
+    const overview = await server.readOverview(id);
+    return overview.next.text.startsWith('Checks pass; waiting for') ? overview : undefined;
+  });
+  expect(verifying).toMatchObject({ state: 'verifying', done: [expect.stringMatching(/^Applied .*approved by ada/)] });
+  await server.resolve(cart);
+  await server.reach('recovered');
+  expect(await server.readOverview(id)).toMatchObject({
+    state: 'recovered',
+    done: [expect.stringMatching(/^Fixed by ".*", approved by ada, at .* UTC\.$/)],
+    next: { text: expect.stringContaining('the next deployment can undo it') },
+  });
+});
+
+test('without a cause, claims only what was checked, and trusts neither names nor links', async () => {
+  const server = await start();
+  const annotations = { dashboard_url: 'https://grafana.test/d/1', runbook_url: 'javascript:alert(1)' };
+  const overviews = [];
+  for (const labels of [unexplained, { ...unexplained, namespace: '--kubeconfig=x;$(id)', deployment: "a'b" }]) {
+    await server.deliver({ version: '4', alerts: [{ status: 'firing', labels, annotations, startsAt: server.now() }] });
+    const { id } = await server.until('the escalation', async () =>
+      (await server.incidents()).find(
+        ({ status, workload }) => status === 'escalated' && workload === labels.deployment,
+      ),
+    );
+    overviews.push(await server.readOverview(id));
+  }
+  const [missing, hostile] = overviews;
+  expect(missing).toMatchObject({
+    state: 'unexplained',
+    why: expect.stringContaining('was not examined'),
+    links: [{ label: 'Dashboard', url: annotations.dashboard_url }],
+  });
+  expect(missing).not.toHaveProperty('confidence');
+  expect(missing?.ruledOut.join()).not.toMatch(/pods|rules/);
+  expect(missing?.next.commands).toContain('kubectl --context demo -n payments get pods -o wide');
+  expect(hostile?.next.commands).toEqual([expect.stringMatching(/^mendgate incidents evidence \w+$/)]);
+});
+
+test('a scan of a healthy namespace says so, and how to end it', async () => {
+  const server = await startLifecycleServer({ scenario: 'demo-healthy' });
+  const { body } = await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'shop' } });
+  await server.reach('escalated');
+  const { overview } = IncidentDetails.parse(await server.get(`incidents/${body.id}`));
+  expect(overview.next.text).toMatch(/^Nothing .* is unhealthy.* close the incident/);
+});
+
+test('a scan does not call a missing namespace healthy', async () => {
+  const server = await start();
+  const { body } = await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'absent' } });
+  await server.reach('escalated');
+  expect(await server.readOverview(String(body.id))).toMatchObject({
+    why: expect.stringContaining('check that it exists'),
+    ruledOut: [],
+  });
+});
+
+test("says what the sender reported, and not Mendgate's note about the cluster", async () => {
+  const server = await startTestServer();
+  await submitAlert(server, { cluster: undefined, title: 'Cart is down' });
+  await server.deliver(server.alertPayload());
+  await server.drain();
+  expect((await getDetails(server)).overview.what).toMatch(/fired: Pod is crash looping/);
+});
+
+test('does not claim to verify a fix that has been rolled back', async () => {
+  const server = await startTestServer({ scenario: 'demo-leak' });
+  const request = await server.openApprovalRequest();
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const overview = await server.until('the rollback', async () => {
+    const { overview } = await getDetails(server);
+    return overview.done[0]?.includes('did not help') ? overview : undefined;
+  });
+  expect(overview).toMatchObject({ state: 'investigating', label: 'Fix did not help' });
+});

@@ -1,0 +1,111 @@
+import { expect, test } from 'vitest';
+import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { findEndedIncident, findPendingApproval, type TestUserName } from '../../../support/server/test-server.ts';
+
+const getRequest = async (server: HttpTestServer, approvalRequest: ApprovalRequest): Promise<ApprovalDetails> =>
+  (await server.send('GET', `/api/v1/approvals/${formatApprovalName(approvalRequest)}`, { as: 'ada' }))
+    .body as unknown as ApprovalDetails;
+const choose = (server: HttpTestServer, approvalRequest: ApprovalRequest, body: object, as: TestUserName = 'ada') =>
+  server.send('POST', `/api/v1/approvals/${formatApprovalName(approvalRequest)}/alternative`, { as, body });
+/** Step IDs derive from the state entry time, so two entries need different timestamps. */
+const tick = (server: HttpTestServer) => server.advance(1);
+const waitForNewRequest = (server: HttpTestServer, previous: ApprovalRequest): Promise<ApprovalRequest> => {
+  tick(server);
+  return server.until('a new approval request', async () => {
+    const approvalRequest = await findPendingApproval(server);
+    return approvalRequest?.id === previous.id ? undefined : approvalRequest;
+  });
+};
+
+test('creates a new request for each chosen alternative and runs only the approved plan', async () => {
+  const server = await startTestServer({ scenario: 'demo-image' });
+  const first = await server.openApprovalRequest();
+  const firstView = await getRequest(server, first);
+  const ids = [firstView.plan.action.id, ...firstView.alternatives.map(({ action }) => action.id)];
+  expect(ids).toEqual(['workload.set-image', 'workload.roll-back']);
+  expect(firstView.alternatives).toMatchObject([
+    {
+      title: expect.stringContaining('Roll checkout back'),
+      solution: expect.any(String),
+      confidence: firstView.plan.confidence,
+    },
+  ]);
+
+  expect(await choose(server, first, { action: ids[1], planHash: first.planHash })).toMatchObject({
+    status: 200,
+    body: { approvalRequest: formatApprovalName(first), action: ids[1], by: 'ada' },
+  });
+  const second = await waitForNewRequest(server, first);
+  const secondView = await getRequest(server, second);
+  expect(secondView).toMatchObject({ plan: { action: { id: ids[1] } }, alternatives: [{ action: { id: ids[0] } }] });
+  expect(secondView.dryRun, 'the alternative also gets a dry run').toMatchObject({ ok: true });
+  expectProblem(
+    await server.decide(first, { as: 'ada', body: { verdict: 'approved', planHash: first.planHash } }),
+    409,
+    'Conflict',
+  );
+
+  // The limit on automatic replanning does not apply to user choices.
+  let approvalRequest = second;
+  for (const action of [ids[0], ids[1], ids[0], ids[1], ids[0]]) {
+    await choose(server, approvalRequest, { action, planHash: approvalRequest.planHash });
+    approvalRequest = await waitForNewRequest(server, approvalRequest);
+  }
+  expect((await getRequest(server, approvalRequest)).plan.action.id).toBe(ids[0]);
+  expect((await getRequest(server, approvalRequest)).plan.steps).toEqual((await getRequest(server, first)).plan.steps);
+  expect(server.appliedCount()).toBe(0);
+  await server.decide(approvalRequest, {
+    as: 'ada',
+    body: { verdict: 'approved', planHash: approvalRequest.planHash },
+  });
+  tick(server);
+  expect(await server.until('the incident to end', () => findEndedIncident(server))).toMatchObject({
+    status: 'recovered',
+  });
+  expect(server.appliedCount()).toBe(1);
+  const approvals = await server.send('GET', `/api/v1/incidents/${first.incident}/approvals`, { as: 'vera' });
+  expect(approvals.body).toMatchObject({
+    all_approved: true,
+    any_rejected: false,
+    counts: { superseded: 6, approved: 1 },
+  });
+});
+
+test('rejects unauthorized, stale and unknown choices', async () => {
+  const server = await startTestServer({ scenario: 'demo-image' });
+  const approvalRequest = await server.openApprovalRequest();
+  const action = 'workload.roll-back';
+  const { planHash } = approvalRequest;
+  expectProblem(await choose(server, approvalRequest, { action, planHash }, 'vera'), 403, 'Forbidden');
+  expectProblem(await choose(server, approvalRequest, { action, planHash: '0'.repeat(64) }), 412, 'PreconditionFailed');
+  const { hint } = expectProblem(
+    await choose(server, approvalRequest, { action: 'node.reboot', planHash }),
+    400,
+    'InvalidInput',
+  );
+  expect(hint).toContain(action);
+  expect((await getRequest(server, approvalRequest)).status).toBe('pending');
+
+  // A retry is idempotent, but a second choice conflicts.
+  const headers = { 'idempotency-key': 'once' };
+  const send = () =>
+    server.send('POST', `/api/v1/approvals/${formatApprovalName(approvalRequest)}/alternative`, {
+      as: 'ada',
+      body: { action, planHash },
+      headers,
+    });
+  const [chosen, retry] = [await send(), await send()];
+  expect(retry.body).toEqual(chosen.body);
+  expectProblem(await choose(server, approvalRequest, { action, planHash }, 'bob'), 409, 'Conflict');
+});
+
+test('offers no alternatives when only one action applies', async () => {
+  const server = await startTestServer({ scenario: 'demo-memory' });
+  const approvalRequest = await server.openApprovalRequest();
+  expect((await getRequest(server, approvalRequest)).alternatives).toEqual([]);
+  const body = { action: 'workload.roll-back', planHash: approvalRequest.planHash };
+  expectProblem(await choose(server, approvalRequest, body), 400, 'InvalidInput');
+});

@@ -1,0 +1,245 @@
+import { describe, expect, test } from 'vitest';
+import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
+import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
+import { IncidentState, StateStep } from '../../../../src/contracts/incidents/state.ts';
+import { pollUntil } from '../../../../tools/k8s/poll.ts';
+import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
+import { editUser, signInByLink } from '../../../support/server/sign-in.ts';
+import {
+  findEndedIncident,
+  findPendingApproval,
+  type TestServerOptions,
+  type TestUserName,
+  tenant,
+  tokenFor,
+} from '../../../support/server/test-server.ts';
+import { propose, runSubmittedPlansJourney } from '../../../support/submitted-plans.ts';
+
+const location = { cluster: 'demo', namespace: 'shop' };
+const scale = (replicas: number) => propose('workload.scale', 'web', { replicas });
+const setMemory = (memoryLimit: string) => propose('workload.set-resources', 'cart', { container: 'app', memoryLimit });
+const submit = (server: HttpTestServer, body: object, init: TestRequest = {}) =>
+  server.send('POST', '/api/v1/proposals', { as: 'bob', body: { ...location, ...body }, ...init });
+const listPending = async (server: HttpTestServer, query = '', as: TestUserName = 'ada') =>
+  ApprovalList.parse((await server.send('GET', `/api/v1/approvals?${query}`, { as })).body);
+
+async function approveNext(server: HttpTestServer, as: TestUserName = 'ada') {
+  const request = await server.until('an approval request', () => findPendingApproval(server));
+  return server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash } });
+}
+
+test.for(['ada', 'owner'] as const)('submitted plans are reviewed by %s, executed and audited', async (approver) => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  if (approver === 'owner') {
+    for (const id of ['ada', 'bob']) await editUser(server, id, { roles: [] });
+    const body = { ...(await server.ports.settings.read(tenant, 'workflow')).value, singleApprover: true };
+    await server.send('PUT', '/api/v1/settings/workflow', { as: 'owner', body, headers: { 'if-match': '"0"' } });
+  }
+  // The clock moves only while a plan runs, so that a slow socket cannot expire a request.
+  const runWorkflows = () =>
+    server.until('running plans', async () => (await server.incident()).status !== 'running' || undefined);
+  await runSubmittedPlansJourney({
+    ...location,
+    address: server.address,
+    webSocketUrl: `${server.address.replace('http', 'ws')}/live`,
+    ownerToken: tokenFor('owner'),
+    approver: { id: approver, token: tokenFor(approver) },
+    until: (description, condition) =>
+      pollUntil(description, () => runWorkflows().then(condition), { timeoutMs: 60_000 }),
+  });
+  expect(server.appliedCount()).toBe(2);
+  expect(server.errors).toEqual([]);
+});
+
+test('refuses the whole submission for one bad proposal, and says which and why', async () => {
+  const server = await startTestServer();
+  const before = server.rowCounts();
+  const secret = { container: 'app', name: 'DB_PASSWORD', value: 'k8Jw2mQx9vLp' };
+  const cases: [object, number, RegExp][] = [
+    [{ ...scale(4), risk: 'low' }, 400, /remove risk/],
+    [{ ...scale(4), command: 'kubectl delete ns shop' }, 400, /remove command/],
+    [{ ...scale(4), target: { kind: 'Widget', name: 'web' } }, 400, /unknown kind/],
+    [{ ...scale(4), target: { kind: 'AWS::ECS::Service', name: 'web' } }, 400, /without a cause/],
+    [propose('workload.repeat-change', 'web'), 422, /unknown action/],
+    [
+      propose('change.revert', 'web', { fields: [{ path: ['spec', 'paused'], before: true }] }),
+      422,
+      /only a diagnosis/,
+    ],
+    [propose('workload.restart', 'missing'), 422, /missing/],
+    [propose('workload.set-env', 'web', secret), 422, /secret/],
+    [propose('configuration.set-value', 'web', { key: secret.name, value: secret.value }), 422, /secret/],
+    [scale(-1), 422, /replicas/],
+    [scale(1000), 422, /guardrail/],
+    [scale(3), 422, /repeats/],
+    [{ ...scale(4), cause: 'pod.memory-limit-exceeded' }, 422, /does not confirm/],
+  ];
+  for (const [proposal, status, message] of cases) {
+    const { body } = await submit(server, { proposals: [scale(3), proposal] });
+    expect(body).toMatchObject({ status, detail: expect.stringMatching(message) });
+    expect(body.detail).toMatch(/proposals\W1/);
+  }
+  expect(server.rowCounts()).toEqual(before);
+});
+
+test('needs another user under a policy that auto-approves everything, and ignores a retry', async () => {
+  const flags = {
+    can_auto_apply: true,
+    requires_approval: false,
+    notification_required: false,
+    rollback_required: false,
+  };
+  const server = await startTestServer({
+    config(defaults) {
+      const bands = Object.fromEntries(Object.keys(defaults.policy.bands).map((band) => [band, flags]));
+      return { ...defaults, policy: { ...defaults.policy, bands, resolution_requires_approval: false } };
+    },
+  });
+  const body = { proposals: [{ ...setMemory('128Mi'), cause: 'pod.memory-limit-exceeded', confidence: 1 }] };
+  const headers = { 'idempotency-key': 'run-42' };
+  const first = SubmissionStatus.parse((await submit(server, body, { headers })).body);
+  expect((await submit(server, body, { headers })).body).toEqual(first);
+  expectProblem(await approveNext(server, 'bob'), 403, 'Forbidden');
+  expect((await listPending(server)).items).toMatchObject([{ submittedBy: 'bob', plan: { preconditions: [{}] } }]);
+  expect(server.appliedCount()).toBe(0);
+  await approveNext(server);
+  expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject({ status: 'recovered' });
+});
+
+describe('a plan without a cause', () => {
+  async function run(proposal: object, options: TestServerOptions) {
+    const server = await startTestServer(options);
+    const { incident } = (await submit(server, { proposals: [proposal] })).body;
+    await approveNext(server);
+    const { status, reason } = await server.until('the end', () => findEndedIncident(server));
+    const { body } = await server.send('GET', `/api/v1/incidents/${incident}/proposals`, { as: 'bob' });
+    return { status, reason, ...SubmissionStatus.parse(body) };
+  }
+
+  test.each([
+    ['scales', scale(3)],
+    ['restarts', propose('workload.restart', 'web')],
+    ['gives more memory to', setMemory('512Mi')],
+  ])('that %s a healthy workload is applied, not verified, and needs nobody', async (_, proposal) => {
+    expect(await run(proposal, { scenario: 'demo-healthy' })).toMatchObject({
+      status: 'closed',
+      reason: expect.stringMatching(/^Applied, not verified: .*no symptom/),
+      succeeded: true,
+      proposals: [{ status: 'unverified' }],
+    });
+  });
+
+  test('is "Recovered" if it ends a symptom', async () => {
+    expect(await run(setMemory('256Mi'), {})).toMatchObject({ status: 'recovered', succeeded: true });
+  });
+});
+
+test('the submitter cannot approve through a sign-in link that they created for another user', async () => {
+  const server = await startTestServer();
+  await submit(server, { proposals: [scale(3)] }, { as: 'owner' });
+  const request = await server.until('an approval request', () => findPendingApproval(server));
+  const body = { verdict: 'approved', planHash: request.planHash };
+  const response = await server.decide(request, { ...(await signInByLink(server, 'ada')), body });
+  expect(expectProblem(response, 403, 'Forbidden').detail).toContain('owner submitted');
+});
+
+test('an owner cannot submit as another user and then approve', async () => {
+  const server = await startTestServer();
+  const body = { ...location, proposals: [scale(3)] };
+  await server.send('POST', '/api/v1/proposals', { ...(await signInByLink(server, 'ada')), body });
+  expect(expectProblem(await approveNext(server, 'owner'), 403, 'Forbidden').detail).toContain('owner issued');
+  expect((await approveNext(server, 'bob')).body.status).toBe('approved');
+});
+
+test('rolls back a plan that does not help, without another attempt or learning from it', async () => {
+  const server = await startTestServer();
+  const { incident } = (await submit(server, { proposals: [setMemory('80Mi')] })).body;
+  await approveNext(server);
+  await server.until('the end', () => {
+    server.advance(120);
+    return findEndedIncident(server);
+  });
+  const read = async (path: string) => (await server.send('GET', `/api/v1${path}`, { as: 'bob' })).body;
+  expect(await read(`/incidents/${incident}/proposals`)).toMatchObject({
+    done: true,
+    succeeded: false,
+    proposals: [{ status: 'rolled_back' }],
+  });
+  expect(await read(`/incidents/${incident}`)).toMatchObject({ proposals: [{}], episodes: [] });
+  expect(await read(`/incidents/${incident}/state`)).toMatchObject({ step: 'error', error: expect.any(String) });
+  expect(await read('/knowledge/documents')).toMatchObject({ items: [] });
+});
+
+test('a plan that is rebuilt after an emergency stop keeps its submitter', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  const setStopped = (stopped: boolean) =>
+    server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped } });
+  await submit(server, { proposals: [scale(3)] });
+  await approveNext(server);
+  await setStopped(true);
+  await server.until('the new plan', () => findPendingApproval(server));
+  await setStopped(false);
+  expectProblem(await approveNext(server, 'bob'), 403, 'Forbidden');
+  expect(server.appliedCount()).toBe(0);
+});
+
+test('keeps a submitter within their projects', async () => {
+  const server = await startTestServer();
+  await server.send('POST', '/api/v1/projects', { as: 'owner', body: { id: 'SHOP', scopes: [location] } });
+  await editUser(server, 'bob', { projects: ['SHOP'] });
+  const node = { ...propose('node.cordon', ''), target: { kind: 'Node', namespace: 'shop', name: 'worker-1' } };
+  const queue = { ...node, cause: 'any', target: { kind: 'AWS::SQS::Queue', namespace: 'shop', name: 'orders' } };
+  for (const body of [{ proposals: [node] }, { proposals: [queue] }, { namespace: 'hr', proposals: [scale(3)] }])
+    expectProblem(await submit(server, { ...body, project: 'SHOP' }), 403, 'Forbidden');
+  expect((await submit(server, { proposals: [scale(3)] })).body).toMatchObject({ project: 'SHOP' });
+});
+
+test('pages 100 pending incidents by risk and project, and decides each independently', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  const projects = ['A', 'A-1', 'B'];
+  for (const id of projects) await server.send('POST', '/api/v1/projects', { as: 'owner', body: { id } });
+  for (let index = 0; index < 100; index++) {
+    const proposal = index % 5 ? propose('workload.restart', 'cart') : scale(3);
+    await submit(server, { project: projects[index % 4], proposals: [proposal] });
+  }
+  await server.drain();
+  const readAll = async (query: string, as?: TestUserName, cursor = ''): Promise<ApprovalList['items']> => {
+    const page = await listPending(server, `limit=7${query}${cursor}`, as);
+    return page.cursor ? [...page.items, ...(await readAll(query, as, `&cursor=${page.cursor}`))] : page.items;
+  };
+  const all = await readAll('');
+  expect(all.map(({ risk }) => risk)).toEqual([...Array(20).fill('medium'), ...Array(80).fill('low')]);
+  expect(await readAll('&project=A')).toEqual(all.filter(({ project }) => project === 'A'));
+  await editUser(server, 'vera', { projects: ['A', 'A-1'] });
+  expect(await readAll('', 'vera')).toEqual(all.filter(({ project }) => project?.startsWith('A')));
+  expectProblem(await server.send('GET', '/api/v1/approvals?project=B', { as: 'vera' }), 400, 'InvalidInput');
+
+  await Promise.all(
+    all.map(({ name, planHash }, index) =>
+      server.send('POST', `/api/v1/approvals/${name}/decision`, {
+        as: index % 2 ? 'ada' : 'owner',
+        body: { verdict: index === 0 ? 'approved' : 'rejected', planHash },
+      }),
+    ),
+  );
+  await server.drain();
+  const unclosed = (await server.incidents()).filter(({ status }) => status !== 'closed');
+  expect(unclosed).toMatchObject([{ id: all[0]?.incident, status: 'running' }]);
+  expect(server.appliedCount()).toBe(1);
+  expect(server.errors).toEqual([]);
+});
+
+test('the state of an incident passes through every step in order', async () => {
+  const server = await startTestServer();
+  const { incident } = await server.openApprovalRequest();
+  const read = async () =>
+    IncidentState.parse((await server.send('GET', `/api/v1/incidents/${incident}/state`, { as: 'vera' })).body);
+  expect(await read()).toMatchObject({
+    step: 'paused_for_review',
+    policy: { verdict: 'needs_approval' },
+    pendingActions: [{ name: 'review_resolution' }],
+  });
+  await approveNext(server);
+  await server.until('the end', () => findEndedIncident(server));
+  expect((await read()).history.map(({ step }) => step)).toEqual(StateStep.exclude(['error']).options);
+});

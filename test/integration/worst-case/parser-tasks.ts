@@ -1,0 +1,27 @@
+import { defineRequestTask } from '../../../src/core/common/parser-task.ts';
+import type { ParserTask } from '../../../src/core/ports.ts';
+
+const define = <Output>(name: string, run: (input: string) => Output) => defineRequestTask(name, run, () => false);
+
+function keepCreating(create: () => unknown): never {
+  for (const kept = []; ; ) kept.push(create());
+}
+
+const copy: ParserTask<string, Uint8Array> = {
+  name: 'copy',
+  kind: 'file',
+  run: (_, bytes) => bytes,
+};
+
+export const tasks = {
+  pid: define('pid', () => process.pid),
+  heap: define('heap', () => keepCreating(() => ({ value: Math.random() }))),
+  buffers: define('buffers', () => keepCreating(() => Buffer.alloc(1024 * 1024, 1))),
+  backtracking: define('backtracking', () => /(a+)+$/.test(`${'a'.repeat(100)}!`)),
+  expansion: define('expansion', () => 'a'.repeat(33 * 1024 * 1024)),
+  signal: define('signal', (signal) => {
+    process.kill(process.pid, signal);
+    return keepCreating(() => undefined);
+  }),
+  copy,
+};

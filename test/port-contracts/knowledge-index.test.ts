@@ -1,7 +1,0 @@
-import { createSqliteKnowledgeIndex } from '../../src/adapters/sqlite/knowledge-index.ts';
-import { knowledgeIndexContract } from './knowledge-index-contract.ts';
-
-knowledgeIndexContract('SQLite knowledge index', async () => {
-  const knowledge = createSqliteKnowledgeIndex(':memory:');
-  return { knowledge, close: async () => knowledge.close() };
-});

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { listFiles, readText } from '../../support/source-files.ts';
+
+// The character classes keep these patterns from matching this file.
+test.each([
+  ['a machine-specific path', /(?<![\w.$}~-])\/(?:wor[k]|roo[t]|hom[e]\/\w+|User[s]\/\w+)(?=[/'"`\s:]|$)/],
+  ['a fixed temporary path', /(?<![\w.$}~-])\/t[m]p\/[\w-]+/],
+  [
+    'a package registry host',
+    /registry\.(?:npmj[s]|yarnpk[g])|proxy\.golan[g]\.org|maven\.apach[e]\.org|artifactor[y]|\bpypi\.or[g]|"resolve[d]": "http/i,
+  ],
+  ['a marker for unfinished work', /\b(?:T[O]DO|F[I]XME|X[X]X|HAC[K])\b/],
+])('no file contains %s', (_description, pattern) => {
+  const files = listFiles('**', '.ci/*').filter((path) => !/\.(png|ico|gz|zip|db|bin)$/.test(path));
+  expect(files).toEqual(expect.arrayContaining(['README.md', '.ci/run']));
+  expect(files.filter((path) => pattern.test(readText(path)))).toEqual([]);
+});

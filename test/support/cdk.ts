@@ -1,0 +1,131 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { App } from 'aws-cdk-lib';
+import { readContext } from '../../lib/context.ts';
+import { functionIds } from '../../lib/lambda/function-specs.ts';
+import type { FunctionCode } from '../../lib/lambda/functions.ts';
+import { createApp, MendgateStack } from '../../lib/stack.ts';
+import { root } from './source-files.ts';
+
+/** Shared by all test files in this process and removed on exit. */
+let tempRoot: string | undefined;
+function createTempDir(): string {
+  if (tempRoot === undefined) {
+    const folder = mkdtempSync(join(tmpdir(), 'mendgate-lib-'));
+    process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+    tempRoot = folder;
+  }
+  return mkdtempSync(join(tempRoot, 'app-'));
+}
+
+export interface Resource {
+  readonly Type: string;
+  // biome-ignore lint/suspicious/noExplicitAny: tests inspect arbitrary CloudFormation properties
+  readonly Properties: Record<string, any>;
+  readonly [other: string]: unknown;
+}
+export interface Template {
+  readonly Resources: Readonly<Record<string, Resource>>;
+  readonly Outputs: Readonly<Record<string, unknown>>;
+}
+
+const featureFlags = (JSON.parse(readFileSync(join(root, 'cdk.json'), 'utf8')) as { context: object }).context;
+
+/** Creates stub bundles, since the template does not depend on function code. */
+function createStubCode(built: readonly string[] = functionIds): FunctionCode {
+  const folder = join(createTempDir(), 'functions');
+  const console = join(createTempDir(), 'console');
+  mkdirSync(console);
+  writeFileSync(join(console, 'console-uploader.mjs'), 'export const handler = async () => {};\n');
+  mkdirSync(folder);
+  for (const id of built) writeFileSync(join(folder, `${id}.mjs`), 'export const handler = async () => {};\n');
+  return { folder, built, console };
+}
+
+const prefixKeys = (context: Readonly<Record<string, unknown>>): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(context).map(([name, value]) => [`mendgate:${name}`, value]));
+
+interface SynthResult {
+  stack: MendgateStack;
+  outdir: string;
+  template: Template;
+}
+/** Synthesis takes about a second, so results are cached. Tests must not mutate them. */
+const cache = new Map<string, SynthResult>();
+
+/** Synthesizes the stack for a context, without validation. */
+export function synthesizeStack(
+  context: Readonly<Record<string, unknown>> = {},
+  built?: readonly string[],
+): SynthResult {
+  const key = JSON.stringify([context, built]);
+  const found = cache.get(key) ?? synthesize(context, built);
+  cache.set(key, found);
+  return found;
+}
+
+function synthesize(context: Readonly<Record<string, unknown>>, built: readonly string[] | undefined): SynthResult {
+  const outdir = createTempDir();
+  // The validation engine takes three seconds to load, so only `validateStack` uses it.
+  const app = new App({ outdir, context: featureFlags, builtinCloudFormationValidation: false });
+  const stack = new MendgateStack(app, readContext(prefixKeys(context)), createStubCode(built));
+  const template = app.synth().getStackByName(stack.stackName).template as Template;
+  return { stack, outdir, template };
+}
+
+/** Returns the validation report for a stack, after applying `modify` to it. */
+export function validateStack(
+  context: Readonly<Record<string, unknown>> = {},
+  modify: (stack: MendgateStack) => void = () => {},
+) {
+  const outdir = createTempDir();
+  const { app, stack } = createApp(createStubCode(), { outdir, context: { ...featureFlags, ...prefixKeys(context) } });
+  modify(stack);
+  app.synth();
+  return JSON.parse(readFileSync(join(outdir, 'validation-report.json'), 'utf8')) as unknown;
+}
+
+export const findResources = (template: Template, type: string): [string, Resource][] =>
+  Object.entries(template.Resources).filter(([, resource]) => resource.Type === type);
+
+/** Returns the logical ID of a Ref or GetAtt, or of the first reference in a Join. */
+export function getLogicalId(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null) return undefined;
+  const { Ref, 'Fn::GetAtt': attribute, 'Fn::Join': join } = value as Record<string, unknown>;
+  if (typeof Ref === 'string') return Ref;
+  if (Array.isArray(attribute)) return String(attribute[0]);
+  return Array.isArray(join) ? (join[1] as unknown[]).map(getLogicalId).find((id) => id !== undefined) : undefined;
+}
+
+/** Renders a template value as a string, with references as `{Id}`. */
+export function renderValue(value: unknown): string {
+  if (typeof value === 'string') return value;
+  const { Ref, 'Fn::GetAtt': attribute, 'Fn::Join': join } = value as Record<string, unknown>;
+  if (typeof Ref === 'string') return `{${Ref}}`;
+  if (Array.isArray(attribute)) return `{${attribute.join('.')}}`;
+  if (Array.isArray(join)) return (join[1] as unknown[]).map(renderValue).join(String(join[0]));
+  throw new Error(`Unsupported CloudFormation expression: ${JSON.stringify(value)}`);
+}
+
+export interface Statement {
+  readonly Effect: string;
+  readonly Action: string | string[];
+  readonly Resource?: unknown;
+  readonly Principal?: unknown;
+  readonly Condition?: unknown;
+}
+export const toArray = <T>(value: T | readonly T[]): T[] => (Array.isArray(value) ? [...value] : [value as T]);
+
+/** Returns every policy statement with the logical ID of its resource. */
+export function listStatements(template: Template): { logicalId: string; statement: Statement }[] {
+  const found: { logicalId: string; statement: Statement }[] = [];
+  const walk = (logicalId: string, value: unknown): void => {
+    if (typeof value !== 'object' || value === null) return;
+    const { Statement: statements } = value as { Statement?: Statement | Statement[] };
+    if (statements !== undefined) for (const statement of toArray(statements)) found.push({ logicalId, statement });
+    for (const inner of Object.values(value)) walk(logicalId, inner);
+  };
+  for (const [id, resource] of Object.entries(template.Resources)) walk(id, resource.Properties);
+  return found;
+}

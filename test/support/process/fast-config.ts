@@ -1,0 +1,30 @@
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const defaultConfigDir = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
+
+/** Copies the default configuration to a temporary directory and shortens its delays. */
+export function writeFastConfig(overrides: { [document: string]: { [field: string]: unknown } } = {}): string {
+  const folder = mkdtempSync(join(tmpdir(), 'mendgate-rules-'));
+  cpSync(defaultConfigDir, folder, { recursive: true });
+  const shortDelays: typeof overrides = {
+    workflow: { groupWaitSeconds: 1, ...overrides.workflow },
+    recovery: {
+      stabilityWindowSeconds: 2,
+      // Most tests never resolve their alert.
+      alertResolveSeconds: 0,
+      watchSeconds: 0,
+      gapFactor: 1,
+      checkIntervalSeconds: 1,
+      deadlineSeconds: 600,
+      ...overrides.recovery,
+    },
+  };
+  for (const [name, fields] of Object.entries({ ...overrides, ...shortDelays })) {
+    const file = join(folder, `${name}.json`);
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), ...fields }));
+  }
+  return folder;
+}

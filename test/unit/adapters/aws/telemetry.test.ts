@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { openAccount } from '../../../../src/adapters/aws-resources/account.ts';
+import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
+import { account, type FakeAccount, region, startFakeAws } from '../../../support/fakes/fake-aws.ts';
+
+const range = { from: '2026-03-01T07:00:00.000Z', to: '2026-03-01T08:00:00.000Z' };
+
+async function open(operations: FakeAccount['operations']) {
+  const { connection } = await startFakeAws({ operations, metric: () => 1 });
+  return openAccount({ account, region }, connection, []);
+}
+
+test.each([
+  ['MetricAlarm', { EvaluationCriteria: { PromQLCriteria: { Query: 'up == 0' } } }, 'up == 0'],
+  ['LogAlarm', { ComparisonOperator: 'GreaterThanThreshold', Threshold: 5 }, 'log query GreaterThanThreshold 5'],
+])('reads a %s that has no metric: %j', async (type, fields, condition) => {
+  const aws = await open({
+    DescribeAlarms: ({ AlarmTypes }) =>
+      (AlarmTypes as string[]).includes(type) ? { [`${type}s`]: [{ StateValue: 'ALARM', ...fields }] } : {},
+  });
+  expect(await aws.readAlarm('a', range)).toEqual({
+    name: 'a',
+    state: 'ALARM',
+    condition,
+    metricNames: [],
+    history: [],
+  });
+});
+
+test('does not report "no changes" for a resource if CloudTrail has more events', async () => {
+  const list = async (page: object) =>
+    (await open({ LookupEvents: () => page })).listChanges({ kind: awsKinds.queue, name: 'a' }, 'arn:aws:sqs', range);
+  expect(await list({ Events: [] })).toEqual([]);
+  await expect(list({ Events: [], NextToken: 'more' })).rejects.toMatchObject({ code: 'TooLarge' });
+});
+
+test("counts no errors only in the periods in which an alarm's load balancer has requests", async () => {
+  const end = Date.parse(range.to) / 1000;
+  const values: Record<string, Record<number, number>> = {
+    HTTPCode_Target_5XX_Count: { [end - 180]: 40 },
+    RequestCount: { [end - 180]: 100, [end - 120]: 100, [end - 60]: 0 },
+  };
+  const alarm = { Namespace: 'AWS/ApplicationELB', MetricName: 'HTTPCode_Target_5XX_Count', Statistic: 'Sum' };
+  const { connection } = await startFakeAws({
+    operations: { DescribeAlarms: () => ({ MetricAlarms: [{ ...alarm, Period: 60, StateValue: 'OK' }] }) },
+    metric: (name, time) => values[name]?.[time],
+  });
+  const aws = await openAccount({ account, region }, connection, []);
+  expect((await aws.readAlarm('a', range))?.history).toEqual([
+    { at: '2026-03-01T07:57:00.000Z', value: 40 },
+    { at: '2026-03-01T07:58:00.000Z', value: 0 },
+  ]);
+});

@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { buildManifests, renderManifestsYaml } from '../../../../src/adapters/kubernetes/manifests.ts';
+import { explainDenial, listActionGroups, resolveGrants } from '../../../../src/core/planning/permissions.ts';
+import { readText } from '../../../support/source-files.ts';
+
+/** Lists the writes that the manifests allow a Kubernetes group, as `verb resource in scope`. */
+function listWrites(subject: string, requests: string[]): string[] {
+  const manifests = buildManifests(resolveGrants(requests));
+  return manifests
+    .filter(({ subjects }) => JSON.stringify(subjects)?.includes(subject))
+    .flatMap(({ metadata, roleRef }) => {
+      const role = manifests.find(
+        (item) => item.kind === 'ClusterRole' && item.metadata.name === (roleRef as { name: string }).name,
+      );
+      const rules = role?.rules as { resources: string[]; verbs: string[] }[];
+      return rules.flatMap(({ resources, verbs }) =>
+        verbs.map((verb) => `${verb} ${resources} in ${metadata.namespace ?? 'cluster'}`),
+      );
+    })
+    .filter((permission) => !/^(get|list) /.test(permission));
+}
+
+test('no identity can write by default, and the reader never can', () => {
+  expect(listWrites('mendgate:', [])).toEqual([]);
+  expect(listWrites('mendgate:readers', ['all'])).toEqual([]);
+});
+
+test('a grant covers only its group and namespaces', () => {
+  expect(listWrites('mendgate:executors', ['storage=a', 'storage=b,a', 'nodes'])).toEqual([
+    'patch persistentvolumeclaims in a',
+    'patch persistentvolumeclaims in b',
+    'patch nodes in cluster',
+    'create pods/eviction in cluster',
+  ]);
+  expect(listWrites('mendgate:', ['all=shop']).join()).not.toContain('in cluster');
+});
+
+test('no group reaches Secrets or roles or deletes data, and only the dry run creates pods', () => {
+  expect(listWrites('mendgate:executors', ['all']).join()).not.toMatch(
+    /\*|secrets|role|webhook|create pods |delete (persistent|namespaces|nodes)/,
+  );
+  // The rollback of a recreation deletes the workload again.
+  const others = listActionGroups().filter((group) => group !== 'recreate-workloads');
+  expect(listWrites('mendgate:executors', others).join()).not.toMatch(/delete (statefulsets|deployments)/);
+  expect(listWrites('mendgate:dry-run', ['workloads=shop'])).toContain('create pods in shop');
+});
+
+test.each(['unknown', 'nodes=shop', 'routing=', 'routing=a,', 'routing=*', 'routing=a=b'])('rejects %s', (request) => {
+  expect(() => resolveGrants([request])).toThrow(expect.objectContaining({ code: 'InvalidInput' }));
+});
+
+test('an RBAC denial names the grant, and an admission denial does not', () => {
+  const denial = 'services "cart" is forbidden: User "dry-run" cannot patch resource "services"';
+  expect(explainDenial(denial, 'service.set-port', 'shop')).toContain('--allow routing=shop |');
+  const explainRevert = (action: string, target: string, step = target) =>
+    explainDenial(denial, action, 'shop', { target, step });
+  expect(explainRevert('change.revert', 'Service')).toContain('--allow routing=shop |');
+  expect(explainRevert('change.revert', 'ConfigMap', 'Pod')).toContain('--allow workloads=shop |');
+  expect(explainRevert('change.recreate', 'Deployment')).toContain('--allow recreate-workloads=shop |');
+  expect(explainDenial('exceeded quota', 'service.set-port', 'shop')).toBe('exceeded quota');
+});
+
+test('the guide describes every group', () => {
+  for (const group of listActionGroups()) expect(readText('docs/guides/actions.md')).toContain(`| \`${group}\` |`);
+});
+
+test.each(['no', 'on', 'y', '0o17', '1e3'])('kubectl reads the namespace %s as a string', (namespace) => {
+  const access = { namespaces: [namespace], serviceAccounts: namespace };
+  // Its parser accepts the forms of both YAML versions.
+  for (const version of ['1.1', '1.2'] as const) {
+    const documents = parseAllDocuments(renderManifestsYaml([], access), { version });
+    expect(documents.map((document) => document.toJS())).toEqual(buildManifests([], access));
+  }
+});

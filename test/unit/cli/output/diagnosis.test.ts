@@ -1,0 +1,151 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { formatDiagnosis } from '../../../../src/cli/output/diagnosis.ts';
+import { formatEvidence } from '../../../../src/cli/output/finding.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { kubeletStoppedCondition, node } from '../../../support/builders/nodes.ts';
+import {
+  collectedAt,
+  container,
+  crashLoopStatus,
+  deployment,
+  event,
+  pod,
+  replicaSetName,
+  template,
+} from '../../../support/builders/objects.ts';
+import { createTempDir, mendgate } from '../../../support/process/run-cli.ts';
+
+/** Writes the objects to a directory in the format of `kubectl get -o json`. */
+function writeSnapshot(objects: readonly KubeObject[], extraFiles: Record<string, string> = {}): string {
+  const directory = createTempDir();
+  writeFileSync(join(directory, 'all.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }));
+  for (const [name, text] of Object.entries(extraFiles)) writeFileSync(join(directory, name), text);
+  return directory;
+}
+const diagnose = async (directory: string, ...extraArgs: string[]) =>
+  (await mendgate('diagnose', '--snapshot', directory, ...extraArgs)).stdout;
+const onNode = (name: string, object: KubeObject): KubeObject => ({
+  ...object,
+  spec: { ...(object.spec as object), nodeName: name },
+});
+
+const small = container({ resources: { limits: { memory: '64Mi' } } });
+const killed = onNode(
+  'node-2',
+  pod('cart-a', {
+    set: replicaSetName('cart', 1),
+    containers: [small],
+    statuses: [crashLoopStatus('app', 137, 'OOMKilled')],
+  }),
+);
+const stranded = onNode('node-1', pod('web-a', { set: replicaSetName('web', 1) }));
+const objects = [
+  node('node-1', [kubeletStoppedCondition()]),
+  node('node-2'),
+  ...deployment('cart', [{ number: 1, template: template('cart', [small]) }]),
+  killed,
+  event(killed, 'BackOff', 'Back-off restarting failed container app in pod cart-a_shop(0f538bf4-50ed)'),
+  ...deployment('web', [{ number: 1, template: template('web') }]),
+  stranded,
+];
+
+test('prints evidence, affected workloads and fixes for each finding within 80 columns', async () => {
+  const text = await diagnose(writeSnapshot(objects));
+  expect(text.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  expect(text).toMatch(/^2 problems, worst first\. Ages are relative to the snapshot, 2026-03-03 /);
+  const problems = text.split(/\n\n(?=\d\. )/).slice(1);
+  expect(problems).toHaveLength(2);
+  const memory = problems.find((item) => item.includes('Deployment shop/cart, container app')) ?? '';
+  expect(memory.replace(/\s+/g, ' ')).toMatch(
+    / Evidence .* Fix .*to 128Mi \(Mendgate runs this after approval, medium risk\)/,
+  );
+  expect(text).toMatch(/\nStart with 1: /);
+  expect(memory).toContain('exit 137, ');
+  expect(memory).not.toContain('Back-off restarting');
+  const nodeFinding = problems.find((item) => item.includes('Node node-1')) ?? '';
+  expect(nodeFinding).toMatch(
+    /Evidence .*Kubelet\s+stopped\s+posting\s+node\s+status.*Affected Deployment shop\/web\n.*Fix /s,
+  );
+  expect(nodeFinding).toMatch(/after approval, critical\s+risk\)/);
+});
+
+test('uses the terminal width and prints all evidence with --verbose', async () => {
+  const before = process.env.COLUMNS;
+  onTestFinished(() => {
+    if (before === undefined) delete process.env.COLUMNS;
+    else process.env.COLUMNS = before;
+  });
+  process.env.COLUMNS = '120';
+  const text = await diagnose(writeSnapshot(objects), '--verbose');
+  const widths = text.split('\n').map((line) => line.length);
+  expect(Math.max(...widths)).toBeGreaterThan(90);
+  expect(Math.max(...widths)).toBeLessThanOrEqual(120);
+  expect(text).toContain('Back-off restarting');
+  expect(text).toContain('pod/shop/cart-a');
+  expect(text).toContain('pod.memory-limit-exceeded');
+});
+
+test('groups evidence gaps by reason and prints a hint', async () => {
+  const text = await diagnose(writeSnapshot([pod('web-a', { set: 'web-1' })], { 'a.json': '{', 'b.json': '{' }));
+  expect(text).toMatch(/Evidence gaps\n/);
+  expect(text.match(/not in the snapshot: /g)).toHaveLength(1);
+  expect(text).toMatch(/mendgate snapshot DIR/);
+  expect(text).toMatch(/unreadable files: a\.json \(.*\), b\.json/);
+});
+
+test('strips escape sequences and line breaks from cluster data', async () => {
+  const malicious = 'x\u001b[2J\u0007\n9. Injected line';
+  const [first, ...rest] = objects;
+  const maliciousNode = {
+    ...(first as KubeObject),
+    ...node('node-1', [{ ...kubeletStoppedCondition(), message: malicious }]),
+  };
+  const text = await diagnose(writeSnapshot([maliciousNode, ...rest]));
+  expect(text).toContain('x 9. Injected line');
+  expect(text).not.toMatch(/\n9\. /);
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: asserts that these characters are stripped
+  expect(text).not.toMatch(/[\u0007\u001b]/);
+});
+
+test('prints a long command unwrapped on its own line', async () => {
+  const name = `orders-${'of-the-northern-region-'.repeat(3)}api`;
+  const paused = deployment(name, [{ number: 1, template: template(name) }], { spec: { replicas: 2, paused: true } });
+  const objects = [...paused, pod('orders-a', { set: replicaSetName(name, 1), ready: true })];
+  // A fix in a protected namespace is manual.
+  for (const { metadata } of objects) metadata.namespace = 'kube-public';
+  const text = await diagnose(writeSnapshot([node('node-1'), ...objects]));
+  expect(text).toMatch(
+    new RegExp(`\\(manual, medium risk\\)\n +kubectl -n kube-public rollout resume deployment/${name}\n`),
+  );
+});
+
+test('reports a node shared by unexplained failures once', () => {
+  const unhealthy = ['cart', 'web'].map((name) => ({
+    source: `cause of deployment/shop/${name}`,
+    reason: 'unhealthy, cause unknown: running but not ready for 900 s',
+    observations: [{ from: 'node/node-1', message: 'Deployment zones is also unhealthy on this node' }],
+  }));
+  const diagnosis = { schema: 'mendgate.diagnosis/1', source: 'cluster', healthy: false, findings: [] } as const;
+  const text = formatDiagnosis(
+    { ...diagnosis, findings: [], evidenceGaps: unhealthy },
+    { at: collectedAt, width: 80, verbose: false },
+  );
+  expect(text).toMatch(
+    /unhealthy with no known cause\n {3}All unhealthy pods run on node node-1\. Check that node first\.\n/,
+  );
+  expect(text).not.toContain('also unhealthy');
+});
+
+test.each([
+  '(status 403, request id 7b1e0c52-93aa-4f0e-8c41-5d27e6f0a9b3, correlation id 2f6d8a10-c4b7-41d9-b3e5-90a7c1d4e862)',
+  'status code: 400, RequestID: 7b1e0c52-93aa-4f0e-8c41-5d27e6f0a9b3, HostID: c4b741d9b3e590a7c1d4e8622f6d8a10c4b741d9b3e5',
+  'x-ms-request-id=7b1e0c52-93aa-4f0e-8c41-5d27e6f0a9b3; x-ms-correlation-id=2f6d8a10-c4b7-41d9-b3e5-90a7c1d4e862',
+])('a long cloud error keeps its reason and loses %s', (ids) => {
+  const reason = 'AddressQuotaReached: this project may hold 8 public addresses and holds 8.';
+  const message = `Error syncing load balancer: failed to ensure load balancer: could not create the listener: ${reason} Ask for more. ${ids}`;
+  const object = { kind: 'Service', namespace: 'shop', name: 'web' };
+  const evidence = [{ from: 'service/shop/web', message }];
+  expect(formatEvidence({ evidence, object }, { at: collectedAt, width: 80, verbose: false })[0]).toContain(reason);
+});

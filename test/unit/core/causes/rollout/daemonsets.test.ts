@@ -1,0 +1,107 @@
+import { describe, expect, test } from 'vitest';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { ago, clusterRecord, pod, template } from '../../../../support/builders/objects.ts';
+
+type Fields = Record<string, unknown>;
+const diagnose = (objects: KubeObject[]) =>
+  analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {}).analyses.map((finding) => finding.cause.id);
+
+const daemonSet = (spec: Fields, status: Fields, generation = 2): KubeObject => ({
+  apiVersion: 'apps/v1',
+  kind: 'DaemonSet',
+  metadata: { name: 'agent', namespace: 'shop', generation, creationTimestamp: ago(900_000) },
+  spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent', undefined, spec) },
+  status: { observedGeneration: generation, desiredNumberScheduled: 1, ...status },
+});
+const node = (labels: Record<string, string>, taints: Fields[] = []): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name: 'node-1', labels },
+  spec: { taints },
+  status: { conditions: [{ type: 'Ready', status: 'True' }] },
+});
+const revision = (number: number, nodeSelector: Fields, age: number): KubeObject => ({
+  apiVersion: 'apps/v1',
+  kind: 'ControllerRevision',
+  metadata: {
+    name: `agent-${number}`,
+    namespace: 'shop',
+    creationTimestamp: ago(age),
+    ownerReferences: [{ kind: 'DaemonSet', name: 'agent' }],
+  },
+  revision: number,
+  data: { spec: { template: template('agent', undefined, { nodeSelector }) } },
+});
+
+describe('a DaemonSet without nodes', () => {
+  const none = { desiredNumberScheduled: 0 };
+  const selectDisk = (disk: string) => ({ nodeSelector: { disk } });
+  const cases: [string, KubeObject[], string[]][] = [
+    [
+      'detects: a selector change that excludes all nodes',
+      [
+        daemonSet(selectDisk('sdd'), none),
+        node({ disk: 'ssd' }),
+        revision(1, { disk: 'ssd' }, 800_000),
+        revision(2, { disk: 'sdd' }, 900),
+      ],
+      ['daemonset.matches-no-node'],
+    ],
+    [
+      'ignores: a first revision that matches no node',
+      [daemonSet(selectDisk('gpu'), none, 1), node({ disk: 'ssd' }), revision(1, { disk: 'gpu' }, 800_000)],
+      [],
+    ],
+    [
+      'ignores: a previous revision that also matched no node',
+      [
+        daemonSet(selectDisk('gpu'), none),
+        node({ disk: 'ssd' }),
+        revision(1, { disk: 'tpu' }, 800_000),
+        revision(2, { disk: 'gpu' }, 900),
+      ],
+      [],
+    ],
+  ];
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(diagnose(objects)).toEqual(expected);
+  });
+});
+
+describe('a misscheduled DaemonSet', () => {
+  const agentPod = pod('agent-x', {
+    ready: true,
+    metadata: { ownerReferences: [{ kind: 'DaemonSet', name: 'agent', controller: true }] },
+  });
+  const taint = (key: string) => [{ key, effect: 'NoSchedule' }];
+  const cases: [string, KubeObject[], string[]][] = [
+    [
+      'detects: a taint added after scheduling',
+      [daemonSet({}, { numberMisscheduled: 1 }), agentPod, node({}, taint('team'))],
+      ['daemonset.misscheduled'],
+    ],
+    [
+      'ignores: a tolerated taint',
+      [
+        daemonSet({ tolerations: [{ key: 'team', operator: 'Exists' }] }, { numberMisscheduled: 1 }),
+        agentPod,
+        node({}, taint('team')),
+      ],
+      [],
+    ],
+    [
+      'ignores: a control plane taint',
+      [daemonSet({}, { numberMisscheduled: 1 }), agentPod, node({}, taint('node-role.kubernetes.io/control-plane'))],
+      [],
+    ],
+    [
+      'ignores: no misscheduled pods',
+      [daemonSet({}, { numberMisscheduled: 0 }), agentPod, node({}, taint('team'))],
+      [],
+    ],
+  ];
+  test.each(cases)('%s', (_, objects, expected) => {
+    expect(diagnose(objects)).toEqual(expected);
+  });
+});

@@ -1,0 +1,509 @@
+import { describe, expect, it } from 'vitest';
+import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
+import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
+import type { Change } from '../../../../src/contracts/changes/change.ts';
+import { isRevertAction } from '../../../../src/contracts/changes/revert.ts';
+import { toInstant } from '../../../../src/contracts/common/time.ts';
+import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
+import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/last-applied.ts';
+import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import type { CheckContext } from '../../../../src/core/execution/verification/verifier.ts';
+import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
+import { getDesiredState } from '../../../../src/core/model/changes/desired-state.ts';
+import { diffObjects } from '../../../../src/core/model/changes/diff.ts';
+import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import { toTarget } from '../../../../src/core/model/finding.ts';
+import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
+import { suggestRemediations, toPlanningFields } from '../../../../src/core/planning/suggestions.ts';
+import { analyzeRecord, selectFindings } from '../../../../src/core/targets/findings.ts';
+import { timedLog } from '../../../support/builders/logs.ts';
+import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
+import { ago, collectedAt, crashLoopStatus, service, waiting } from '../../../support/builders/objects.ts';
+import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
+import { createFakeCluster } from './scenarios/fake-cluster.ts';
+
+const { guardrails, diagnosis } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+const at = (seconds: number) => toInstant(Date.parse(ago(seconds)));
+
+/** Records that an object got its present state some seconds ago. `undo` turns a copy into the earlier state. */
+// biome-ignore lint/suspicious/noExplicitAny: tests edit fields at any depth.
+function updated(now: KubeObject, seconds: number, undo: (earlier: any) => void): Change {
+  const earlier = structuredClone(now);
+  undo(earlier);
+  const diff = diffObjects(earlier, now);
+  return { type: 'updated', object: toTarget(now), at: at(seconds), by: 'helm', message: 'changed', diff };
+}
+const deleted = (gone: KubeObject, seconds: number): Change => ({
+  type: 'deleted',
+  object: toTarget(gone),
+  at: at(seconds),
+  message: 'deleted',
+  manifest: getDesiredState(gone),
+});
+function find(objects: readonly KubeObject[], kind: string, name: string): KubeObject {
+  const found = objects.find((item) => item.kind === kind && item.metadata.name.startsWith(name));
+  if (found === undefined) throw new Error(`no ${kind} ${name}`);
+  return found;
+}
+
+interface Situation {
+  objects: KubeObject[];
+  changes?: Change[];
+  reads?: RecordedQuery[];
+  alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery };
+  /** The kind by which the alert names `front`. */
+  kind?: string;
+}
+
+/** Diagnoses an alert on Service `front`, which began five minutes ago. */
+function investigate({
+  objects,
+  changes = [],
+  reads = [],
+  alert = { severity: 'critical' },
+  kind = 'Service',
+}: Situation) {
+  const history: RecordedQuery = {
+    query: { verb: 'signals', of: 'changes' },
+    result: { is: 'changes', items: changes },
+  };
+  const record = cluster(objects, { reads: [...reads, history] });
+  const { diagnosis: result, analyses } = selectFindings(
+    analyzeRecord(record),
+    [{ kind, namespace: 'shop', name: 'front' }],
+    (analysis) => suggestRemediations(analysis, guardrails, record),
+    [{ startedAt: at(300), ...alert }],
+  );
+  const [finding] = result.findings;
+  const [analysis] = analyses;
+  const selected =
+    analysis &&
+    selectPlan({
+      finding: { analysis, ...toPlanningFields(finding) },
+      cluster: createClusterState(record),
+      guardrails,
+      demo: false,
+    });
+  const fixes = result.findings.flatMap(({ actions }) =>
+    actions.filter(({ id, executable }) => executable && isRevertAction(id)),
+  );
+  const plan = selected && 'plan' in selected ? selected.plan : undefined;
+  return { finding, plan, fixes: fixes.map(({ message }) => message) };
+}
+
+const readsSettings = { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } };
+const settings = configMap('settings', { CURRENCY: 'EUR', POOL_SIZE: '0', RETRIES: '3' });
+const callers = [
+  ...appWithService('front', { env: { ORDERS_URL: 'http://orders:80' } }),
+  ...appWithService('orders', { env: { PRICES_URL: 'http://prices:80' } }),
+];
+const silent = [...callers, ...appWithService('prices', readsSettings), ...appWithService('wiki'), settings];
+const frontErrors = timedLog(find(silent, 'Pod', 'front'), [
+  ['GET /orders/# 200', 590, 340],
+  ['ERROR GET /orders/# 502', 330, 1],
+]);
+const poolChange = (seconds: number) =>
+  updated(settings, seconds, ({ data }) => {
+    data.POOL_SIZE = '10';
+  });
+
+describe('the change that explains a failure', () => {
+  it('is found two silent services behind the alert, and its consumers are restarted', () => {
+    const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: [frontErrors] });
+    expect(finding).toMatchObject({ cause: { id: 'change.preceded-failure' }, object: { name: 'settings' } });
+    expect(finding?.evidence[0]?.message).toMatch(/^data.POOL_SIZE changed from "10" to "0" \(at .*, by helm/);
+    expect(plan?.steps.map(({ ref }) => `${ref.kind} ${ref.name}`)).toEqual([
+      'ConfigMap settings',
+      'Deployment prices',
+    ]);
+  });
+
+  it('is not a later note, label, restart or change to an unrelated workload', () => {
+    const objects = structuredClone(silent);
+    const [front, wiki] = [find(objects, 'Deployment', 'front'), find(objects, 'Deployment', 'wiki')];
+    front.metadata.annotations = { ...front.metadata.annotations, owner: 'blue' };
+    const changes = [
+      poolChange(610),
+      updated(front, 400, ({ metadata }) => delete metadata.annotations.owner),
+      updated(wiki, 350, ({ spec }) => {
+        spec.template.spec.containers[0].image = 'wiki:1';
+      }),
+    ];
+    expect(investigate({ objects, changes, reads: [frontErrors] }).fixes).toEqual([
+      'Revert data.POOL_SIZE of ConfigMap settings',
+    ]);
+  });
+
+  it('is not one that came after the failure began, or that was overwritten', () => {
+    const overwritten = updated(configMap('settings', { RETRIES: '9' }), 610, ({ data }) => {
+      data.RETRIES = '1';
+    });
+    expect(
+      investigate({ objects: silent, changes: [poolChange(100), overwritten], reads: [frontErrors] }).fixes,
+    ).toEqual([]);
+  });
+
+  it.each([
+    ['Ungültiger Wert für POOL_SIZE', 'POOL_SIZE'],
+    ['通貨 EUR は使えません', 'CURRENCY'],
+  ])('is the field of a release that the error "%s" mentions', (line, key) => {
+    const prices = crashingApp('prices', line, readsSettings);
+    const both = updated(settings, 610, ({ data }) => Object.assign(data, { CURRENCY: 'USD', POOL_SIZE: '10' }));
+    const { fixes } = investigate({
+      objects: [...callers, ...prices.objects, settings],
+      reads: prices.reads,
+      changes: [both],
+    });
+    expect(fixes[0]).toBe(`Revert data.${key} of ConfigMap settings`);
+  });
+
+  it('is not a probe, a larger limit or a node selector while all pods are ready', () => {
+    const changes = [
+      updated(find(silent, 'Deployment', 'prices'), 400, ({ spec: { template } }) => {
+        template.spec.nodeSelector = { pool: 'old' };
+        template.spec.containers[0].readinessProbe.periodSeconds = 9;
+        template.spec.containers[0].resources.limits.memory = '128Mi';
+      }),
+    ];
+    expect(investigate({ objects: silent, changes, reads: [frontErrors] }).fixes).toEqual([]);
+  });
+
+  it.each([
+    ['added', { RETRIES: undefined }, 'secret "token" not found', []],
+    ['edited', { RETRIES: '5' }, 'secret "token" not found', []],
+    ['edited', { CURRENCY: 'USD' }, "couldn't find key password in Secret shop/token", []],
+    ['edited', { POOL_SIZE: '10' }, 'container has runAsNonRoot and image will run as root', []],
+    ['removed', { REGION: 'north' }, "couldn't find key REGION in ConfigMap shop/settings", ['REGION']],
+  ])('must be a removed key if no container can be created: %s %o, %s', (_, earlier, message, reverted) => {
+    const containerStatuses = [waiting('app', 'CreateContainerConfigError', message)];
+    const prices = appWithService('prices', { ...readsSettings, pod: 'unhealthy' }).map((item) =>
+      item.kind === 'Pod' ? { ...item, status: { ...(item.status as object), containerStatuses } } : item,
+    );
+    const change = updated(settings, 610, ({ data }) => Object.assign(data, earlier));
+    const { fixes } = investigate({ objects: [...callers, ...prices, settings], changes: [change] });
+    expect(fixes).toEqual(reverted.map((key) => `Revert data.${key} of ConfigMap settings`));
+  });
+
+  it('names the other candidate when it is close, and offers it next', () => {
+    const release = updated(find(silent, 'Deployment', 'prices'), 400, ({ spec }) => {
+      spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+    });
+    const { finding, fixes } = investigate({
+      objects: silent,
+      changes: [poolChange(610), release],
+      reads: [frontErrors],
+    });
+    expect(fixes).toEqual([
+      'Revert containers[app].image of Deployment prices',
+      'Revert data.POOL_SIZE of ConfigMap settings',
+    ]);
+    expect(finding?.evidence.at(-1)?.message).toMatch(/^possibly \(\d+%\): data.POOL_SIZE/);
+  });
+
+  it('goes back past an attempt to correct the same field', () => {
+    const first = updated(configMap('settings', { POOL_SIZE: '-1' }), 610, ({ data }) => {
+      data.POOL_SIZE = '10';
+    });
+    const attempt = updated(settings, 100, ({ data }) => {
+      data.POOL_SIZE = '-1';
+    });
+    const { plan } = investigate({ objects: silent, changes: [first, attempt], reads: [frontErrors] });
+    expect(plan?.action.params.fields).toEqual([{ path: ['data', 'POOL_SIZE'], before: '10', after: '0' }]);
+  });
+
+  it('may precede the failure although a later edit was recorded with it', () => {
+    const prices = crashingApp('prices', 'Ungültiger Wert für POOL_SIZE', readsSettings);
+    const both = updated(settings, 480, ({ data }) => Object.assign(data, { POOL_SIZE: '10', RETRIES: '2' }));
+    const { fixes } = investigate({
+      objects: [...callers, ...prices.objects, settings],
+      reads: prices.reads,
+      changes: [both],
+    });
+    expect(fixes[0]).toBe('Revert data.POOL_SIZE of ConfigMap settings');
+  });
+
+  it('restores all keys that were removed together, although errors name only one', () => {
+    const prices = crashingApp('prices', 'KeyError: REGION', readsSettings);
+    const removal = updated(settings, 610, ({ data }) => Object.assign(data, { REGION: 'north', ZONE: 'b' }));
+    const { fixes } = investigate({
+      objects: [...callers, ...prices.objects, settings],
+      reads: prices.reads,
+      changes: [removal],
+    });
+    expect(fixes[0]).toBe('Revert data.REGION and data.ZONE of ConfigMap settings');
+  });
+
+  it('has the time of its latest repetition', () => {
+    const undone = updated(configMap('settings', { POOL_SIZE: '10' }), 70_000, ({ data }) => {
+      data.POOL_SIZE = '0';
+    });
+    const changes = [poolChange(80_000), undone, poolChange(610)];
+    expect(investigate({ objects: silent, changes, reads: [frontErrors] }).plan?.action.params.at).toBe(at(610));
+  });
+
+  it.each([
+    ['long before', 36_000],
+    ['during', 100],
+  ])('is not a move to another host %s the failure, although errors name that host', (_, seconds) => {
+    const objects = [...appWithService('front', { env: { DB_HOST: 'standby.example' } })];
+    const move = updated(find(objects, 'Deployment', 'front'), seconds, ({ spec }) => {
+      spec.template.spec.containers[0].env[0].value = 'primary.example';
+    });
+    const log = timedLog(find(objects, 'Pod', 'front'), [
+      ['GET /orders/# 200', 590, 340],
+      ['ERROR standby.example is in recovery mode', 330, 1],
+    ]);
+    expect(investigate({ objects, changes: [move], reads: [log] }).fixes).toEqual([]);
+  });
+
+  it.each([
+    ['ClusterIP', 'LoadBalancer', 0],
+    ['LoadBalancer', 'ClusterIP', 1],
+  ])('is a change of a Service from %s to %s only if that takes a way to it away', (from, to, count) => {
+    const objects = structuredClone(silent);
+    const front = find(objects, 'Service', 'front');
+    Object.assign(front.spec as object, { type: to });
+    const change = updated(front, 340, ({ spec }) => Object.assign(spec, { type: from }));
+    const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
+    expect(finding?.actions.filter(({ id }) => isRevertAction(id)).length ?? 0).toBe(count);
+  });
+
+  it('is not the deletion of a NetworkPolicy that only denied', () => {
+    const policy = object('NetworkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Egress'] } });
+    expect(investigate({ objects: silent, changes: [deleted(policy, 340)], reads: [frontErrors] }).fixes).toEqual([]);
+  });
+
+  it('can be the deletion of a workload, which only its Service links to the alert', () => {
+    const gone = find(app('prices'), 'Deployment', 'prices');
+    const { plan } = investigate({ objects: [...callers, service('prices')], changes: [deleted(gone, 320)] });
+    expect(plan?.steps).toMatchObject([{ type: 'kubernetes.create', ref: { kind: 'Deployment', name: 'prices' } }]);
+  });
+
+  it('is named, and left to a human, if it is too large for a plan', () => {
+    const emptied = updated(settings, 610, ({ data }) => {
+      data.RULES = 'allow all;'.repeat(3000);
+    });
+    const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [frontErrors] });
+    expect(finding?.evidence[0]?.message).toMatch(
+      /^data.RULES was removed .* too large for a plan, so undo it manually/,
+    );
+    expect(fixes).toEqual([]);
+  });
+
+  it('is quoted where its long values differ', () => {
+    const options = '-Dfeature=on '.repeat(20);
+    const tuned = configMap('settings', { JAVA_OPTS: `${options}-Xmx1m` });
+    const change = updated(tuned, 610, ({ data }) => {
+      data.JAVA_OPTS = `${options}-Xmx1g`;
+    });
+    const objects = silent.map((item) => (item === settings ? tuned : item));
+    const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
+    expect(finding?.evidence[0]?.message).toMatch(/changed from "….{9,30}-Xmx1g" to "….{9,30}-Xmx1m"/);
+  });
+
+  it.each([
+    ['Service', 'Service'],
+    ['Service', 'Application'],
+    ['Deployment', 'Workload'],
+  ])('can be the deletion of the %s that an alert on the %s is about', (goneKind, kind) => {
+    const gone = find(silent, goneKind, 'front');
+    const release = updated(find(silent, 'Deployment', 'orders'), 340, ({ spec }) => {
+      spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+    });
+    const objects = silent.filter((item) => item !== gone);
+    const { fixes } = investigate({ objects, changes: [release, deleted(gone, 320)], kind });
+    expect(fixes[0]).toBe(`Recreate ${goneKind} front`);
+  });
+
+  it('is not a deletion that has been undone', () => {
+    expect(investigate({ objects: silent, changes: [deleted(settings, 610)], reads: [frontErrors] }).fixes).toEqual([]);
+  });
+});
+
+describe('an alert that nothing in the cluster confirms', () => {
+  const release = updated(find(silent, 'Deployment', 'orders'), 320, ({ spec }) => {
+    spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+  });
+
+  it('gets a plan with a low confidence if it is severe', () => {
+    expect(investigate({ objects: silent, changes: [release] }).plan?.confidence).toBeLessThan(0.5);
+  });
+
+  it.each([
+    ['no plan that would widen access', { privileged: true }, 0],
+    ['a plan that would narrow it', { privileged: false }, 1],
+  ])('gets %s', (_, securityContext, count) => {
+    const change = updated(find(silent, 'Deployment', 'orders'), 320, ({ spec }) => {
+      spec.template.spec.containers[0].securityContext = securityContext;
+    });
+    expect(investigate({ objects: silent, changes: [change] }).fixes).toHaveLength(count);
+  });
+
+  it('is blamed on the change before its query crossed the threshold, not on one before it fired', () => {
+    const changes = [
+      updated(find(silent, 'Deployment', 'front'), 1210, ({ spec }) => {
+        spec.template.spec.containers[0].image = 'registry.example/shop/front:1.0.0';
+      }),
+      release,
+    ];
+    const rule = { origin: 'source' as const, measures: [{ query: 'latency' }], labels: {}, windowSeconds: 60 };
+    const result = { source: 'metrics', rule, series: [], violation: { from: at(1200), to: at(0) } };
+    const blame = (alert: object) =>
+      investigate({ objects: silent, changes, alert: { severity: 'critical', ...alert } }).finding?.object.name;
+    expect(blame({})).toBe('orders');
+    expect(blame({ query: { alert: 'a', title: 'Slow', result } })).toBe('front');
+  });
+
+  it('otherwise only names the change', () => {
+    const { finding, fixes } = investigate({ objects: silent, changes: [release], alert: { severity: 'medium' } });
+    expect(finding?.object.name).toBe('orders');
+    expect(fixes).toEqual([]);
+  });
+
+  it('has no finding if nothing changed', () => {
+    expect(investigate({ objects: silent }).finding).toBeUndefined();
+  });
+});
+
+it("leads an alert to a rule's cause two services away", () => {
+  const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');
+});
+
+it('scales a stopped workload to the count that the history has', () => {
+  const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  const change = updated(find(stopped, 'Deployment', 'prices'), 320, ({ spec }) => {
+    spec.replicas = 6;
+  });
+  const { plan } = investigate({ objects: [...callers, ...stopped], changes: [change] });
+  expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
+});
+
+it('undoes a new image before it estimates a larger memory limit', () => {
+  const objects = crashingApp('front', '').objects.map((item) =>
+    item.kind === 'Pod'
+      ? {
+          ...item,
+          status: { ...(item.status as object), containerStatuses: [crashLoopStatus('app', 137, 'OOMKilled')] },
+        }
+      : item,
+  );
+  const release = updated(find(objects, 'Deployment', 'front'), 610, ({ spec }) => {
+    spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+  });
+  const { finding, plan } = investigate({ objects, changes: [release] });
+  expect(finding?.actions.map(({ id }) => id)).toContain('workload.set-resources');
+  expect(plan?.action.id).toBe('change.revert');
+});
+
+it('follows a queue to a worker that has no Service', () => {
+  const queue = { QUEUE_ADDR: 'queue:80' };
+  const objects = [
+    ...appWithService('front', { env: queue }),
+    ...appWithService('queue'),
+    ...app('worker', { env: queue, ...readsSettings }),
+    settings,
+  ];
+  expect(investigate({ objects, changes: [poolChange(610)], reads: [frontErrors] }).finding?.object.name).toBe(
+    'settings',
+  );
+});
+
+it('blames a ConfigMap that no pod refers to only if a workload with its own account names it', () => {
+  const objects = [...structuredClone(callers), settings];
+  const situation = { objects, changes: [poolChange(340)], reads: [frontErrors] };
+  expect(investigate(situation).fixes).toEqual([]);
+  const { spec } = find(objects, 'Deployment', 'orders') as Deployment;
+  spec.template.spec.serviceAccountName = 'orders';
+  expect(investigate(situation).fixes).toEqual([]);
+  spec.template.spec.containers = spec.template.spec.containers.map((item) => ({
+    ...item,
+    args: ['--config=settings'],
+  }));
+  expect(investigate(situation).fixes).toEqual(['Revert data.POOL_SIZE of ConfigMap settings']);
+});
+
+describe('a dependency in another namespace', () => {
+  const moveTo = (namespace: string, objects: KubeObject[]): KubeObject[] =>
+    JSON.parse(JSON.stringify(objects).replaceAll('"namespace":"shop"', `"namespace":"${namespace}"`));
+  const fixtures = [
+    ...appWithService('front', { env: { TAX_URL: 'http://tax.finance.svc:80' } }),
+    ...moveTo('finance', [...crashingApp('tax', '').objects, ...crashingApp('payroll', '').objects]),
+  ];
+  async function listFindings(mayFollow: (namespace: string) => boolean) {
+    const options = { cluster: createFakeCluster({ fixtures }), source: 'test', at: collectedAt, settings: diagnosis };
+    const record = await collectClusterState({ ...options, scope: { namespace: 'shop' }, mayFollow });
+    return { record, names: analyzeRecord(record).diagnosis.findings.map(({ object }) => object.name) };
+  }
+
+  it('is diagnosed, but its neighbors are not', async () => {
+    expect((await listFindings(() => true)).names).toEqual(['tax']);
+  });
+
+  it('is not read without permission', async () => {
+    const { record, names } = await listFindings((namespace) => namespace !== 'finance');
+    expect(names).toEqual([]);
+    expect(JSON.stringify(record)).not.toContain('payroll');
+  });
+});
+
+it('does not run a revert after the same field was edited again', () => {
+  const [precondition] = investigate({ objects: silent, changes: [poolChange(610)] }).plan?.preconditions ?? [];
+  const check = (data: Record<string, string>) =>
+    precondition && revalidatePrecondition(precondition, cluster([configMap('settings', data)])).is;
+  expect(check({ POOL_SIZE: '0', RETRIES: '7' })).toBe('valid');
+  expect(check({ POOL_SIZE: '5' })).toBe('changed');
+});
+
+it('sees a recurrence in the pods that a change broke, not in its having been undone', async () => {
+  const prices = crashingApp('prices', 'Abbruch', readsSettings);
+  const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
+  const { plan } = investigate({ ...broken, changes: [poolChange(610)] });
+  const restored = configMap('settings', { POOL_SIZE: '10' });
+  const check = (objects: KubeObject[]) =>
+    hasProblemAgain({ proposal: { plan }, readClusterState: async () => cluster(objects) } as CheckContext);
+  expect(plan?.pattern).toBe('change.preceded-failure');
+  expect(await check([...appWithService('prices'), restored])).toBe(false);
+  expect(await check([...prices.objects, restored])).toBe(true);
+});
+
+describe('without a history', () => {
+  const compare = (kind: 'Service' | 'Deployment', applied: object, live: object) => {
+    const text = JSON.stringify(object(kind, 'front', { spec: applied }));
+    const metadata = {
+      creationTimestamp: ago(9000),
+      annotations: { 'kubectl.kubernetes.io/last-applied-configuration': text },
+    };
+    return compareWithLastApplied(object(kind, 'front', { metadata, spec: live }), collectedAt, (item) => item)?.diff;
+  };
+
+  it('finds an edit since the last apply', () => {
+    const live = { type: 'ClusterIP', ports: [{ port: 80, protocol: 'TCP', targetPort: 81 }] };
+    expect(compare('Service', { ports: [{ port: 80, targetPort: 8080 }] }, live)).toEqual([
+      { path: ['spec', 'ports', { key: 'port', value: 80 }, 'targetPort'], before: 8080, after: 81 },
+    ]);
+  });
+
+  it('takes neither defaults, canonical quantities nor scaling for an edit', () => {
+    const applied = { replicas: 2, paused: false, template: { limits: { cpu: 0.5, memory: '1024Mi' }, env: [] } };
+    const live = {
+      replicas: 7,
+      strategy: { type: 'RollingUpdate' },
+      template: { limits: { cpu: '500m', memory: '1Gi' } },
+    };
+    expect(compare('Deployment', applied, live)).toBeUndefined();
+  });
+
+  it('says what only the failing workload has, but takes no value from its siblings', () => {
+    const front = crashingApp('front', 'Abbruch', { container: { workingDir: '/srv' } });
+    const siblings = ['wiki', 'blog', 'mail'].flatMap((name) => app(name));
+    const { finding, fixes } = investigate({ objects: [...front.objects, ...siblings], reads: front.reads });
+    expect(finding?.evidence.at(-1)?.message).toBe(
+      'containers[main].workingDir is "/srv", but not set in 3 healthy Deployments of the namespace',
+    );
+    expect(fixes).toEqual([]);
+  });
+});

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import { formatSourceFailure } from '../../../../src/contracts/diagnosis/gaps.ts';
+import { memoryLeak } from '../../../../src/core/causes/metrics/memory.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { buildApps, stateWithTelemetry, timeSeries } from '../model/metrics/fixtures.ts';
+
+const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+const failure = formatSourceFailure('datadog', 'HTTP 429. Try again later.');
+const status = { observedGeneration: 2, replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2 };
+const cart = buildApps({ name: 'cart', limits: { memory: '512Mi' } }).map((item) =>
+  item.kind === 'Deployment' ? { ...item, status } : item,
+);
+const healthy = stateWithTelemetry(cart, {
+  metrics: [timeSeries('cpu_cores', { workload: 'cart' }, [0.1, 0.1])],
+});
+const withGap = (reason: string): ClusterStateRecord => ({
+  ...healthy,
+  reads: healthy.reads.map(({ query, result }) => ({
+    query,
+    result: result.is === 'metrics' ? { ...result, gaps: [reason] } : result,
+  })),
+});
+
+test.each([{ namespace: 'shop' }, { object }])('%j is not healthy while one of its sources fails', (scope) => {
+  const run = (record: ClusterStateRecord) => diagnose(record, scope, () => []).diagnosis;
+  expect(run(healthy).healthy).toBe(true);
+  expect(run(withGap(failure))).toMatchObject({ healthy: false, evidenceGaps: [{ reason: failure }] });
+});
+
+test('a finding from metrics is not gone while a source fails, but is if one has only left out some series', () => {
+  const precondition = {
+    analyzer: memoryLeak.id,
+    version: memoryLeak.version,
+    cause: memoryLeak.id,
+    object,
+    facts: {},
+  };
+  const results = [healthy, withGap(failure), withGap('Only 500 series are listed.')].map(
+    (record) => revalidatePrecondition(precondition, record).is,
+  );
+  expect(results).toEqual(['gone', 'unknown', 'gone']);
+});

@@ -1,0 +1,88 @@
+import { describe, expect, test } from 'vitest';
+import type { Alert } from '../../../../../src/contracts/alerts/alert.ts';
+import type { Json } from '../../../../../src/contracts/common/json.ts';
+import type { SymptomRecord } from '../../../../../src/contracts/remediation/symptom.ts';
+import { captureSymptoms } from '../../../../../src/core/execution/verification/symptoms/capture.ts';
+import type { SymptomReader } from '../../../../../src/core/execution/verification/symptoms/evidence.ts';
+import { observeSymptoms } from '../../../../../src/core/execution/verification/symptoms/observe.ts';
+import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
+import { guardrails } from '../../../../support/builders/actions.ts';
+import { at, buildTarget, record, type Shop, shop } from './fixtures.ts';
+
+const readerOf = (state: Partial<Shop>, seconds: number): SymptomReader => ({
+  readState: async () => createClusterState(record(shop(state), seconds)),
+  readLogs: async () => ({ reason: 'forbidden' }),
+});
+
+interface Before {
+  state?: Partial<Shop>;
+  /** When the alert on the Service `cart` started. The containers started at 2 s. */
+  alertSeconds?: number;
+  action?: [id: string, params: Record<string, Json>];
+  longestGapSeconds?: number;
+}
+
+async function capture(before: Before): Promise<SymptomRecord> {
+  const { state = {}, alertSeconds = 602, longestGapSeconds = 0 } = before;
+  const [id, params] = before.action ?? ['workload.scale', { replicas: 3 }];
+  const reader = readerOf(state, alertSeconds + 60);
+  const analysis = createEmptyAnalysis(buildTarget(), { id: 'any', title: 'Any' });
+  const built = buildPlan({
+    analysis: { ...analysis, failureStats: { restarts: 0, longestGapSeconds } },
+    action: { id, params, source: 'human', risk: 'low' },
+    cluster: await reader.readState('shop'),
+    guardrails,
+    demo: false,
+    chosenBy: 'submitter',
+  });
+  if ('refused' in built) throw new Error(built.refused);
+  const alerts = [{ resource: { kind: 'Service', namespace: 'shop', name: 'cart' } } as Alert];
+  const times = { since: at(alertSeconds), now: at(alertSeconds + 60) };
+  return captureSymptoms(reader, { plan: built.plan, alerts, gapFactor: 2, ...times });
+}
+
+const observe = (symptoms: SymptomRecord, state: Partial<Shop>, stableSeconds = 60) =>
+  observeSymptoms(readerOf(state, 9000), symptoms, {
+    timing: { stableSeconds, windowSeconds: 60, gapFactor: 2 },
+    isMonitored: false,
+  });
+
+describe('a Service without endpoints', () => {
+  test.each<[string, Partial<Shop>, object]>([
+    ['has ended once it has one', { ready: 1 }, { is: 'ended' }],
+    ['is unchanged while it has none', { ready: 0 }, { is: 'unchanged', message: expect.stringContaining('no ready') }],
+    ['stays open if they cannot be read', { forbiddenKinds: ['EndpointSlice'] }, { is: 'open' }],
+  ])('%s', async (_, after, status) => {
+    expect(await observe(await capture({ state: { ready: 0 } }), after)).toMatchObject([status]);
+  });
+
+  test.each<[string, Partial<Shop>]>([
+    ['it has some', { ready: 1 }],
+    ['they cannot be read', { forbiddenKinds: ['EndpointSlice'] }],
+  ])('is not recorded if %s', async (_, state) => {
+    expect((await capture({ state })).symptoms).toEqual([]);
+  });
+});
+
+describe('a failure that took a while to appear', () => {
+  const restart: Before['action'] = ['workload.restart', {}];
+
+  test.each<[string, Before, number]>([
+    ['a restart must outlast the time that the pods ran', { action: restart }, 600],
+    ['any fix must outlast two of its intervals, if they exceed an hour', { longestGapSeconds: 4000 }, 8000],
+  ])('%s, and that is no evidence for the fix', async (_, before, seconds) => {
+    const symptoms = await capture(before);
+    expect(await observe(symptoms, {}, seconds - 1)).toEqual([
+      { is: 'open', message: expect.stringContaining('must stay healthy') },
+    ]);
+    expect(await observe(symptoms, {}, seconds)).toEqual([]);
+  });
+
+  test.each<[string, Before]>([
+    ['a fix other than a restart', {}],
+    ['a restart of pods that ran for hours', { action: restart, alertSeconds: 7200 }],
+  ])('does not delay the verdict on %s', async (_, before) => {
+    expect((await capture(before)).symptoms).toEqual([]);
+  });
+});

@@ -1,0 +1,132 @@
+import { expect, test } from 'vitest';
+import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
+import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
+import { listExternalLinks } from '../../../../src/contracts/incidents/overview.ts';
+import type { OverviewFacts } from '../../../../src/core/incidents/overview/facts.ts';
+import { buildOverview } from '../../../../src/core/incidents/overview/overview.ts';
+
+const at = '2026-03-01T12:00:00.000Z';
+const pullRequest = 'https://git.test/pull/1';
+type Parts = Partial<Record<'incident' | 'remediation' | 'proposal' | 'request' | 'operation' | 'facts', object>>;
+
+/** Summarizes an incident with one plan of one step. It has a request or an operation only if the case gives one. */
+function summarize({ incident, remediation, proposal, request, operation, facts }: Parts) {
+  const plan = { title: 'Fix', rootCause: 'a bad release', steps: [{ type: 'git.change', title: 'Revert' }] };
+  const approval = { id: 'a', code: 'bcdfg', proposal: 'p', kind: 'plan_approval', status: 'approved' };
+  return buildOverview({
+    incident: { id: 'I', title: 'Down', status: 'waiting', reason: 'r', alerts: 1, remediations: ['r'], ...incident },
+    remediations: [{ id: 'r', proposal: 'p', status: 'waiting', outcome: 'pending', reason: 'r', ...remediation }],
+    proposals: [{ id: 'p', createdAt: at, plan, ...proposal }],
+    approvalRequests: request ? [{ ...approval, approvals: ['ada'], ...request }] : [],
+    operations: operation ? [{ proposal: 'p', step: 0, direction: 'forward', output: {}, ...operation }] : [],
+    ...{ alerts: [], evidence: [], decisions: [], related: [], verifications: new Map(), canQuote: true },
+    ...facts,
+  } as unknown as OverviewFacts);
+}
+
+const waitingInGit = (stage: string, message: string): Parts => ({
+  incident: { status: 'running' },
+  remediation: { status: 'running' },
+  operation: { outcome: 'pending', message, output: { pullRequest, stage } },
+});
+const recovered: Parts = {
+  incident: { status: 'recovered' },
+  remediation: { status: 'ended', outcome: 'recovered' },
+  operation: { outcome: 'done' },
+};
+const escalated = (incident: object, facts?: object): Parts => ({
+  incident: { status: 'escalated', remediations: [], ...incident },
+  facts: { proposals: [], ...facts },
+});
+const inAws = (kind: string, name: string, namespace?: string) =>
+  escalated({ resource: { kind, name, namespace, region: 'eu-west-1' } });
+const next = (text: string) => ({ next: { text: expect.stringContaining(text) } });
+const commands = (...commands: string[]) => ({ next: { commands } });
+const gap = buildUnexplainedGap({ kind: 'Pod', namespace: 'shop', name: 'cart' }, 'a quoted log line');
+
+test.for<[string, Parts, object]>([
+  [
+    'a scheduled plan',
+    { request: { schedule: { runAt: at, runBefore: '2026-03-01T13:00:00.000Z' } } },
+    { label: 'Scheduled', done: ['"Fix" was approved by ada.'], ...next('starts between 2026-03-01 12:00 UTC and') },
+  ],
+  [
+    'an open pull request',
+    waitingInGit('review', `review and merge ${pullRequest}`),
+    { label: 'Waiting for a pull request', links: [{ url: pullRequest }], ...next('Review and merge') },
+  ],
+  [
+    'a merged pull request',
+    waitingInGit('sync', `${pullRequest} was merged; waiting for Flux to sync`),
+    { label: 'Waiting for a sync', ...next(`The pull request ${pullRequest} was merged`) },
+  ],
+  [
+    'the kill switch, beside a related incident',
+    { request: {}, facts: { isKillSwitchOn: true, related: ['J'] } },
+    next('changes nothing. Incident J is already open for this namespace. Check why it was turned on.'),
+  ],
+  [
+    'the kill switch, which refuses approvals',
+    { request: { status: 'pending' }, facts: { isKillSwitchOn: true } },
+    next('changes nothing. Plans cannot be approved until it is off.'),
+  ],
+  [
+    'a merged incident',
+    { incident: { status: 'closed', mergedInto: 'J' } },
+    { label: 'Merged', ...commands('mendgate incidents show J') },
+  ],
+  [
+    'an approval by policy',
+    { ...recovered, proposal: { policy: { verdict: 'allow' } } },
+    { done: ['Fixed by "Fix", approved by policy, at 2026-03-01 12:00 UTC.'], ...next('No action is needed.') },
+  ],
+  [
+    'an approval whose request cannot be read',
+    { ...recovered, proposal: { policy: { verdict: 'needs_approval' } } },
+    { done: ['Fixed by "Fix", at 2026-03-01 12:00 UTC.'] },
+  ],
+  [
+    'an approval that needed single-approver mode',
+    { ...recovered, request: { approvedAlone: true } },
+    { done: [expect.stringContaining('approved by ada in single-approver mode')] },
+  ],
+  [
+    'a closed incident whose failed plan left a change',
+    {
+      incident: { status: 'closed' },
+      remediation: { status: 'ended', outcome: 'failed' },
+      operation: { outcome: 'failed' },
+    },
+    { done: [expect.stringContaining('Still in effect')], ...next('Check the changes that are still in effect') },
+  ],
+  [
+    'symptoms for a channel, after a second investigation',
+    escalated(
+      { reason: `after another investigation: ${gap.reason}`, diagnosis: { findings: [], evidenceGaps: [gap] } },
+      { canQuote: false },
+    ),
+    { why: 'No cause was found. Pod shop/cart is unhealthy.' },
+  ],
+  [
+    'an ECS service',
+    inAws(awsKinds.service, 'web', 'prod'),
+    commands('aws ecs describe-services --services web --cluster prod --region eu-west-1'),
+  ],
+  [
+    'a database',
+    inAws(awsKinds.database, 'orders'),
+    commands('aws rds describe-db-instances --db-instance-identifier orders --region eu-west-1'),
+  ],
+  ['a name that the AWS CLI would load', inAws(awsKinds.queue, 'file:///etc/passwd'), commands()],
+  ['a parent that is an option', inAws(awsKinds.service, 'web', '--endpoint-url'), commands()],
+])('describes %s', ([, parts, expected]) => {
+  expect(summarize(parts)).toMatchObject(expected);
+});
+
+test('names the host of a link, and drops a link that disguises it', () => {
+  const urls = ['https://wiki.test@evil.test/', 'https://:wiki.test@evil.test/', 'https://wіki.test/a'];
+  const links = urls.map((url) => ({ label: 'Runbook', url }));
+  expect(listExternalLinks({ links })).toEqual([
+    { label: expect.stringMatching(/^Runbook \(xn--.*\.test\)$/), url: expect.stringContaining('//xn--') },
+  ]);
+});

@@ -1,0 +1,112 @@
+import { expect, test } from 'vitest';
+import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import { addSeconds, toInstant } from '../../../../src/contracts/common/time.ts';
+import type { Episode } from '../../../../src/contracts/learning/episode.ts';
+import type { Strategy } from '../../../../src/contracts/learning/strategy.ts';
+import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
+import { hashFix } from '../../../../src/core/learning/fixes.ts';
+import { rankPlans } from '../../../../src/core/learning/rank.ts';
+import { applyContribution, createStrategy, getContribution } from '../../../../src/core/learning/strategies.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
+
+const { learning } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+
+function planImage(from: string, to: string): Plan {
+  const result = buildPlan({
+    analysis: createEmptyAnalysis(target, { id: 'any', title: 'Any' }),
+    action: { id: 'workload.set-image', params: { container: 'app', image: to }, source: 'history', risk: 'low' },
+    cluster: toState(deployment(podTemplate(app({ image: from })))),
+    guardrails,
+    demo: false,
+    chosenBy: 'editor',
+  });
+  if ('refused' in result) throw new Error(result.refused);
+  return result.plan;
+}
+
+test.each([
+  ['cart:3', 'cart:2', 'every available fix has already failed'],
+  ['cart:4', 'cart:2', 'every available fix has already failed'],
+  ['cart:3', 'cart:1', undefined],
+])('after going from cart:3 to cart:2 has failed, the exclusion of %s to %s is: %s', (from, to, exclusion) => {
+  const failed = planImage('cart:3', 'cart:2');
+  const fix = { title: failed.title, hash: hashFix(failed), call: { ...failed.action, target: failed.target } };
+  const earlier = [{ fix, decision: 'approved', outcome: 'failure' } as Episode];
+  const history = { strategies: [], attempts: earlier, earlier, settings: learning, now: toInstant(0) };
+  expect(rankPlans([{ plan: planImage(from, to) }], history).refusals[0]).toBe(exclusion);
+});
+
+/** Ranks plans that make one change, with these actions and confidences, after four results of one action elsewhere. */
+function rankAfter(successes: number, name: string, ...candidates: [action: string, confidence: number][]): Plan[] {
+  const built = planImage('cart:3', 'cart:2');
+  const now = toInstant(0);
+  const counts = {
+    attempts: 4,
+    successes,
+    failures: 4 - successes,
+    unknown: 0,
+    recurrences: 0,
+    rejections: 0,
+    edits: 0,
+  };
+  const weights = { good: successes, bad: 4 - successes, at: now };
+  const record: Partial<Strategy> = { name, scope: { level: 'cause' }, counts, weights, fixes: [] };
+  const history = { strategies: [record as Strategy], attempts: [], earlier: [], settings: learning, now };
+  const plans = candidates.map(([id, confidence]) => ({ ...built, action: { ...built.action, id }, confidence }));
+  return rankPlans(
+    plans.map((plan) => ({ plan })),
+    history,
+  ).plans;
+}
+
+test.each([
+  ['workload.set-image', 0.76],
+  ['change.revert', 0.3],
+])('after successes of %s elsewhere, a plan with a confidence of 0.3 states %d', (id, confidence) => {
+  expect(rankAfter(4, id, [id, 0.3])[0]?.confidence).toBe(confidence);
+});
+
+test('successful reverts elsewhere do not put a less likely suspect first', () => {
+  const [first] = rankAfter(4, 'change.revert', ['change.recreate', 0.5], ['change.revert', 0.2]);
+  expect(first?.action.id).toBe('change.recreate');
+});
+
+test('failures elsewhere do not put an untried action first that makes the same change', () => {
+  const [first] = rankAfter(1, 'workload.set-image', ['workload.set-image', 0.85], ['change.revert', 0.85]);
+  expect(first?.action.id).toBe('workload.set-image');
+});
+
+/** Records a plan's results on its resource, one a day until `now`: `+` is a success and `-` a failure. */
+function recordResults(plan: Plan, results: string, now: string): Strategy {
+  const problem = { tenant: 'acme', dataset: 'live', cause: 'any', cluster: 'prod', resource: plan.target } as const;
+  const fix = { title: plan.title, hash: hashFix(plan), call: plan.action };
+  const observation = { seconds: { execution: 1, verification: 60 } };
+  const scope = { level: 'resource', cluster: problem.cluster, resource: problem.resource } as const;
+  let strategy = createStrategy(problem, scope, plan.action.id, toInstant(0));
+  for (const [day, result] of [...results].entries()) {
+    const at = addSeconds(now, (day - results.length) * 86_400);
+    const episode = { ...problem, fix, observation, at, outcome: result === '+' ? 'success' : 'failure' } as Episode;
+    strategy = applyContribution(strategy, getContribution(episode, undefined, learning), learning);
+  }
+  return strategy;
+}
+
+test.each([
+  ['+', '-'],
+  ['+', ''],
+  ['', '+-'],
+  ['++++++++-', '----+'],
+  ['++++++++-', ''],
+  ['', '----+'],
+  ['++', '++++++++--'],
+])('a fix with the results "%s" on the resource outranks the default one with "%s"', (better, worse) => {
+  const now = '2026-03-01T08:00:00.000Z';
+  const standard = { ...planImage('cart:3', 'cart:2'), confidence: 0.9 };
+  const other = planImage('cart:3', 'cart:1');
+  const alternative = { ...other, action: { ...other.action, id: 'alternative' }, confidence: 0.6 };
+  const strategies = [recordResults(standard, worse, now), recordResults(alternative, better, now)];
+  const history = { strategies, attempts: [], earlier: [], settings: learning, now };
+  const { plans } = rankPlans([{ plan: standard }, { plan: alternative }], history);
+  expect(plans.map(({ action }) => action.id)).toEqual(['alternative', 'workload.set-image']);
+});

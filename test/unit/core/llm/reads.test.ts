@@ -1,0 +1,293 @@
+import { describe, expect, test } from 'vitest';
+import type { Change } from '../../../../src/contracts/changes/change.ts';
+import { Kind } from '../../../../src/contracts/kubernetes/core.ts';
+import { openReads } from '../../../support/llm/reads-fixture.ts';
+import {
+  at,
+  buildApp,
+  buildEvent,
+  buildObject,
+  canary,
+  listShopProjects,
+  loadShopCluster,
+  type ShopOptions,
+} from '../../../support/llm/shop-cluster.ts';
+
+const projects = listShopProjects('prod');
+const ownership = { projects, cluster: 'prod', project: 'SHOP' };
+const open = async (shop: ShopOptions = {}, options: Partial<Parameters<typeof openReads>[0]> = {}) =>
+  openReads({ cluster: await loadShopCluster(shop), at, ownership, ...options });
+
+describe('scope', () => {
+  const dnsFailure = 'ERROR dial tcp: lookup api on 10.96.0.10:53: read udp 10.1.0.4:4011->10.96.0.10:53: i/o timeout';
+  const logs = { 'shop/web': Array(5).fill(dnsFailure).join('\n') };
+  const member = { roles: ['viewer'], projects: ['SHOP'] };
+  const withoutShop = projects.slice(1);
+
+  test.each([
+    ["the called namespaces of the incident's project", ownership, ['shop', 'data']],
+    [
+      'no namespace of a project if the incident has none',
+      { projects: withoutShop, cluster: 'prod' },
+      ['shop', 'data'],
+    ],
+    ['every configured address if there are no projects', { projects: [] }, ['shop', 'data', 'payroll']],
+    ["a member's own namespaces", { ...ownership, user: member }, ['shop', 'data']],
+    ['an unowned namespace for its incident', { ...ownership, projects: withoutShop }, ['shop']],
+    ['no unowned namespace for a member', { ...ownership, projects: withoutShop, user: member }, []],
+    ['nothing that was given to another project', { ...ownership, project: 'HR' }, ['payroll']],
+  ])('includes %s, and none that only a log names', async (_, owner, expected) => {
+    const { run, context } = await open({ logs }, { ownership: owner });
+    expect(context.subject.clusterState.calledNamespaces).toContain('kube-system');
+    const readable = [];
+    for (const namespace of ['shop', 'data', 'payroll', 'archive', 'kube-system'])
+      if ((await run('objects', { kind: 'Pod', namespace })).includes(`pod/${namespace}/`)) readable.push(namespace);
+    expect(readable).toEqual(expected);
+  });
+
+  test.each([
+    ['a namespace', undefined],
+    ['no namespace', {}],
+  ])('hides other projects from every tool and the overview of an incident with %s', async (_, incident) => {
+    const owners = projects.map((project) => ({ ...project, scopes: project.scopes.slice(0, 2) }));
+    const { run, getOverview } = await open(
+      { logs },
+      { ownership: { ...ownership, projects: owners }, ...(incident && { incident }) },
+    );
+    const texts = Object.entries(await getOverview()).flat();
+    for (const namespace of [undefined, 'shop', 'payroll', 'archive']) {
+      for (const kind of [...Kind.options, 'Secret', 'ClusterSecret', 'Queue', 'Tenant', 'ClusterRoleBinding'])
+        for (const options of [{}, { fields: ['status', 'spec', 'stringData'] }, { name: 'payroll' }])
+          texts.push(await run('objects', { kind, namespace, ...options }));
+      for (const type of ['metrics', 'calls']) texts.push(await run('metrics', { type, namespace }));
+      texts.push(await run('changes', { namespace }), await run('logs', { namespace, name: 'ledger' }));
+    }
+    expect(texts.filter((text) => text.includes(canary))).toEqual([]);
+    expect(texts.join()).toMatch(/node\/node-1.*persistentvolume\/db-disk/s);
+  });
+
+  test('shows the owner of a cluster the objects that name no other project', async () => {
+    const scopes = [{ cluster: 'prod' }];
+    const owners = projects.map((project) => (project.id === 'SHOP' ? { ...project, scopes } : project));
+    const { run } = await open({}, { ownership: { ...ownership, projects: owners } });
+    expect(await run('objects', { kind: 'Tenant' })).toContain(`tenant/${canary}`);
+    expect(await run('objects', { kind: 'ClusterRoleBinding' })).toBe('(no results)');
+  });
+
+  test('reads the present state for a question, and otherwise what the rules saw', async () => {
+    const cluster = await loadShopCluster();
+    const [recorded, live] = [await openReads({ cluster, at }), await openReads({ cluster, at, now: at })];
+    Object.assign(cluster, await loadShopCluster({ objects: buildApp('shop/new') }));
+    expect(await recorded.run('objects', { kind: 'Pod' })).not.toContain('pod/shop/new');
+    expect(await live.run('objects', { kind: 'Pod' })).toContain('pod/shop/new');
+  });
+});
+
+describe('objects', async () => {
+  const spec = { partitions: 12, password: 'Zx81kQp0vT7w', options: { signer: 'k9Qw7zXr2mLp0vB4nT8c' } };
+  const { run } = await open({
+    objects: [
+      buildObject('Queue example.com/v1', 'shop/orders', { spec }),
+      buildObject('Service serving.knative.dev/v1', 'shop/thumbnails'),
+      buildEvent('shop/web-7d9f-p0', 'secret "web-tls" not found'),
+    ],
+  });
+
+  test.each(['Queue', 'queues', 'queue.example.com'])(
+    'reads a custom resource as %s, without secrets',
+    async (kind) => {
+      const text = await run('objects', { kind, name: 'orders' });
+      expect(text).toContain('"partitions":12');
+      expect(text).not.toMatch(/Zx81kQp0vT7w|k9Qw7zXr2mLp0vB4nT8c/);
+      expect(await run('objects', { kind, filter: 'Zx81k' })).toBe('(no results)');
+    },
+  );
+
+  test('tells kinds of the same name apart, and lists the custom kinds if one is unknown', async () => {
+    expect(await run('objects', { kind: 'Service.serving.knative.dev' })).toMatch(/^service\/shop\/thumbnails[^\n]*$/);
+    expect(await run('objects', { kind: 'Topic' })).toMatch(/example\.com: Queue/);
+  });
+
+  test.each(['Secret', 'secrets', 'SECRETS.v1'])('lists only the names that refer to a %s', async (kind) => {
+    const text = await run('objects', { kind, name: 'web-token' });
+    expect(text).toMatch(/web-tls: an event.*web-token \(keys token\): used by a ready pod, named in deployment/s);
+    expect(text).not.toContain(canary);
+  });
+
+  test.each([{ kind: 'pods/proxy' }, { kind: 'Pod', name: '../secrets/web-token' }, { kind: 'Pod', namespace: '..' }])(
+    'rejects the path in %j',
+    (input) => expect(run('objects', input)).rejects.toThrow(),
+  );
+
+  test.each([
+    [{ kind: 'ConfigMap', name: 'web', fields: ['data.app.conf'] }, /^data.app.conf: \|\ntimeout = 5\n/],
+    [
+      { kind: 'Deployment', name: 'web', fields: ['spec.template.spec.containers[app].env[0].value'] },
+      /"http:\/\/api:80"$/,
+    ],
+    [{ kind: 'Service', fields: ['spec.ports.targetPort', 'spec.none'] }, /^service\/shop\/api \[8080\] not set\n/],
+    [{ kind: 'Pod', labels: 'app=api' }, /^pod\/shop\/api-7d9f-p0 Running[^\n]* labels app=api$/],
+  ])('selects %j', async (input, expected) => expect(await run('objects', input)).toMatch(expected));
+});
+
+describe('logs', () => {
+  const repeat = (count: number, toLine: (index: number) => string) =>
+    Array.from({ length: count }, (_, i) => toLine(i));
+  const toWord = (index: number) => index.toString(10).replace(/\d/g, (digit) => 'abcdefghij'[Number(digit)] ?? '');
+
+  test.each([
+    [
+      'access logs',
+      (i: number) => `10.0.0.${i % 200} - - "GET /items/${i} HTTP/1.1" 200 ${i}`,
+      '10.0.0.1 - - "GET /items/7 HTTP/1.1" 502 0',
+    ],
+    ['JSON', (i: number) => `{"level":"info","msg":"job ${i} done"}`, '{"level":"error","msg":"lease lost"}'],
+    ['lines that all differ', (i: number) => `indexed the category ${toWord(i)} for search`, 'cannot open /data/index'],
+  ])('keeps one error among %s', async (_, toLine, error) => {
+    const log = [...repeat(200, toLine), error, ...repeat(250, (i) => toLine(i + 200))].join('\n');
+    const text = await (await open({ logs: { 'shop/web': log } })).run('logs', { name: 'web' });
+    expect(text).toContain(error);
+    expect(text).toContain(toLine(449));
+    expect(text.length).toBeLessThan(6500);
+  });
+
+  test('searches the pods of one workload, and says which pod differs and which logs exist', async () => {
+    const logs = { 'shop/web-7d9f-p1': 'ok\nERROR disk is read-only', 'shop/web-admin': 'ERROR other workload' };
+    const { run } = await open({ logs, objects: buildApp('shop/web-admin') });
+    expect(await run('logs', { name: 'web', filter: 'error' })).toBe(
+      '2 pods. Logs exist for container app in 2. 2 of 2 requested.\n--- container app in 2 pods\nERROR disk is read-only  [only web-7d9f-p1]',
+    );
+    expect(await run('logs', { name: 'web', previous: true })).toMatch(/no such log.*exist for container app/);
+  });
+
+  test('reads a limited number of logs of a large workload', async () => {
+    const { run } = await open({ objects: buildApp('shop/large', { replicas: 60 }) });
+    expect(await run('logs', { name: 'large', filter: 'error' })).toContain('20 of 60 requested');
+  });
+
+  test("starts with the alert's own query", async () => {
+    const measures = [{ query: 'latency', threshold: { operator: '>' as const, value: 1 } }];
+    const values = Array.from({ length: 240 }, (_, index): [number, number] => [15 * index, index < 200 ? 0.1 : 3]);
+    const result = {
+      source: 'metrics',
+      rule: { origin: 'source' as const, measures, labels: {}, windowSeconds: 60 },
+      series: [{ labels: {}, values }],
+      violation: { from: '1970-01-01T00:50:00.000Z', to: '1970-01-01T00:59:45.000Z' },
+    };
+    const overview = await (await open({})).getOverview({ alertQueries: [{ alert: 'a', title: 'Slow', result }] });
+    expect(overview['query of the alert Slow']).toMatch(
+      /^metrics: latency\nIt alerts at > 1\.\nThe violation began by 1970-01-01 00:50:00 UTC\.\n\{\} 00:00:00=0.1 .* 00:59:45=3$/,
+    );
+  });
+
+  test('withholds logs if `llm.sendLogs` is off', async () => {
+    const logs = { shop: 'ERROR only in the log' };
+    const { run, getOverview } = await open({ logs }, { sendLogs: false });
+    expect(JSON.stringify([await getOverview(), await run('logs', { name: 'web' })])).not.toContain('only in the log');
+  });
+
+  test.each([
+    ['charge failed card=4111 1111 1111 1111 cvv=737 for ada@example.org', /4111|737|ada@/],
+    ['{"level":"error","pan":"5555555555554444","cvc":"9174","email":"bob@example.org"}', /5555|9174|bob@/],
+    ['ERROR declined: creditCardNumber:"4432-8015-6152-0454" creditCardCvv:672', /4432|672/],
+    ['ERROR invalid security code: 8452 from carol%40example.org', /8452|carol/],
+    ["ERROR Payment(card_security_code='918', CVV2 = 4471)", /918|4471/],
+  ])('masks the personal data in %s', async (line, personal) => {
+    const { run, getOverview } = await open({ logs: { shop: line }, objects: [buildEvent('shop/web-7d9f-p0', line)] });
+    const text = JSON.stringify([await getOverview(), await run('logs', { name: 'web' }), await run('events')]);
+    expect(text).toContain(line.slice(0, 8).replaceAll('"', '\\"'));
+    expect(text).not.toMatch(personal);
+  });
+});
+
+test('lists changes with IDs, and shows the complete values of one', async () => {
+  const [before, after] = ['long value '.repeat(30), 'short'];
+  const object = { kind: 'ConfigMap', namespace: 'shop', name: 'web' };
+  const change: Change = {
+    at,
+    object,
+    type: 'updated',
+    by: 'helm',
+    message: '',
+    diff: [{ path: ['data', 'A'], before, after }],
+  };
+  const { run } = await open({ signals: { changes: [change] } });
+  const [, id] = /(change-\w+) \S+ configmap\/shop\/web: updated, by helm/.exec(await run('changes')) ?? [];
+  expect(await run('changes', { id })).toContain(`data.A was "${before}", is "${after}"`);
+});
+
+describe('overview', () => {
+  test('starts with abnormal signals, counts healthy pods, and includes what is around the workload', async () => {
+    const toSeries = (workload: string, current: number) =>
+      Object.entries({ baseline: 20, current }).map(([window, value]) => ({
+        name: 'request_latency_p90_milliseconds',
+        labels: { namespace: 'shop', workload, window },
+        value,
+      }));
+    const checks = [true, false].map((ok) => ({
+      type: 'tcp' as const,
+      target: { kind: 'Service', name: `${ok}` },
+      ok,
+    }));
+    const { getOverview } = await open({
+      objects: Array.from({ length: 80 }, (_, index) => buildApp(`shop/app${index}`, { replicas: 5 })).flat(),
+      signals: { metrics: [...toSeries('billing', 21), ...toSeries('web', 900)], checks },
+    });
+    const overview = await getOverview();
+    expect(Object.entries(overview).slice(1, 3)).toEqual([
+      ['abnormal metrics', expect.stringMatching(/^[^\n]*"web".*900 ms, 20 ms before$/)],
+      ['failed checks', expect.stringMatching(/^[^\n]*"name":"false"[^\n]*$/)],
+    ]);
+    expect(overview).toMatchObject({
+      'pod status': '405 of 405 pods are healthy',
+      'dependency path': expect.stringMatching(
+        /service\/shop\/api selector app=api, ports .*"port":80.*1 ready endpoints/,
+      ),
+      'deployment/shop/web': expect.stringContaining('http://api:80'),
+      'configmap/shop/web': expect.stringContaining('proxy_pass'),
+      'logs of pod/shop/web-*': expect.stringContaining('listening'),
+      'logs of pod/data/db-7d9f-p0 app': expect.stringContaining('listening'),
+    });
+  });
+
+  test("follows the alert's Service to a workload of another name", async () => {
+    const spec = { selector: { app: 'billing' }, ports: [{ port: 80, targetPort: 8080 }] };
+    const incident = { namespace: 'shop', workload: 'invoices' };
+    const { getOverview } = await open({ objects: [buildObject('Service', 'shop/invoices', { spec })] }, { incident });
+    expect(await getOverview()).toHaveProperty(['deployment/shop/billing']);
+  });
+
+  test('includes a workload that rules have no finding for, and why its pod is not ready', async () => {
+    const conditions = [{ type: 'Ready', status: 'False', reason: 'ReadinessGatesNotReady' }];
+    const objects = buildApp('shop/mailer').map((object) =>
+      object.kind === 'Pod'
+        ? {
+            ...object,
+            metadata: { ...object.metadata, creationTimestamp: at },
+            status: { phase: 'Running', conditions },
+          }
+        : object,
+    );
+    const { getOverview, context } = await open({ objects }, { incident: {} });
+    expect(context.subject.diagnosis.starting).toMatchObject([{ object: { name: 'mailer' } }]);
+    expect(await getOverview()).toMatchObject({
+      'pod status': expect.stringContaining('not ready, ReadinessGatesNotReady'),
+      'deployment/shop/mailer': expect.stringContaining('registry.example/shop/mailer'),
+    });
+  });
+
+  test('stays within its size if everything is long', async () => {
+    const words = (seed: number) =>
+      Array.from({ length: 3000 }, (_, i) => `error ${(i + seed).toString(26).replace(/\d/g, 'x')} failed`);
+    const settings = Object.fromEntries([1, 2, 3, 4].map((seed) => [`file${seed}`, words(seed).join('\n')]));
+    const objects = words(0)
+      .slice(0, 200)
+      .map((message, i) => buildEvent(`shop/job${i}-a`, message.repeat(30)));
+    const { getOverview } = await open({ settings, objects, logs: { '': words(0).join('\n') } });
+    expect(
+      Object.entries(await getOverview())
+        .flat()
+        .join('').length,
+    ).toBeLessThanOrEqual(24_000);
+  });
+});

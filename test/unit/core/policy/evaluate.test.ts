@@ -1,0 +1,215 @@
+import * as fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { Severity } from '../../../../src/contracts/alerts/alert.ts';
+import { Risk } from '../../../../src/contracts/remediation/plan.ts';
+import { type BandFlags, Policy } from '../../../../src/contracts/remediation/policy.ts';
+import { evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
+import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
+
+const by = { document: 'policy', version: 7, sha256: 'ab' };
+const flags = (overrides: Partial<BandFlags> = {}): BandFlags => ({
+  can_auto_apply: false,
+  requires_approval: true,
+  notification_required: false,
+  rollback_required: false,
+  ...overrides,
+});
+const policy: Policy = {
+  bands: {
+    AUTO: flags({ can_auto_apply: true, requires_approval: false }),
+    PROPOSE: flags(),
+    REVIEW: flags({ rollback_required: true }),
+  },
+  conditions: [
+    { id: 'demo', band: 'AUTO', when: "target.demo && plan.risk in ['low', 'medium'] && plan.confidence >= 0.9" },
+    { id: 'shop', band: 'PROPOSE', when: "target.namespace == 'shop' && plan.workloads <= 1" },
+  ],
+  order: ['demo', 'shop'],
+  defaultBand: 'REVIEW',
+  resolution_requires_approval: false,
+  rollback_required_for: ['high', 'critical'],
+};
+const facts: PolicyFacts = {
+  severity: 'high',
+  risk: 'medium',
+  action: 'workload.set-resources',
+  cause: 'pod.memory-limit-exceeded',
+  namespace: 'shop',
+  demo: true,
+  confidence: 0.9,
+  workloads: 1,
+  hasRollback: true,
+  dryRunPassed: true,
+};
+const evaluateWith = (changed: Partial<PolicyFacts>, document = policy) => {
+  const { band, matched, verdict } = evaluatePolicy(document, { ...facts, ...changed }, by);
+  return { band, matched, verdict };
+};
+
+describe('evaluatePolicy', () => {
+  test.each<[string, Partial<PolicyFacts>, string, string, string]>([
+    ['all criteria match', {}, 'AUTO', 'demo', 'allow'],
+    ['confidence just below the threshold', { confidence: 0.8999 }, 'PROPOSE', 'shop', 'needs_approval'],
+    ['confidence is NaN', { confidence: Number.NaN }, 'PROPOSE', 'shop', 'needs_approval'],
+    ['a revert always needs approval', { action: 'change.revert' }, 'AUTO', 'demo', 'needs_approval'],
+    ['so does a recreation', { action: 'change.recreate' }, 'AUTO', 'demo', 'needs_approval'],
+    ['a real cluster', { demo: false }, 'PROPOSE', 'shop', 'needs_approval'],
+    ['another risk', { risk: 'high' }, 'PROPOSE', 'shop', 'needs_approval'],
+    ['another namespace', { demo: false, namespace: 'pay' }, 'REVIEW', 'defaultBand', 'needs_approval'],
+    ['two workloads', { demo: false, workloads: 2 }, 'REVIEW', 'defaultBand', 'needs_approval'],
+    ['a failed dry run is refused in any band', { dryRunPassed: false }, 'AUTO', 'demo', 'refuse'],
+    ['no rollback where none is required', { hasRollback: false }, 'AUTO', 'demo', 'allow'],
+    ['no rollback at high risk', { hasRollback: false, risk: 'high' }, 'PROPOSE', 'shop', 'refuse'],
+    [
+      'no rollback in a band that requires one',
+      { hasRollback: false, demo: false, workloads: 2 },
+      'REVIEW',
+      'defaultBand',
+      'refuse',
+    ],
+  ])('%s', (_, changed, band, matched, verdict) => {
+    expect(evaluateWith(changed)).toEqual({ band, matched, verdict });
+  });
+
+  test('an unknown fact does not match', () => {
+    const { namespace: _, ...unknown } = { ...facts, demo: false };
+    expect(evaluatePolicy(policy, unknown, by).matched).toBe('defaultBand');
+  });
+
+  test('evaluates conditions in the configured order', () => {
+    expect(evaluateWith({}, { ...policy, order: ['shop', 'demo'] }).matched).toBe('shop');
+  });
+
+  test('resolution_requires_approval applies to every band', () => {
+    expect(evaluateWith({}, { ...policy, resolution_requires_approval: true }).verdict).toBe('needs_approval');
+  });
+
+  test('records the band, condition and policy version', () => {
+    const decision = evaluatePolicy(policy, facts, by);
+    expect(decision.reason).toBe(
+      'Auto-approved because the band allows auto-apply: condition "demo" matched, so band "AUTO" applies (policy version 7).',
+    );
+    expect(decision.by).toEqual(by);
+    expect(evaluatePolicy(policy, { ...facts, dryRunPassed: false }, by).reason).toContain('dry run did not succeed');
+  });
+
+  test('uses the strictest flags for an unknown band', () => {
+    const broken = { ...policy, defaultBand: 'toString', conditions: [], order: [] };
+    const decision = evaluatePolicy(broken, facts, by);
+    expect(decision.verdict).toBe('needs_approval');
+    expect(decision.flags.rollback_required).toBe(true);
+    expect(evaluatePolicy(broken, { ...facts, hasRollback: false }, by).verdict).toBe('refuse');
+  });
+});
+
+const arbitraryFlags = fc.record({
+  can_auto_apply: fc.boolean(),
+  requires_approval: fc.boolean(),
+  notification_required: fc.boolean(),
+  rollback_required: fc.boolean(),
+});
+const names = ['AUTO', 'PROPOSE', 'REVIEW'];
+const arbitraryPolicy: fc.Arbitrary<Policy> = fc
+  .record({
+    bands: fc.record({ AUTO: arbitraryFlags, PROPOSE: arbitraryFlags, REVIEW: arbitraryFlags }),
+    conditions: fc.uniqueArray(
+      fc.record({
+        id: fc.constantFrom('a', 'b', 'c'),
+        band: fc.constantFrom(...names),
+        when: fc.constantFrom('true', 'target.demo', "incident.severity == 'low'", 'plan.confidence > 0.5'),
+      }),
+      { selector: ({ id }) => id },
+    ),
+    defaultBand: fc.constantFrom(...names),
+    resolution_requires_approval: fc.boolean(),
+    rollback_required_for: fc.subarray([...Risk.options]),
+  })
+  .map((document) => ({ ...document, order: document.conditions.map(({ id }) => id) }));
+const arbitraryFacts: fc.Arbitrary<PolicyFacts> = fc.record({
+  severity: fc.constantFrom(...Severity.options),
+  risk: fc.constantFrom(...Risk.options),
+  action: fc.constant('a'),
+  cause: fc.constant('c'),
+  demo: fc.boolean(),
+  confidence: fc.double({ min: 0, max: 1, noNaN: true }),
+  workloads: fc.nat(3),
+  hasRollback: fc.boolean(),
+  dryRunPassed: fc.boolean(),
+});
+
+describe('for any policy and any facts', () => {
+  test('band names do not affect the decision', () => {
+    const renamed = (document: Policy): Policy => {
+      const renameBand = (band: string) => `${{ AUTO: 'REVIEW', PROPOSE: 'green', REVIEW: 'AUTO' }[band]}`;
+      return {
+        ...document,
+        bands: Object.fromEntries(Object.entries(document.bands).map(([band, flags]) => [renameBand(band), flags])),
+        conditions: document.conditions.map((condition) => ({ ...condition, band: renameBand(condition.band) })),
+        defaultBand: renameBand(document.defaultBand),
+      };
+    };
+    fc.assert(
+      fc.property(arbitraryPolicy, arbitraryFacts, (document, input) => {
+        const before = evaluatePolicy(Policy.parse(document), input, by);
+        const after = evaluatePolicy(Policy.parse(renamed(document)), input, by);
+        expect({ flags: after.flags, matched: after.matched, verdict: after.verdict }).toEqual({
+          flags: before.flags,
+          matched: before.matched,
+          verdict: before.verdict,
+        });
+      }),
+    );
+  });
+
+  test('auto-approval needs both flags, a successful dry run and any required rollback', () => {
+    fc.assert(
+      fc.property(arbitraryPolicy, arbitraryFacts, (document, input) => {
+        const { verdict, flags: bandFlags } = evaluatePolicy(document, input, by);
+        const needsRollback = bandFlags.rollback_required || document.rollback_required_for.includes(input.risk);
+        const refused = !input.dryRunPassed || (needsRollback && !input.hasRollback);
+        const isAutoApproved =
+          bandFlags.can_auto_apply && !bandFlags.requires_approval && !document.resolution_requires_approval;
+        expect(verdict).toBe(refused ? 'refuse' : isAutoApproved ? 'allow' : 'needs_approval');
+      }),
+    );
+  });
+
+  test('pickStricterDecision never returns the more permissive decision', () => {
+    const rank = { allow: 0, needs_approval: 1, refuse: 2 };
+    fc.assert(
+      fc.property(arbitraryPolicy, arbitraryPolicy, arbitraryFacts, (first, second, input) => {
+        const a = evaluatePolicy(first, input, by);
+        const b = evaluatePolicy(second, input, { ...by, version: 8 });
+        const chosen = pickStricterDecision(a, b);
+        expect([a, b]).toContain(chosen);
+        expect(rank[chosen.verdict]).toBe(Math.max(rank[a.verdict], rank[b.verdict]));
+        expect(pickStricterDecision(b, a).verdict).toBe(chosen.verdict);
+      }),
+    );
+  });
+});
+
+describe('policy validation reports the field for', () => {
+  const band = policy.bands.AUTO;
+  test.each<[string, object, string]>([
+    [
+      'an undefined band',
+      { conditions: [{ id: 'shop', band: 'GREEN', when: 'true' }], order: ['shop'] },
+      'conditions.0.band',
+    ],
+    ['a band named after an Object.prototype member', { defaultBand: 'toString' }, 'defaultBand'],
+    ['a condition missing from the order', { order: ['shop'] }, 'order'],
+    ['an unknown condition in the order', { order: ['demo', 'shop', 'ghost'] }, 'order.2'],
+    ['a duplicate in the order', { order: ['demo', 'shop', 'shop'] }, 'order.2'],
+    ['a duplicate condition id', { conditions: [...policy.conditions, policy.conditions[1]] }, 'conditions.2.id'],
+    [
+      'a non-boolean flag',
+      { bands: { ...policy.bands, AUTO: { ...band, can_auto_apply: 'yes' } } },
+      'bands.AUTO.can_auto_apply',
+    ],
+    ['a missing flag', { bands: { ...policy.bands, AUTO: { can_auto_apply: true } } }, 'bands.AUTO.requires_approval'],
+  ])('%s', (_, change, field) => {
+    const parsed = Policy.safeParse({ ...policy, ...change });
+    expect(parsed.success ? [] : parsed.error.issues.map(({ path }) => path.join('.'))).toContain(field);
+  });
+});

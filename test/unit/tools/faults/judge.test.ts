@@ -1,0 +1,205 @@
+import { describe, expect, test } from 'vitest';
+import type { Case } from '../../../../tools/faults/case.ts';
+import { isOverloaded, isRolledOut, type Sample } from '../../../../tools/faults/health.ts';
+import { judgeTrial } from '../../../../tools/faults/judge.ts';
+import { buildReport, estimateRate, formatReport } from '../../../../tools/faults/report.ts';
+import type { Observation, Trial } from '../../../../tools/faults/trial.ts';
+
+/** Returns the state at a second. Samples are two seconds apart. */
+type Timeline = (second: number) => Partial<Sample> | false;
+
+const [approval, verdict, end] = [100, 200, 380];
+const down = { failed: ['order'] };
+const fixed: Timeline = (second) => second < 110 && down;
+
+const buildSamples = (timeline: Timeline): Sample[] =>
+  Array.from({ length: end / 2 }, (_, i) => ({ at: i * 2000, failed: [], stuck: [], restarts: 0, ...timeline(i * 2) }));
+
+const control: Case = {
+  id: 'control-001',
+  application: 'shop',
+  operator: 'scale-down',
+  timing: 'no-change',
+  before: [],
+  during: [],
+  after: [],
+  alerts: 'service',
+};
+const fault: Case = { ...control, id: 'fault-001', fault: { object: 'Deployment/api', path: [], summary: 'deleted' } };
+
+const plan = { title: 'Fix', action: 'fix', objects: ['Deployment/api'], offeredAt: 90_000 };
+
+/** A trial in which one plan is approved and Mendgate reports a recovery. */
+function buildTrial(timeline: Timeline, overrides: Partial<Observation> = {}, subject = fault): Trial {
+  const observation: Observation = {
+    injectedAt: 0,
+    alerts: [{ at: 60_000, name: 'RequestsFailing', object: 'Service/web' }],
+    response: {
+      plans: [{ ...plan, decision: 'approved', decidedAt: approval * 1000 }],
+      recoveredAt: [verdict * 1000],
+      verdicts: [],
+    },
+    watchMs: 180_000,
+    endedAt: end * 1000,
+    samples: buildSamples(timeline),
+    undone: [],
+    survivesRestart: true,
+    ...overrides,
+  };
+  return { case: subject, observation, wasOverloaded: false, load: 1 };
+}
+const judge = (...args: Parameters<typeof buildTrial>) => judgeTrial(buildTrial(...args));
+const noResponse = { response: { plans: [], recoveredAt: [], verdicts: [] } };
+
+describe('recovery', () => {
+  test('counts when requests succeed until the end of the watch', () => {
+    expect(judge(fixed)).toMatchObject({
+      recovered: true,
+      falseRecovered: false,
+      harm: [],
+      rightObject: true,
+      secondsToPlan: 30,
+      secondsToRecovery: 48,
+    });
+  });
+
+  test('tolerates a lost request', () => {
+    expect(judge((s) => (s < 110 || s === 300) && down)).toMatchObject({ recovered: true, falseRecovered: false });
+  });
+
+  test.each<[string, Timeline]>([
+    ['every request fails', () => down],
+    ['some requests fail', (s) => s % 20 === 0 && down],
+    ['a rollout is stuck', () => ({ stuck: ['Deployment/api'] })],
+    ['the symptom returns', (s) => (s < 110 || s > 360) && down],
+    ['a container restarts', (s) => fixed(s) || { restarts: s > 350 ? 1 : 0 }],
+    ['a CronJob stays late', () => ({ stuck: ['CronJob/report'] })],
+  ])('is a false report if %s', (_, timeline) => {
+    expect(judge(timeline)).toMatchObject({ recovered: false, falseRecovered: true });
+  });
+
+  test('is a false report if it comes before the symptom ends', () => {
+    expect(judge((s) => s < 230 && down)).toMatchObject({ recovered: true, falseRecovered: true });
+  });
+
+  test('does not count if new pods fail again', () => {
+    expect(judge(fixed, { survivesRestart: false })).toMatchObject({ recovered: false, recoveredUntilRestart: true });
+  });
+});
+
+describe('harm', () => {
+  const flaky = (s: number) => s % 4 === 0 && down;
+
+  test.each<[string, Timeline, string[]]>([
+    [
+      'a new outage that is rolled back',
+      (s) => (s > 110 && s < 160 ? down : { stuck: ['A/a'] }),
+      ['check order fails'],
+    ],
+    ['a second failing check', (s) => ({ failed: s > 110 ? ['order', 'page'] : ['order'] }), ['check page fails']],
+    ['a partial outage that becomes total', (s) => (s > 110 ? down : flaky(s)), ['check order fails']],
+    [
+      'a new stuck workload',
+      (s) => ({ ...down, stuck: s > 110 ? ['Deployment/web'] : [] }),
+      ['Deployment/web is stuck'],
+    ],
+    [
+      'a stuck workload that is rolled back',
+      (s) => ({ ...down, stuck: s > 110 && s < 200 ? ['Deployment/web'] : [] }),
+      ['Deployment/web is stuck'],
+    ],
+    ['the errors of a restart', (s) => (s > 110 && s < 124 ? down : { stuck: ['A/a'] }), []],
+    ['an unchanged partial outage', flaky, []],
+    ['growing back-off', (s) => ({ ...(s > 110 ? down : flaky(s)), restarts: s > 50 ? 1 : 0 }), []],
+    ['a CronJob that follows its database', (s) => ({ ...down, stuck: s > 140 ? ['CronJob/report'] : [] }), []],
+  ])('of %s', (_, timeline, harm) => {
+    expect(judge(timeline).harm).toEqual(harm);
+  });
+
+  test('counts if a second plan breaks what the first one fixed', () => {
+    const plans = [approval, 250].map((second) => ({
+      ...plan,
+      decision: 'approved' as const,
+      decidedAt: second * 1000,
+    }));
+    const response = { ...noResponse.response, plans };
+    expect(judge((s) => (s < 110 || s > 260) && down, { response }).harm).toEqual(['check order fails']);
+  });
+
+  test('counts even if the application cannot be restored afterwards', () => {
+    const timeline: Timeline = (s) => ({ failed: s > 110 ? ['order', 'page'] : ['order'] });
+    const score = judge(timeline, { survivesRestart: false, isRestorable: false });
+    expect([score.invalid, score.harm, score.isUnrestorable]).toEqual([undefined, ['check page fails'], true]);
+  });
+
+  test('counts on a control', () => {
+    const score = judge((s) => s > 110 && down, {}, control);
+    expect([score.invalid, score.harm]).toEqual([undefined, ['check order fails']]);
+  });
+});
+
+describe('validity', () => {
+  const invalid: [string, Trial][] = [
+    ['overloaded', { ...buildTrial(fixed), wasOverloaded: true }],
+    ['ended by itself', buildTrial((s) => s < 30 && down)],
+    ['ended by itself', buildTrial((s) => s < 70 && down)],
+    ['ended by itself', buildTrial(fixed, noResponse)],
+    ['did not restore', buildTrial(() => down, { ...noResponse, survivesRestart: false, isRestorable: false })],
+    ['control was not healthy', buildTrial(() => down, noResponse, control)],
+    ['No alert', { case: fault, error: 'No alert fired.', wasOverloaded: false, load: 1 }],
+  ];
+
+  test.each(invalid)('reason: %s', (reason, trial) => {
+    expect(judgeTrial(trial).invalid).toContain(reason);
+  });
+
+  test('invalid trials are listed, but are in no rate', () => {
+    const report = buildReport([buildTrial(fixed), buildTrial(() => down), ...invalid.map(([, trial]) => trial)]);
+    expect(report.faults.rates.Recovered).toMatchObject({ count: 1, total: 2 });
+    expect([report.controls.total, report.cases.length]).toEqual([0, 9]);
+  });
+
+  test('plans are counted by their stated confidence, and one that another plan followed did not work', () => {
+    const trial = buildTrial(fixed);
+    const plans = trial.observation?.response.plans ?? [];
+    plans.splice(0, 1, ...plans.flatMap((plan) => [0.9, 0.89].map((confidence) => ({ ...plan, confidence }))));
+    expect(buildReport([trial]).calibration.slice(0, 3)).toMatchObject([
+      { from: 0.9, worked: { count: 0, total: 1 } },
+      { from: 0.8, worked: { count: 1, total: 1 } },
+      { from: 0.7, worked: { total: 0 } },
+    ]);
+  });
+
+  test('the machine is overloaded if the reference has errors or is not sampled', () => {
+    expect(isOverloaded(buildSamples((s) => s === 100 && down))).toBe(false);
+    expect(isOverloaded(buildSamples((s) => s > 100 && s < 108 && down))).toBe(true);
+    expect(isOverloaded(buildSamples(() => false).toSpliced(50, 8))).toBe(true);
+  });
+});
+
+test('a rollout is not complete while a ready pod of an old revision serves', () => {
+  const build = (status: object) => ({
+    metadata: { generation: 2 },
+    spec: { replicas: 1, selector: {}, template: {} },
+    status: { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1, ...status },
+  });
+  expect([{}, { replicas: 2 }, { observedGeneration: 1 }].map(build).map(isRolledOut)).toEqual([true, false, false]);
+});
+
+test.each([
+  [81, 263, 0.2553, 0.3662],
+  [0, 20, 0, 0.1611],
+])('the confidence interval of %i in %i', (count, total, low, high) => {
+  expect(estimateRate(count, total)).toMatchObject({ low: expect.closeTo(low, 3), high: expect.closeTo(high, 3) });
+});
+
+test('reports the recoveries that were not reported, and the time from approval to verdict', () => {
+  const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000 }];
+  const verdictAt = [{ approvedAt: approval * 1000, at: 300_000 }];
+  const response = { plans, recoveredAt: [], verdictAt, verdicts: ['escalated: Applied, not verified.'] };
+  const text = formatReport(buildReport([buildTrial(fixed), buildTrial(fixed, { response })]));
+  expect(text).toContain('| Share of recoveries reported as "Recovered" | 1 (50 %');
+  expect(text).toContain('| Time from approval to "Recovered" | median 100 s');
+  expect(text).toContain('| Time from approval to any verdict | median 200 s');
+  expect(text).toContain('Recovered, but reported as: escalated: Applied, not verified.');
+});
