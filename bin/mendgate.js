@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 // Runs the CLI bundle, in a child process with a newer Node.js if the current version is too old.
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -8,12 +9,19 @@ import { exitWithParent, findNode, formatUnsupportedNodeError, isSupportedNode, 
 const launcherPath = fileURLToPath(import.meta.url);
 const root = dirname(dirname(launcherPath));
 
+/** Installs and builds a source checkout if needed, so that a command never runs outdated code. */
+async function prepareCheckout() {
+  // Suggested commands must use npx because mendgate is not on the PATH in a checkout.
+  process.env.MENDGATE_COMMAND = process.env.MENDGATE_COMMAND || 'npx mendgate';
+  const { isBuilt, targets } = await import('../tools/build-record.js');
+  if (existsSync(join(root, 'node_modules')) && Object.values(targets).every(isBuilt)) return;
+  await import('../tools/install.js');
+  const { status } = spawnSync(findNode(root) ?? 'node', ['tools/build.ts'], { cwd: root, stdio: ['ignore', 2, 2] });
+  if (status !== 0) throw new Error('The build failed. Check the output above.');
+}
+
 async function launch() {
-  // Only a source checkout needs a build. The published package includes the bundle.
-  if (existsSync(join(root, 'src'))) {
-    const { prepare } = await import('../tools/prepare.js');
-    prepare(root);
-  }
+  if (existsSync(join(root, 'src'))) await prepareCheckout();
   const node = findNode(root);
   if (node === undefined) {
     process.stderr.write(formatUnsupportedNodeError());
@@ -21,7 +29,7 @@ async function launch() {
     return;
   }
   if (!isSupportedNode(process.version)) {
-    runInForeground(node, [launcherPath, ...process.argv.slice(2)], { ipc: true });
+    runInForeground(node, [launcherPath, ...process.argv.slice(2)]);
     return;
   }
   exitWithParent();

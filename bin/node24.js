@@ -35,14 +35,13 @@ export const formatUnsupportedNodeError = (version = process.version) =>
   `  Install it from https://nodejs.org/, or beside this package with: npm install node@${minimumNodeMajor}\n`;
 
 /**
- * Runs a child process on the same terminal, forwards signals and exits with its exit code. With `ipc`, the child gets
+ * Runs a child process on the same terminal, forwards signals and exits with its exit code. The child gets
  * a channel that closes if this process is killed.
  * @param {string} command
  * @param {readonly string[]} args
- * @param {{ env?: NodeJS.ProcessEnv, ipc?: boolean }} [options]
  */
-export function runInForeground(command, args, { env = process.env, ipc = false } = {}) {
-  const child = spawn(command, [...args], { env, stdio: ['inherit', 'inherit', 'inherit', ipc ? 'ipc' : 'ignore'] });
+export function runInForeground(command, args) {
+  const child = spawn(command, [...args], { stdio: ['inherit', 'inherit', 'inherit', 'ipc'] });
   /** @type {NodeJS.Signals[]} */
   const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
   for (const signal of forwardedSignals)

@@ -4,8 +4,8 @@ FROM docker.io/library/node:24-trixie-slim AS build
 WORKDIR /source
 COPY .npmrc package.json package-lock.json ./
 COPY tools/dynoxide tools/dynoxide
-COPY tools/extras tools/extras
-RUN npm ci --workspaces=false
+COPY tools/verify-node.js tools/
+RUN npm ci
 COPY . .
 RUN npm run package -- /opt/mendgate
 

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { type BuildOptions, build } from 'esbuild';
 import { assetPaths } from '../lib/paths.ts';
 import { sharedBundleOptions } from './bundler.ts';
-import { buildLicenseNotices } from './license-notices.ts';
+import { describeThirdParties } from './third-party.ts';
 
 /** Packages that load a binary from their own directory, and their dependencies. They are copied instead of bundled. */
 const copiedPackages = [
@@ -81,10 +81,8 @@ if (import.meta.main) {
   copyPackages(tempDir);
   // Prevents a package.json in a parent directory from affecting module resolution.
   writeFileSync(join(tempDir, 'package.json'), '{}\n');
-  writeFileSync(
-    join(tempDir, 'THIRD-PARTY-LICENSES.txt'),
-    buildLicenseNotices(assetPaths.root, Object.keys(metafile.inputs)),
-  );
+  const inputs = [...Object.keys(metafile.inputs), ...copiedPackages.map((name) => `node_modules/${name}`)];
+  for (const [name, text] of Object.entries(describeThirdParties(inputs))) writeFileSync(join(tempDir, name), text);
   // Move the finished directory into place so that a concurrent synthesis never reads partial output.
   rmSync(assetPaths.functions, { recursive: true, force: true });
   renameSync(tempDir, assetPaths.functions);

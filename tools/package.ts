@@ -1,52 +1,47 @@
 // Usage: npm run package -- DIRECTORY
-// Writes an installation that needs only Node.js 24: the npm package and the dependencies that are not bundled.
+// Writes an installation that needs only Node.js 24. `npm pack DIRECTORY` turns it into the package that is published.
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { copyFileSync, cpSync, existsSync, globSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { minimumNodeMajor } from '../bin/node24.js';
 import manifest from '../package.json' with { type: 'json' };
-import { bundleOptions } from './build.ts';
+import { buildOutdated, bundleOptions } from './build.ts';
+import { readBuildRecord, targets } from './build-record.js';
 
 const root = dirname(import.meta.dirname);
 
-function runNpm(cwd: string, ...args: string[]): string {
-  return execFileSync('npm', [...args, '--ignore-scripts', '--loglevel=error'], { cwd, encoding: 'utf8' });
-}
-
-/** Lists the chunks and license files that the entry points refer to. dist/ also keeps those of earlier builds. */
-function listCurrentChunks(): Set<string> {
-  const files = new Set(Object.keys(bundleOptions.entryPoints).map((name) => `dist/${name}.js`));
-  // The loop also visits the files that it adds.
-  for (const file of files)
-    for (const [name] of readFileSync(join(root, file), 'utf8').matchAll(
-      /(?<=[/ ])[\w.-]+-[A-Z0-9]{8}\.js(\.LEGAL\.txt)?/g,
-    ))
-      files.add(`dist/chunks/${name}`);
-  return files;
-}
-
-function copyPackedFiles(target: string): void {
-  const current = listCurrentChunks();
-  const packed: Record<string, { files: { path: string }[] }> = JSON.parse(runNpm(root, 'pack', '--dry-run', '--json'));
-  for (const { path } of Object.values(packed).flatMap(({ files }) => files))
-    if (current.has(path) || !path.startsWith('dist/chunks/')) cpSync(join(root, path), join(target, path));
+/** Writes the files of the published package. Its manifest lists only the dependencies that are not bundled. */
+export async function writePackage(directory: string): Promise<void> {
+  await buildOutdated();
+  // dist/ also keeps the files of earlier builds.
+  const built = Object.values(targets).flatMap((target) =>
+    readBuildRecord(target).files.map((name) => relative(root, join(target.folder, name))),
+  );
+  for (const path of [...globSync(manifest.files, { cwd: root }).filter((path) => path !== 'dist'), ...built])
+    cpSync(join(root, path), join(directory, path), { recursive: true });
+  const checkoutKeys = ['private', 'scripts', 'devDependencies', 'allowScripts', 'scarfSettings'];
+  const published = {
+    ...Object.fromEntries(Object.entries(manifest).filter(([key]) => !checkoutKeys.includes(key))),
+    engines: { node: `>=${minimumNodeMajor}` },
+    dependencies: Object.fromEntries(bundleOptions.external.map((name) => [name, manifest.dependencies[name]])),
+  };
+  writeFileSync(join(directory, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
 }
 
 /** The lock file pins the versions. npm drops the entries that these dependencies do not need. */
-function installExternals(target: string): void {
-  const { name, version, license, type, bin, dependencies } = manifest;
-  writeFileSync(
-    join(target, 'package.json'),
-    JSON.stringify({ name, version, license, type, bin, dependencies }, null, 2),
-  );
-  copyFileSync(join(root, 'package-lock.json'), join(target, 'package-lock.json'));
-  runNpm(target, 'install', '--prefix', target, '--prefer-offline', '--no-audit', '--no-fund');
+function installExternals(directory: string): void {
+  copyFileSync(join(root, 'package-lock.json'), join(directory, 'package-lock.json'));
+  const options = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error'];
+  execFileSync('npm', ['install', '--prefix', directory, ...options], { cwd: directory });
 }
 
-const [directory] = process.argv.slice(2);
-if (directory === undefined || existsSync(directory)) {
-  console.error('Name a directory that does not exist yet: npm run package -- DIRECTORY');
-  process.exit(2);
+if (import.meta.main) {
+  const [directory] = process.argv.slice(2);
+  if (directory === undefined || existsSync(directory)) {
+    console.error('Name a directory that does not exist yet: npm run package -- DIRECTORY');
+    process.exit(2);
+  }
+  await writePackage(resolve(directory));
+  installExternals(resolve(directory));
+  console.log(`Run it with: ${resolve(directory, manifest.bin.mendgate)} start`);
 }
-copyPackedFiles(resolve(directory));
-installExternals(resolve(directory));
-console.log(`Run it with: ${resolve(directory, manifest.bin.mendgate)} start`);

@@ -23,55 +23,45 @@ const expectedVersion = { code: 0, stdout: `${manifest.version}\n` };
 // The launcher rebuilds missing or outdated output.
 beforeAll(async () => expect(await version()).toEqual(expectedVersion), 60_000);
 
-// Builds are slow, so several tests share each pair.
-const buildConcurrently = async (target: 'bundle' | 'console'): Promise<void> => {
-  const build = () => run('tools/build.ts', '--only', target);
-  expect((await Promise.all([build(), build()])).map(({ code }) => code)).toEqual([0, 0]);
-};
 const addStaleFiles = (folder: string): void => {
   for (const name of ['young-TEST.js', 'old-TEST.js']) writeFileSync(join(folder, name), '');
   utimesSync(join(folder, 'old-TEST.js'), 0, 0);
 };
 const listStaleFiles = (folder: string): string[] => readdirSync(folder).filter((name) => name.includes('TEST'));
 
-describe('concurrent bundle builds while the CLI runs', () => {
-  const chunks = join(dist, 'chunks');
-  const bundle = () => readFileSync(join(dist, 'mendgate.js'), 'utf8');
-  let before: string;
-  beforeAll(async () => {
-    before = bundle();
-    addStaleFiles(chunks);
-    const building = buildConcurrently('bundle');
-    expect(await Promise.all([version(), version()])).toEqual([expectedVersion, expectedVersion]);
-    await building;
-  }, 120_000);
-  afterAll(() => rmSync(join(chunks, 'young-TEST.js'), { force: true }));
+const chunks = join(dist, 'chunks');
+const folder = join(dist, 'console');
+const assets = join(folder, 'assets');
+const bundle = () => readFileSync(join(dist, 'mendgate.js'), 'utf8');
+const page = () => readFileSync(join(folder, 'index.html'), 'utf8');
+let before: { bundle: string; page: string };
 
+// Builds are slow, so all tests share one pair.
+beforeAll(async () => {
+  before = { bundle: bundle(), page: page() };
+  for (const path of [chunks, assets]) addStaleFiles(path);
+  const build = () => run('tools/build.ts', '--force');
+  expect(await Promise.all([build(), build(), version()])).toMatchObject([{ code: 0 }, { code: 0 }, expectedVersion]);
+}, 240_000);
+afterAll(() => {
+  for (const path of [chunks, assets]) rmSync(join(path, 'young-TEST.js'), { force: true });
+});
+
+describe('concurrent bundle builds while the CLI runs', () => {
   test('leave a working bundle and no temporary files', async () => {
     expect(await version()).toEqual(expectedVersion);
     expect([...readdirSync(dist), ...readdirSync(chunks)].filter((name) => /\.\d+$/.test(name))).toEqual([]);
   });
 
-  test('are reproducible', () => expect(bundle()).toBe(before));
+  test('are reproducible', () => expect(bundle()).toBe(before.bundle));
 
   test('keep recent chunks for running servers and delete old ones', () =>
     expect(listStaleFiles(chunks)).toEqual(['young-TEST.js']));
 });
 
 describe('concurrent console builds', () => {
-  const folder = join(dist, 'console');
-  const assets = join(folder, 'assets');
-  const page = () => readFileSync(join(folder, 'index.html'), 'utf8');
-  let before: string;
-  beforeAll(async () => {
-    before = page();
-    addStaleFiles(assets);
-    await buildConcurrently('console');
-  }, 120_000);
-  afterAll(() => rmSync(join(assets, 'young-TEST.js'), { force: true }));
-
   test('are complete and reproducible', () => {
-    expect(page()).toBe(before);
+    expect(page()).toBe(before.page);
     const referenced = [...page().matchAll(/"\/(assets\/[\w.-]+)"/g)].map(([, name = '']) => name);
     expect(referenced.length).toBeGreaterThan(2);
     expect(readdirSync(assets)).toEqual(expect.arrayContaining(referenced.map((name) => name.slice('assets/'.length))));

@@ -138,15 +138,8 @@ test(
   }),
 );
 
-test('bootstrap scripts use no syntax newer than ES2020', async () => {
-  for (const name of [
-    'bin/mendgate.js',
-    'bin/node24.js',
-    'tools/prepare.js',
-    'tools/ready.js',
-    'tools/file-lock.js',
-    'tools/prune.js',
-  ]) {
+test('the launcher uses no syntax newer than ES2020', async () => {
+  for (const name of ['bin/mendgate.js', 'bin/node24.js']) {
     const text = readFileSync(join(root, name), 'utf8');
     const minify = (code: string) => transform(code, { target: 'esnext', minifyWhitespace: true });
     // Targeting ES2020 changes the output only if the source uses newer syntax.

@@ -1,13 +1,23 @@
 import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { builtinModules } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
 import { bundleOptions } from '../../tools/build.ts';
-import { buildLicenseNotices } from '../../tools/license-notices.ts';
+import { writePackage } from '../../tools/package.ts';
+import { describeThirdParties } from '../../tools/third-party.ts';
 
-const root = join(import.meta.dirname, '..', '..');
+const directory = mkdtempSync(join(tmpdir(), 'mendgate-package-'));
+const readPackaged = (path: string): string => readFileSync(join(directory, path), 'utf8');
+beforeAll(async () => {
+  // A build in this process would change NODE_ENV.
+  execFileSync(process.execPath, [join(import.meta.dirname, '../../tools/build.ts')]);
+  await writePackage(directory);
+});
+afterAll(() => rmSync(directory, { recursive: true }));
 
 /** Allowlist of published files. Anything else, such as sources, tests or a data directory, fails the test. */
 const shipped = [
@@ -19,7 +29,8 @@ const shipped = [
   /^dist\/THIRD-PARTY-LICENSES\.txt$/,
   /^dist\/console\/(index\.html|docs\.html|first-paint\.js|icon\.svg|THIRD-PARTY-LICENSES\.txt)$/,
   /^dist\/console\/assets\/[\w.-]+\.(js|css|woff2)$/,
-  /^dist\/console\/\.(built-from|vite\/manifest\.json)$/,
+  /^dist\/console\/\.vite\/manifest\.json$/,
+  /^dist\/(console\/)?sbom\.cdx\.json$/,
   /^layers\/default-config\/[\w-]+\.json$/,
   /^layers\/default-config\/prompts\/[\w-]+\.md$/,
   /^statemachines\/[\w-]+\.asl\.json$/,
@@ -34,7 +45,7 @@ describe('npm package', () => {
   let files: string[] = [];
   beforeAll(() => {
     const args = ['pack', '--dry-run', '--json', '--ignore-scripts'];
-    const text = execFileSync('npm', args, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
+    const text = execFileSync('npm', args, { cwd: directory, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
     const packResult = JSON.parse(text) as Record<string, { files: { path: string }[] }>;
     files = Object.values(packResult).flatMap((tarball) => tarball.files.map(({ path }) => path));
   });
@@ -43,12 +54,26 @@ describe('npm package', () => {
     expect(files.filter((path) => !shipped.some((pattern) => pattern.test(path)))).toEqual([]);
   });
 
-  test.each(shipped.filter((pattern) => !/LEGAL|THIRD|dist/.test(pattern.source)))(
-    'contains a file matching %s',
-    (pattern) => {
-      expect(files.some((path) => pattern.test(path))).toBe(true);
-    },
-  );
+  test('contains every kind of allowlisted file', () => {
+    expect(shipped.filter((pattern) => !files.some((path) => pattern.test(path)))).toEqual([]);
+  });
+
+  test('can be published, needs Node.js 24 and runs no scripts', () => {
+    const published = JSON.parse(readPackaged('package.json'));
+    expect(published).toMatchObject({ version: manifest.version, engines: { node: '>=24' } });
+    expect(Object.keys(published).filter((key) => /^(private|scripts|\w+Dependencies)$/.test(key))).toEqual([]);
+  });
+
+  test.each([
+    ['dist', 'hono', 'hono'],
+    ['dist/console', '@tanstack/react-query', '%40tanstack/react-query'],
+  ] as const)('has an SBOM and license notices in %s that list %s', (folder, name, encoded) => {
+    const version = manifest.dependencies[name];
+    expect(JSON.parse(readPackaged(`${folder}/sbom.cdx.json`)).components).toContainEqual(
+      expect.objectContaining({ name, version, purl: `pkg:npm/${encoded}@${version}` }),
+    );
+    expect(readPackaged(`${folder}/THIRD-PARTY-LICENSES.txt`)).toContain(`${name} ${version} (MIT)\n\nMIT License`);
+  });
 });
 
 /** Optional dependencies that libraries load inside a `try`. */
@@ -71,8 +96,10 @@ describe('the bundle', () => {
   });
 
   test('makes users install only the packages that it imports at run time', () => {
-    expect(Object.keys(manifest.dependencies).filter((name) => !externals.includes(name))).toEqual([]);
-    expect(Object.keys(manifest).filter((key) => /^(optional|peer)Dependencies$/.test(key))).toEqual([]);
+    const { dependencies } = JSON.parse(readPackaged('package.json'));
+    expect(new Set(Object.keys(dependencies))).toEqual(
+      new Set(externals.filter((name) => name in manifest.dependencies)),
+    );
   });
 
   test('excludes tests and the code of the AWS deployment', () => {
@@ -84,15 +111,7 @@ describe('the bundle', () => {
     expect(inputs.filter((path) => excluded.some((pattern) => pattern.test(path)))).toEqual([]);
   });
 
-  test('includes third-party license notices', () => {
-    const notices = buildLicenseNotices(root, inputs);
-    for (const name of ['zod', 'hono', '@noble/hashes', '@kubernetes/client-node', 'onnxruntime-web'])
-      expect(notices).toContain(`${name} `);
-    expect(notices).toContain('Permission is hereby granted');
+  test.each(['vitest', '@vitest/spy'])('cannot include %s, which a production audit leaves out', (name) => {
+    expect(() => describeThirdParties([`node_modules/${name}/index.js`])).toThrow('is a development dependency');
   });
-});
-
-test('every npm script runs through the Node 24 launcher', () => {
-  for (const [name, script] of Object.entries(manifest.scripts))
-    for (const part of script.split(' && ')) expect(part, name).toMatch(/^([A-Z_]+=\S+ )*node tools\/ready\.js /);
 });

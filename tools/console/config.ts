@@ -61,7 +61,7 @@ export const consoleConfig: InlineConfig = {
   envDir: false,
   root: join(root, 'console'),
   base: '/',
-  cacheDir: join(root, 'node_modules', '.vite-console'),
+  cacheDir: join(root, 'node_modules', '.cache', 'vite'),
   logLevel: 'warn',
   plugins: [designTokens, fontsAsFiles, react()],
   build: {

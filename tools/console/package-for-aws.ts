@@ -1,22 +1,23 @@
 // Usage: node tools/console/package-for-aws.ts
 // Packages the console and the Lambda function that uploads it to S3 as one CDK asset.
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { assetPaths } from '../../lib/paths.ts';
+import { isBuilt, readBuildRecord, targets } from '../build-record.js';
 import { functionBundleOptions } from '../bundle-functions.ts';
-import { consoleStampPath, hashConsoleSources } from '../prepare.js';
+import { describeThirdParties } from '../third-party.ts';
+import { writeBuild } from '../write-build.ts';
 import { buildConsole } from './build.ts';
 import { consoleDist, root } from './config.ts';
 
-const isFresh =
-  existsSync(consoleStampPath(root)) && readFileSync(consoleStampPath(root), 'utf8') === hashConsoleSources(root);
-if (!isFresh) await buildConsole();
+if (!isBuilt(targets.console)) await writeBuild(targets.console, buildConsole);
 
 const tempDir = `${assetPaths.console}.${process.pid}`;
 const { splitting: _, chunkNames: __, ...options } = functionBundleOptions;
-await build({
+const { metafile } = await build({
   ...options,
+  metafile: true,
   outdir: tempDir,
   stdin: {
     resolveDir: root,
@@ -34,22 +35,11 @@ await build({
 mkdirSync(tempDir, { recursive: true });
 // Prevents a package.json in a parent directory from affecting module resolution.
 writeFileSync(join(tempDir, 'package.json'), '{}\n');
+for (const [name, text] of Object.entries(describeThirdParties(Object.keys(metafile.inputs))))
+  writeFileSync(join(tempDir, name), text);
 // Skip files left by earlier builds so that the asset is reproducible.
-const files = listReferencedFiles(['index.html', 'docs.html']);
+const { files } = readBuildRecord(targets.console);
 for (const name of files) cpSync(join(consoleDist, name), join(tempDir, 'files', name));
 rmSync(assetPaths.console, { recursive: true, force: true });
 renameSync(tempDir, assetPaths.console);
 process.stderr.write(`console for AWS: ${files.length} files\n`);
-
-/** Lists the pages and every file that they can load. */
-function listReferencedFiles(pages: readonly string[]): string[] {
-  const referenced = new Set([...pages, 'first-paint.js', 'icon.svg']);
-  for (const name of referenced)
-    for (const [, reference = ''] of readFileSync(join(consoleDist, name), 'utf8').matchAll(
-      /((?:assets\/)?[\w.-]+-[\w-]{8}\.(?:js|css|woff2))/g,
-    )) {
-      const path = reference.startsWith('assets/') ? reference : `assets/${reference}`;
-      if (existsSync(join(consoleDist, path))) referenced.add(path);
-    }
-  return [...referenced];
-}

@@ -29,7 +29,7 @@ function toArguments(command: string): string[] | undefined {
   const [, name = '', rest = ''] = /^npm (?:run )?(\S+)(?: --)?(.*)/.exec(command) ?? [];
   const script = (manifest.scripts as Record<string, string>)[name];
   if (script === undefined) throw new Error(`"${command}" is neither a Mendgate command nor an npm script`);
-  const args = /ready\.js (?:--no-\S+ )*mendgate (.*)/.exec(script)?.[1];
+  const args = /bin\/mendgate\.js (.*)/.exec(script)?.[1];
   return args === undefined ? undefined : split(args + rest);
 }
 
