@@ -32,11 +32,15 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version."
             exit 1
           fi
+      - name: Audit the dependencies that ship
+        run: npm audit --omit=dev --audit-level=moderate
+      - run: npm ci
       - name: Build the package, the chart and the release notes
         run: |
           version=$(node -p 'require("./package.json").version')
           mkdir -p release/package release/chart
-          npm pack --pack-destination release/package
+          npm run package -- "$RUNNER_TEMP/package"
+          npm pack "$RUNNER_TEMP/package" --pack-destination release/package
           helm package deploy/helm/mendgate --destination release/chart
           awk -v version="$version" '/^## / { isCurrent = ($2 == version); next } isCurrent' CHANGELOG.md >release/notes.md
           test -s release/notes.md

@@ -1,0 +1,31 @@
+version: 2
+updates:
+  - package-ecosystem: npm
+    directory: /
+    schedule:
+      interval: weekly
+    # Most malicious versions are withdrawn within days. Security updates do not wait.
+    cooldown:
+      default-days: 7
+    commit-message:
+      prefix: build
+    groups:
+      aws:
+        patterns: ["@aws-*", "@smithy/*", "aws-cdk*", cdk-nag, constructs]
+      compatible:
+        update-types: [minor, patch]
+    ignore:
+      # Needs new hashes; see "Dependencies" in CONTRIBUTING.md.
+      - dependency-name: node
+      - dependency-name: "@types/node"
+        update-types: ["version-update:semver-major"]
+
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+    commit-message:
+      prefix: ci
+    groups:
+      actions:
+        patterns: ["*"]
