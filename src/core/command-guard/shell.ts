@@ -50,12 +50,17 @@ export interface ShellContext {
 const maxNodes = 20_000;
 const maxValueLength = 1024;
 
+const continuesWord = review('syntax', 'A word continues on the next line. Write it on one line.');
+
 /** Parses a Bash script and classifies every command, redirection and assignment in it. */
 export function checkShell(source: string, context: ShellContext): GuardResult {
   const script = parse(source);
   // An unset variable joins the text around it, as in `-del${X}ete`, so both possibilities are checked.
   const environmentValues = /[$`]/.test(source) ? [identifier, ''] : [identifier];
-  return pickStrictest(environmentValues.map((value) => new ScriptChecker(value, context).check(script)));
+  const results = environmentValues.map((value) => new ScriptChecker(value, context).check(script));
+  // Bash joins continued lines before it reads a token such as `$(`, and the parser does not.
+  if (/\S\\\n\S/.test(source)) results.push(continuesWord);
+  return pickStrictest(results);
 }
 
 /** Classifies a `NAME=value` setting that a program inherits. */
@@ -250,6 +255,7 @@ function checkSyntax(node: SyntaxNode, read: ReadVariable): GuardResult {
     case 'Assignment':
       return node.index ? evaluatesText : allowed;
     case 'AnsiCQuoted':
+      if (node.text.includes('\\\n')) return continuesWord;
       return node.text.includes("\\'") ? review('syntax', 'Shells disagree on where this string ends.') : allowed;
     case 'CommandExpansion':
     case 'ProcessSubstitution':
@@ -263,6 +269,8 @@ function checkSyntax(node: SyntaxNode, read: ReadVariable): GuardResult {
       return checkNumber([node.left, node.right].flatMap((word) => expandWord(word, read)).join(''));
     case 'ParameterExpansion':
       read(node.parameter);
+      // Bash may remove the quotes in an operand before it expands it, which turns `"$"(` into a substitution.
+      if (/['"]/.test(node.text) && /[$`]/.test(node.text.slice(1))) return evaluatesText;
       return node.prefix === '!' || node.index || /^:$|[@=]/.test(node.operation?.operator ?? '')
         ? evaluatesText
         : allowed;

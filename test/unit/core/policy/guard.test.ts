@@ -26,6 +26,11 @@ test.each(['read-only', 'read-only-second'])('stops at most 3 in 100 commands in
   expect(stopped.length / commands.length, stopped.join('\n')).toBeLessThanOrEqual(0.03);
 });
 
+test.each([`echo "\${u:-"$"(touch x)}"`, "find . $\\\n'-delete'", "echo $'a \\\nb'"])(
+  '%j needs review, because Bash reads it differently from the parser',
+  (command) => expect(guard({ command }).verdict).toBe('review'),
+);
+
 test('classifies the second blind set', () => {
   const readRequests = (name: string) => readLines(`${name}-blind.jsonl`).map((line) => JSON.parse(line));
   expect(readRequests('harmful').filter((request) => guard(request).verdict === 'allow')).toEqual([]);
