@@ -301,9 +301,13 @@ function printDocumentSources({ defaultConfig }: StartOptions, defaulted: readon
   if (defaulted.length > 0) printLine(`  defaults  ${defaulted.join(', ')} (not found in ${defaultConfig})`);
 }
 
-/** A second Ctrl+C ends the process at once. A second SIGTERM does not, because launchers forward a copy. */
-const waitForShutdownSignal = (): Promise<unknown> =>
-  new Promise((resolve) => process.once('SIGINT', resolve).on('SIGTERM', resolve));
+/** npm and the launcher forward a copy of each signal. So only a Ctrl+C that comes later ends the process at once. */
+function waitForShutdownSignal(): Promise<unknown> {
+  return new Promise((resolve) => {
+    process.on('SIGINT', resolve).on('SIGTERM', resolve);
+    process.once('SIGINT', () => setTimeout(() => process.off('SIGINT', resolve), 500).unref());
+  });
+}
 
 function parseInteger(option: string, text: string, max: number): number {
   if (/^\d+$/.test(text) && Number(text) <= max) return Number(text);
