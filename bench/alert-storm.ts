@@ -7,6 +7,7 @@ import { buildPodAlert, buildServerArgs, deployOutOfMemory, listAll } from '../t
 import { createKubeClient, startControlPlane, stopControlPlane } from '../tools/k8s/kube.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil, withTempDir } from './support/process.ts';
+import { measureRawLists } from './support/raw-lists.ts';
 import { type BenchServer, startServer } from './support/server.ts';
 
 /** `BENCH_SCALE=0.1` runs these benchmarks at a tenth of their size. */
@@ -54,14 +55,15 @@ export const withServer = <T>(args: readonly string[], use: (server: BenchServer
     return use(server).finally(() => server.child.stop());
   });
 
-/** Compares planning for 100 faults with planning for one of them, each on a new server and without a group wait. */
+/** Compares planning for 100 faults on a new server, without a group wait, with raw lists of their namespace. */
 export async function benchmarkConcurrentPlans(): Promise<Measurement[]> {
   const load = await sampleSystemLoad();
   const plane = await startControlPlane({ nodes: 3 });
   try {
     const names = await deployOutOfMemory(createKubeClient(plane.kubeconfigs.admin), 'storm', Math.ceil(100 * scale));
     const args = buildServerArgs(plane, 0);
-    const one = await withServer(args, (server) => measurePlans(server, 'storm', names.slice(0, 1)));
+    let rawMs = 0;
+    for (const _ of names) rawMs += (await measureRawLists(plane.kubeconfigs.reader, 'storm')).ms;
     const all = await withServer(args, (server) => measurePlans(server, 'storm', names));
     return [
       createMeasurement({
@@ -69,8 +71,8 @@ export async function benchmarkConcurrentPlans(): Promise<Measurement[]> {
         description: `${names.length} alerts to ${names.length} approval requests`,
         unit: 'ms',
         values: [all.ms],
-        baseline: { description: 'one alert in the same namespace', values: [one.ms] },
-        target: { maxRatio: 10 },
+        baseline: { description: 'raw list requests for each alert', values: [rawMs] },
+        target: { maxRatio: 2 },
         load,
       }),
       createMeasurement({

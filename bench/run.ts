@@ -3,6 +3,7 @@
 
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { benchmarkAlertCpu } from './alert-cpu.ts';
 import { benchmarkAlertIngestion } from './alert-ingestion.ts';
 import { benchmarkConcurrentPlans, benchmarkCrashRecovery } from './alert-storm.ts';
 import { benchmarkAlertToApproval } from './alert-to-approval.ts';
@@ -52,6 +53,7 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   'runbook-executions': async () => [await benchmarkRunbookExecutions()],
   learning: benchmarkLearning,
   'strategy-selection': benchmarkSelection,
+  'alert-cpu': () => benchmarkAlertCpu(resolve(values.before ?? '')),
   'storm-plans': benchmarkConcurrentPlans,
   'hanging-cluster': benchmarkHangingCluster,
   'storm-crashes': benchmarkCrashRecovery,
@@ -66,7 +68,15 @@ const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>
   stack: benchmarkAlertToApproval,
 };
 
-const needCluster = ['small-cluster', 'large-cluster', 'change-history', 'storm-plans', 'hanging-cluster', 'stack'];
+const needCluster = [
+  'small-cluster',
+  'large-cluster',
+  'change-history',
+  'alert-cpu',
+  'storm-plans',
+  'hanging-cluster',
+  'stack',
+];
 
 const { values, positionals: names } = parseArgs({
   allowPositionals: true,
@@ -91,7 +101,7 @@ for (const [name, bench] of selected) {
     skipped.push({ bench: name, reason: 'requires a control plane, but --no-cluster is set' });
     continue;
   }
-  if (name === 'growth' && values.before === undefined) {
+  if (['growth', 'alert-cpu'].includes(name) && values.before === undefined) {
     skipped.push({ bench: name, reason: 'requires --before with another built checkout' });
     continue;
   }

@@ -4,17 +4,10 @@ import * as z from 'zod';
 import { getApiPath } from '../../src/adapters/kubernetes/api-paths.ts';
 import { defaultLimits } from '../../src/adapters/kubernetes/connection.ts';
 import type { Kind } from '../../src/contracts/kubernetes/core.ts';
-import { causes } from '../../src/core/causes/registry.ts';
-import { verificationKinds, workloadKinds } from '../../src/core/model/workloads/kinds.ts';
+import { collectedKinds } from '../../src/core/diagnosis/collect/collect.ts';
 
 /** The kinds that evidence collection lists. */
-export const listedKinds: readonly Kind[] = [
-  ...new Set<Kind>([
-    ...workloadKinds,
-    ...verificationKinds,
-    ...causes.flatMap((cause) => [...cause.kinds, ...cause.requiredKinds]),
-  ]),
-].sort();
+export const listedKinds: readonly Kind[] = [...collectedKinds].sort();
 
 /** Not every cluster serves these. */
 const isAddOn = (path: string): boolean => /^\/apis\/(metrics|gateway|argoproj)\./.test(path);

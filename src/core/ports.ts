@@ -395,6 +395,10 @@ export interface SignalQuery {
   /** The end of the time range. */
   at: Instant;
   budget: SignalBudget;
+  /** Allows the result of a read from this time on, as long as the source's period has not ended since. */
+  reuseSince?: Instant | undefined;
+  /** Allows the source to leave out the metrics of nodes. */
+  omitNodes?: boolean;
   /** Called if the result lacks some items, with the error or a sentence for users. */
   onIncomplete?(reason: Error | string): void;
 }
@@ -459,6 +463,8 @@ export interface EvidenceClient extends Partial<EvidenceReader> {
   languages?: Partial<Record<'queryMetrics' | 'searchLogs', string>> | undefined;
   /** Set if the vendor charges for what `searchLogs` scans. */
   usdPerScannedGigabyte?: number | undefined;
+  /** How often `read` has new values, if the source aggregates them by period. */
+  periodSeconds?: number | undefined;
   /** The tools that may be called, whether or not the source has them. */
   toolNames?: readonly string[] | undefined;
   /** Tries each method that needs no input, and returns what it read, such as `metrics: 12`. */

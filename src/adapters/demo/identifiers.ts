@@ -1,16 +1,14 @@
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+import { hash } from 'node:crypto';
 
 /** Returns a SHA-256 hex digest. Names and IDs are derived from hashes, so the simulation is deterministic. */
-export const hashParts = (...parts: readonly (string | number)[]): string =>
-  bytesToHex(sha256(utf8ToBytes(JSON.stringify(parts))));
+export const hashParts = (...parts: readonly (string | number)[]): string => hash('sha256', JSON.stringify(parts));
 
 // The alphabet of the Kubernetes name generator, which omits vowels and similar-looking characters.
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
 /** Generates a deterministic name suffix in the style of `generateName`. */
 export function generateSuffix(length: number, ...parts: readonly (string | number)[]): string {
-  const bytes = sha256(utf8ToBytes(JSON.stringify(parts)));
+  const bytes = hash('sha256', JSON.stringify(parts), 'buffer');
   return Array.from(bytes.subarray(0, length), (byte) => suffixAlphabet[byte % suffixAlphabet.length]).join('');
 }
 

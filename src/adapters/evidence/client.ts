@@ -73,7 +73,12 @@ export function createEvidenceClient(name: string, config: EvidenceConfig, acces
   };
   const supported = source.capabilities(config).map((method) => [method, methods[method]]);
   const { languages, usdPerScannedGigabyte } = source;
-  const described = { languages, usdPerScannedGigabyte, toolNames: source.listToolNames?.(config) };
+  const described = {
+    languages,
+    usdPerScannedGigabyte,
+    periodSeconds: source.getPeriodSeconds?.(config),
+    toolNames: source.listToolNames?.(config),
+  };
   const client: EvidenceClient = { name, type: config.type, ...described, ...Object.fromEntries(supported) };
   return { ...client, test: (sample) => readSample(client, source.testQuery, sample) };
 }

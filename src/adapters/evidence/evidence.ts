@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { StoredSource } from '../../contracts/diagnosis/evidence-sources.ts';
 import type { CredentialValues, Evidence, EvidenceClient, EvidenceLookup, EvidenceScope } from '../../core/ports.ts';
 import { createEvidenceClient, createFailingClient } from './client.ts';
+import { createPeriodCache } from './period-cache.ts';
 import { getCredentialName, parseStoredConfig } from './setup.ts';
 import type { AwsCredentials, SourceAccess } from './source.ts';
 
@@ -27,6 +28,7 @@ export interface EvidenceDependencies {
 
 /** Creates the `Evidence` port. */
 export function createEvidence(dependencies: EvidenceDependencies): Evidence {
+  const withCache = createPeriodCache();
   return {
     async open(scope) {
       const { cluster, session = 'mendgate' } = scope;
@@ -36,7 +38,7 @@ export function createEvidence(dependencies: EvidenceDependencies): Evidence {
       return [
         ...configured.map((client) => (isTaken(client.name) ? { ...client, name: `${client.name}.1` } : client)),
         ...stored.map((source) => openStoredSource(source, scope, dependencies)),
-      ];
+      ].map((client) => withCache(client, scope));
     },
   };
 }

@@ -68,6 +68,8 @@ export interface EvidenceSource<Config extends { type: string } = { type: string
   languages?: EvidenceClient['languages'];
   /** The list price, if the vendor charges for what `searchLogs` scans. It must then keep to `maxScannedBytes`. */
   usdPerScannedGigabyte?: number;
+  /** Returns how often `read` has new values, if the vendor aggregates them by period. */
+  getPeriodSeconds?(config: Config): number;
   /** Lists the tools that `callTool` accepts. */
   listToolNames?(config: Config): readonly string[];
   /** Runs for each call. Import the implementation here, because the server, CDK app and CLI load every definition. */

@@ -25,7 +25,7 @@ export function readChanges(db: Database, consumer: string, limit: number): Chan
   if (position === undefined) db.run('INSERT INTO change_consumers (name, seq) VALUES (?, 0)', consumer);
   return db
     .all<{ seq: number; item: string }>(
-      'SELECT seq, item FROM changes WHERE seq > ? ORDER BY seq LIMIT ?',
+      'SELECT seq, item FROM changes WHERE seq > ? ORDER BY seq LIMIT CAST(? AS INTEGER)',
       position?.seq ?? 0,
       limit,
     )

@@ -55,7 +55,7 @@ export function createDeadLetterQueue(
       db
         .all<Row>(
           `SELECT id, body, reason, receive_count, sent_at, failed_at FROM dead_letters
-           WHERE queue = ? AND id > CAST(? AS INTEGER) ORDER BY id LIMIT ?`,
+           WHERE queue = ? AND id > CAST(? AS INTEGER) ORDER BY id LIMIT CAST(? AS INTEGER)`,
           queue,
           after,
           limit,

@@ -71,7 +71,7 @@ export function createSqliteExecutionStore<Row extends IndexedFields = Execution
         `DELETE FROM executions WHERE id IN (
            SELECT id FROM executions WHERE running = 0 AND row ->> 'executionInput' ->> 'tenant' = ?
              AND started_at <= ? AND json_extract(row, '$.endedAt') <= ?
-           ORDER BY started_at LIMIT ?)`,
+           ORDER BY started_at LIMIT CAST(? AS INTEGER))`,
         tenant,
         before,
         before,
@@ -103,7 +103,7 @@ export function createSqliteExecutionStore<Row extends IndexedFields = Execution
           // UNION lets each half use its own index.
           `SELECT id, started_at FROM executions WHERE runnable = 1
            UNION SELECT id, started_at FROM executions WHERE running = 1 AND wake_at IS NOT NULL AND wake_at <= ?
-           ORDER BY started_at, id LIMIT ?`,
+           ORDER BY started_at, id LIMIT CAST(? AS INTEGER)`,
           now,
           limit,
         )

@@ -187,7 +187,7 @@ function listChunks(db: Database, tenant: number, query: Parameters<KnowledgeInd
     query.document === undefined ? '(document, position, id) > (?, ?, ?)' : 'document = ? AND (position, id) > (?, ?)';
   const rows = db.all<ChunkRow>(
     `SELECT rowid, model, body FROM chunks WHERE tenant = ? AND ${range} AND model IS NOT ?
-    ORDER BY document, position, id LIMIT ?`,
+    ORDER BY document, position, id LIMIT CAST(? AS INTEGER)`,
     tenant,
     query.document ?? document,
     position,
@@ -225,7 +225,7 @@ function searchKeywords(db: Database, tenant: number, { text = '', filter, limit
   const match = (expression: string) =>
     db.all<Match>(
       `SELECT rowid, -bm25(${table}, ${headingWeight}, 1) AS score FROM ${table} WHERE ${table} MATCH ? ${sql}
-      ORDER BY score DESC LIMIT ?`,
+      ORDER BY score DESC LIMIT CAST(? AS INTEGER)`,
       expression,
       ...values,
       limit,

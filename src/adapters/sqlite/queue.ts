@@ -123,7 +123,7 @@ export function createSqliteQueue(
           db.all<Row>(
             // Matches the index order, so the cost does not depend on queue length.
             `SELECT id, body, receive_count, sent_at FROM messages
-             WHERE queue = ? AND visible_at <= ? AND ${isNotListed} ORDER BY visible_at, id LIMIT ?`,
+             WHERE queue = ? AND visible_at <= ? AND ${isNotListed} ORDER BY visible_at, id LIMIT CAST(? AS INTEGER)`,
             name,
             now,
             toIdList(except),

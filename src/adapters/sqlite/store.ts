@@ -112,7 +112,7 @@ export function createSqliteStore(db: Database, options: { stream?: readonly str
       add(newestFirst ? 'sk < ?' : 'sk > ?', after);
       const direction = newestFirst ? 'DESC' : 'ASC';
       const rows = db.all<RecordRow>(
-        `SELECT ${columns} FROM records WHERE ${where.join(' AND ')} ORDER BY sk ${direction} LIMIT ?`,
+        `SELECT ${columns} FROM records WHERE ${where.join(' AND ')} ORDER BY sk ${direction} LIMIT CAST(? AS INTEGER)`,
         ...values,
         toSqlLimit(limit),
       );
@@ -128,7 +128,7 @@ export function createSqliteStore(db: Database, options: { stream?: readonly str
       const cursorCondition = from === undefined ? '' : `AND (sort_order, pk, sk) ${newestFirst ? '<' : '>'} (?, ?, ?)`;
       const rows = db.all<RecordRow>(
         `SELECT ${columns} FROM records WHERE list = ? ${rangeCondition} ${cursorCondition}
-         ORDER BY sort_order ${direction}, pk ${direction}, sk ${direction} LIMIT ?`,
+         ORDER BY sort_order ${direction}, pk ${direction}, sk ${direction} LIMIT CAST(? AS INTEGER)`,
         list,
         ...(range === undefined ? [] : [range.from, range.to]),
         ...(from === undefined ? [] : [from.order, from.pk, from.sk]),

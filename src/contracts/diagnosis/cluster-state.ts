@@ -86,6 +86,8 @@ export const ClusterStateRecord = z.strictObject({
   reads: z.array(RecordedQuery),
   /** The namespaces that were read besides that of the scope, because its workloads call them. */
   calledNamespaces: z.array(z.string()).optional(),
+  /** The workloads whose logs were not read, because the alerts had a cause that they have no link to. */
+  skippedWorkloads: z.array(Target).optional(),
   /** Set if log stores were searched. `gaps` has the searches that failed or found nothing. */
   storedLogs: z
     .strictObject({

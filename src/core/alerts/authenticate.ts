@@ -1,6 +1,4 @@
-import { timingSafeEqual } from 'node:crypto';
-import { sha256 } from '@noble/hashes/sha2.js';
-import { utf8ToBytes } from '@noble/hashes/utils.js';
+import { hash, timingSafeEqual } from 'node:crypto';
 import { SnsMessage } from '../../contracts/alerts/sns.ts';
 import type { Webhook } from '../../contracts/alerts/webhook.ts';
 import { toMillis } from '../../contracts/common/time.ts';
@@ -37,11 +35,11 @@ export function isWebhookAuthenticated(
   query: Readonly<Record<string, string>> = {},
 ): boolean {
   // A missing credential goes through the same comparison and never matches.
-  const digest = sha256(extractCredential(webhook, headers, query.token) ?? new Uint8Array());
+  const digest = hash('sha256', extractCredential(webhook, headers, query.token) ?? new Uint8Array(), 'buffer');
   let matches = 0;
   for (const secret of validSecrets) {
     const expected = webhook.auth.kind === 'basic' ? `${webhook.auth.user}:${secret}` : secret;
-    const isMatch = timingSafeEqual(digest, sha256(utf8ToBytes(expected)));
+    const isMatch = timingSafeEqual(digest, hash('sha256', expected, 'buffer'));
     // An empty secret is a configuration error and never authenticates.
     matches += isMatch && secret !== '' ? 1 : 0;
   }
@@ -59,14 +57,14 @@ function extractCredential(
   switch (auth.kind) {
     case 'header': {
       const value = getHeader(auth.header.toLowerCase());
-      return value === undefined || value === '' ? undefined : utf8ToBytes(value);
+      return value === undefined || value === '' ? undefined : new TextEncoder().encode(value);
     }
     case 'bearer': {
       const token = /^bearer +(\S.*)$/i.exec(getHeader('authorization') ?? '')?.[1];
-      return token === undefined ? undefined : utf8ToBytes(token);
+      return token === undefined ? undefined : new TextEncoder().encode(token);
     }
     case 'query':
-      return utf8ToBytes(queryToken);
+      return new TextEncoder().encode(queryToken);
     // These requests do not contain the secret.
     case 'signature':
     case 'sns':

@@ -1,5 +1,4 @@
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex, concatBytes, utf8ToBytes } from '@noble/hashes/utils.js';
+import { hash } from 'node:crypto';
 import canonicalize from 'canonicalize';
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { isApplicationResource } from '../../contracts/common/resource.ts';
@@ -18,13 +17,13 @@ export const deriveIdFromLabels = (labels: Record<string, string>): string => `l
 /** Derives a delivery ID from the webhook and body, for sources that do not provide one. */
 export function deriveDeliveryId(webhook: string, bytes: Uint8Array): string {
   // Hashing the webhook ID gives it a fixed length, so the concatenation is unambiguous.
-  return bytesToHex(sha256(concatBytes(sha256(utf8ToBytes(webhook)), bytes)));
+  return hash('sha256', Buffer.concat([hash('sha256', webhook, 'buffer'), bytes]));
 }
 
 function hashFields(fields: Record<string, string>): string {
   const entries = Object.entries(fields).map(([name, text]) => [name.toWellFormed(), text.toWellFormed()]);
   // An object of well-formed strings can always be canonicalized.
-  return bytesToHex(sha256(utf8ToBytes(canonicalize(Object.fromEntries(entries)) ?? '')));
+  return hash('sha256', canonicalize(Object.fromEntries(entries)) ?? '');
 }
 
 /**

@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 
 /** Matches the media type of a URL-encoded form. */
@@ -20,10 +19,10 @@ export function convertFormToJson(bytes: Uint8Array, contentType: string): Uint8
     throw new MendgateError('TooLarge', `the form has more than ${maxFields} fields`, 'Send JSON instead.');
   const form = new URLSearchParams(text);
   const json = form.size === 1 && form.get('payload');
-  if (json) return utf8ToBytes(json);
+  if (json) return new TextEncoder().encode(json);
   const fields = [...new Set(form.keys())].map((name) => {
     const values = form.getAll(name);
     return [name, values.length === 1 ? values[0] : values];
   });
-  return utf8ToBytes(JSON.stringify(Object.fromEntries(fields)));
+  return new TextEncoder().encode(JSON.stringify(Object.fromEntries(fields)));
 }

@@ -1,7 +1,4 @@
-import { timingSafeEqual } from 'node:crypto';
-import { hmac } from '@noble/hashes/hmac.js';
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js';
+import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
@@ -29,7 +26,7 @@ export interface ApprovalLink {
  */
 const version = '1.';
 /** Domain separation prefix, so that the key can safely sign other data. */
-const purpose = utf8ToBytes('mendgate approval link 1\n');
+const purpose = new TextEncoder().encode('mendgate approval link 1\n');
 const macBytes = 32;
 const fixedBytes = 32 + 6 + 16;
 const minKeyLength = 16;
@@ -54,7 +51,7 @@ export async function readLinkKey(secrets: Secrets): Promise<string> {
 }
 
 const computeMac = (key: string, body: Uint8Array): Uint8Array =>
-  hmac(sha256, utf8ToBytes(key), concatBytes(purpose, body));
+  createHmac('sha256', key).update(purpose).update(body).digest();
 
 /**
  * Encodes and signs an approval link.
@@ -69,15 +66,21 @@ export function signApprovalLink(link: ApprovalLink, key: string): string {
       'the link signing key is too short',
       'Set the secret `links` to 32 random characters.',
     );
-  const texts = [link.tenant, link.incident, link.approvalRequest, link.approver].map((text) => utf8ToBytes(text));
-  const fixed = concatBytes(hexToBytes(link.planHash), encodeExpiry(link.expiresAt), hexToBytes(link.nonce));
+  const texts = [link.tenant, link.incident, link.approvalRequest, link.approver].map((text) =>
+    new TextEncoder().encode(text),
+  );
+  const fixed = Buffer.concat([
+    Buffer.from(link.planHash, 'hex'),
+    encodeExpiry(link.expiresAt),
+    Buffer.from(link.nonce, 'hex'),
+  ]);
   if (fixed.length !== fixedBytes || texts.some((text) => text.length === 0 || text.length > 255))
     throw new MendgateError(
       'Internal',
       'an approval link field has an invalid length',
       'This is a bug in Mendgate. Please report it.',
     );
-  const body = concatBytes(...texts.flatMap((text) => [Uint8Array.of(text.length), text]), fixed);
+  const body = Buffer.concat([...texts.flatMap((text) => [Uint8Array.of(text.length), text]), fixed]);
   return version + Buffer.concat([body, computeMac(key, body)]).toString('base64url');
 }
 
@@ -122,9 +125,9 @@ function decodePayload(body: Uint8Array): ApprovalLink | undefined {
     incident,
     approvalRequest,
     approver,
-    planHash: bytesToHex(fixed.subarray(0, 32)),
+    planHash: Buffer.from(fixed.subarray(0, 32)).toString('hex'),
     expiresAt: toInstant(millis),
-    nonce: bytesToHex(fixed.subarray(38)),
+    nonce: Buffer.from(fixed.subarray(38)).toString('hex'),
   };
 }
 

@@ -1,5 +1,4 @@
-import { sha256 } from '@noble/hashes/sha2.js';
-import { utf8ToBytes } from '@noble/hashes/utils.js';
+import { hash } from 'node:crypto';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { Store } from '../ports.ts';
@@ -13,7 +12,7 @@ const alphabet = 'bcdfghjkmnpqrstvwxz23456789';
 
 /** Derives a five-character code for referring to an approval request. It is not a credential. */
 export function deriveShortCode(id: string): string {
-  return [...sha256(utf8ToBytes(id)).slice(0, 5)].map((byte) => alphabet[byte % alphabet.length]).join('');
+  return [...hash('sha256', id, 'buffer').subarray(0, 5)].map((byte) => alphabet[byte % alphabet.length]).join('');
 }
 
 /** Returns the public name of an approval request. It includes the incident id, so a lookup needs no index. */

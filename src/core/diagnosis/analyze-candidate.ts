@@ -1,4 +1,5 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import type { EvidenceQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -103,5 +104,14 @@ export function runAnalyzer(analyzer: Cause, cluster: ClusterState, candidate: K
   } catch (error) {
     const message = sanitizeLine(error instanceof Error ? error.message : String(error)).slice(0, 200);
     return { is: 'unknown', source: `${analyzer.id} of ${formatObjectRef(candidate)}`, reason: `failed: ${message}` };
+  }
+}
+
+/** Returns an analyzer's follow-up queries. One that throws here also throws during analysis, where it is reported. */
+export function getAnalyzerQueries(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
+  try {
+    return analyzer.followUpQueries?.(cluster, candidate) ?? [];
+  } catch {
+    return [];
   }
 }

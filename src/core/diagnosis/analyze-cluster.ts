@@ -59,9 +59,13 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
     (analysis) =>
       filter.has(analysis.object) || (ranked.affected.get(analysis) ?? []).some((target) => filter.has(target)),
   );
-  const candidateGaps = reports.filter((item) => filter.hasReport(item)).flatMap((item) => item.evidenceGaps);
+  const skipped = new Set(record.skippedWorkloads?.map(toTargetKey));
+  const isExamined = (object: Target) => filter.has(object) && !skipped.has(toTargetKey(object));
+  const candidateGaps = reports
+    .filter((item) => isExamined(toTarget(item.candidate)))
+    .flatMap((item) => item.evidenceGaps);
   const unexplained = ranked.unexplained
-    .filter((item) => filter.has(item.object))
+    .filter((item) => isExamined(item.object))
     .map(({ object: _, ...item }) => item);
   const allGaps = [...gaps.filter((item) => filter.hasGap(item)), ...filter.missing, ...candidateGaps, ...unexplained];
   allGaps.push(...deleted.evidenceGaps.filter(filter.hasGap));
@@ -80,7 +84,7 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
     .filter(({ object }) => filter.has(object) && !reported.has(toTargetKey(object)))
     .sort((a, b) => Number(b.unavailable) - Number(a.unavailable));
   const incomplete = findIncomplete(cluster, reports, analyses);
-  const added = analyzeRules(cluster, record.rules ?? [], { scope, isWanted: filter.has });
+  const added = analyzeRules(cluster, record.rules ?? [], { scope, isWanted: isExamined });
   return {
     starting: starting.slice(0, maxStarting),
     analyses: mergeRuleFindings(analyses, added.analyses),

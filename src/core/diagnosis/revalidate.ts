@@ -1,11 +1,11 @@
 import canonicalize from 'canonicalize';
-import type { ClusterStateRecord, RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
+import type { Cause } from '../causes/cause.ts';
 import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { getCause } from '../causes/registry.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { parseWorkload } from '../model/cluster-state/parse.ts';
 import { indexCustomResources } from '../model/controllers/custom-resources.ts';
 import { listMissingServices } from '../model/dependencies/inferred-edges.ts';
@@ -14,7 +14,7 @@ import type { ClusterState } from '../model/types.ts';
 import { listCustomWorkloads } from '../model/workloads/custom-workloads.ts';
 import { isBuiltInKind, longRunningKinds } from '../model/workloads/kinds.ts';
 import { findOrphanedWorkloads } from '../model/workloads/orphaned-workloads.ts';
-import { analyzeCandidate, runAnalyzer } from './analyze-candidate.ts';
+import { analyzeCandidate, getAnalyzerQueries, runAnalyzer } from './analyze-candidate.ts';
 import { revalidateChange } from './changes/revalidate-change.ts';
 import { revalidateLlmFix } from './llm-precondition.ts';
 
@@ -35,10 +35,15 @@ export type RevalidationResult =
 /**
  * Checks a plan's precondition by running its analyzer again on fresh evidence.
  *
+ * @param options - With `skipOtherCauses`, an object without this cause and without failing pods counts as healthy.
  * @returns `valid` only if the same analyzer version reports the same cause and facts on the same object.
  */
-export function revalidatePrecondition(precondition: Precondition, record: ClusterStateRecord): RevalidationResult {
-  if (getOrigin(precondition) === 'llm') return revalidateLlmFix(precondition, createClusterState(record));
+export function revalidatePrecondition(
+  precondition: Precondition,
+  cluster: ClusterState,
+  { skipOtherCauses = false } = {},
+): RevalidationResult {
+  if (getOrigin(precondition) === 'llm') return revalidateLlmFix(precondition, cluster);
   const analyzer = getCause(precondition.analyzer);
   if (analyzer === undefined) return { is: 'changed', message: `this build has no analyzer ${precondition.analyzer}` };
   if (analyzer.version !== precondition.version) {
@@ -49,20 +54,11 @@ export function revalidatePrecondition(precondition: Precondition, record: Clust
   }
   const { kind, namespace, name } = precondition.object;
   const objectRef = `${kind.toLowerCase()}/${namespace ?? ''}/${name}`;
-  const cluster = createClusterState(record);
   if (analyzer === suspectChange) return revalidateChange(precondition, cluster);
-  const getCustom = analyzer.kinds.length === 0 ? getCustomResource : getCustomWorkload;
-  const lookup = isKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, precondition.object);
+  const lookup = findSubject(cluster, precondition.object, analyzer);
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
-  // If the finding is that an object is missing, its absence confirms the precondition.
-  const object =
-    lookup.is === 'found'
-      ? lookup.object
-      : (kind === 'ReplicaSet'
-          ? findOrphanedWorkloads(cluster, namespace, [])
-          : listMissingServices(cluster, namespace)
-        ).find((item) => toObjectKey(item) === toTargetKey(precondition.object));
-  if (object === undefined) return { is: 'gone', state: 'absent', message: `${objectRef} no longer exists` };
+  if (lookup.is === 'absent') return { is: 'gone', state: 'absent', message: `${objectRef} no longer exists` };
+  const { object } = lookup;
   const verdict = runAnalyzer(analyzer, cluster, object);
   switch (verdict.is) {
     case 'unknown':
@@ -81,12 +77,9 @@ export function revalidatePrecondition(precondition: Precondition, record: Clust
     }
     case 'healthy': {
       // The source that failed may be the one that showed the finding.
-      const strict = withoutPartialSignals(record);
-      if (strict !== undefined) {
-        const recheck = runAnalyzer(analyzer, createClusterState(strict), object);
-        if (recheck.is === 'unknown') return { is: 'unknown', message: `${recheck.source}: ${recheck.reason}` };
-      }
-      const { analyses, view } = analyzeCandidate(cluster, object);
+      const recheck = runAnalyzer(analyzer, withoutPartialSignals(cluster), object);
+      if (recheck.is === 'unknown') return { is: 'unknown', message: `${recheck.source}: ${recheck.reason}` };
+      const { analyses, view } = analyzeCandidate(cluster, object, skipOtherCauses ? [] : undefined);
       const other = analyses[0];
       if (other !== undefined)
         return { is: 'changed', message: `${objectRef}: now ${other.cause.title} (${other.cause.id})` };
@@ -96,6 +89,26 @@ export function revalidatePrecondition(precondition: Precondition, record: Clust
       return checkRecovery(object, objectRef, analyzer.title.toLowerCase());
     }
   }
+}
+
+/** Lists the follow-up queries of a precondition's analyzer. They can be outside the namespace of its object. */
+export function listPreconditionQueries(precondition: Precondition, cluster: ClusterState): EvidenceQuery[] {
+  const analyzer = getCause(precondition.analyzer);
+  if (analyzer?.followUpQueries === undefined) return [];
+  const lookup = findSubject(cluster, precondition.object, analyzer);
+  return lookup.is === 'found' ? getAnalyzerQueries(analyzer, cluster, lookup.object) : [];
+}
+
+/** Finds the object of a finding. One that is missing is found too, as long as other objects refer to it. */
+export function findSubject(cluster: ClusterState, target: Target, cause?: Cause): ReturnType<ClusterState['get']> {
+  const { kind, namespace, name } = target;
+  const getCustom = cause?.kinds.length === 0 ? getCustomResource : getCustomWorkload;
+  const lookup = isKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, target);
+  if (lookup.is !== 'absent') return lookup;
+  const missing =
+    kind === 'ReplicaSet' ? findOrphanedWorkloads(cluster, namespace, []) : listMissingServices(cluster, namespace);
+  const object = missing.find((item) => toObjectKey(item) === toTargetKey(target));
+  return object === undefined ? lookup : { is: 'found', object };
 }
 
 /** An earlier limit suggests a fix but is not part of the problem. It comes and goes while an old revision's pods crash. */
@@ -203,11 +216,14 @@ function describeFactChanges(before: Precondition['facts'], current: Preconditio
     .join('; ');
 }
 
-/** Returns the record with the signals that a failed source left incomplete as unknown, or undefined if there are none. */
-function withoutPartialSignals(record: ClusterStateRecord): ClusterStateRecord | undefined {
-  const reads = record.reads.map((read): RecordedQuery => {
-    const reason = 'gaps' in read.result ? read.result.gaps?.find(isSourceFailure) : undefined;
-    return reason === undefined ? read : { query: read.query, result: { is: 'unknown', reason } };
-  });
-  return reads.some((read, index) => read !== record.reads[index]) ? { ...record, reads } : undefined;
-}
+/** Returns the state with the signals that a failed source left incomplete as unknown. */
+const withoutPartialSignals = (cluster: ClusterState): ClusterState => ({
+  ...cluster,
+  signals(of, namespace) {
+    const result = cluster.signals(of, namespace);
+    const reason = result.is === 'found' ? result.gaps?.find(isSourceFailure) : undefined;
+    return reason === undefined
+      ? result
+      : { is: 'unknown', source: formatQuery({ verb: 'signals', of, namespace }), reason };
+  },
+});

@@ -24,6 +24,8 @@ export interface Inventory {
   diagnosis: { findings: readonly Finding[] };
 }
 
+type Objects = Pick<Inventory, 'cluster' | 'namespace' | 'workloads'>;
+
 /** An alert's resource, located in the cluster. */
 export interface Subject {
   isExplainedBy(finding: Explanation): boolean;
@@ -91,20 +93,21 @@ function listFailedNodes(inventory: Inventory, workloadKeys: ReadonlySet<string>
     .map(({ metadata }) => toTargetKey({ kind: 'Node', name: metadata.name }));
 }
 
-function list({ cluster, namespace }: Inventory, kind: string): readonly KubeObject[] {
+function list({ cluster, namespace }: Objects, kind: string): readonly KubeObject[] {
   const parsed = Kind.safeParse(kind);
   const listed = parsed.success ? cluster.list(parsed.data, namespace) : undefined;
   return listed?.is === 'found' ? listed.objects : [];
 }
 
-function selectWorkloads({ cluster, workloads }: Inventory, matches: (view: WorkloadView) => boolean): KubeObject[] {
+function selectWorkloads({ cluster, workloads }: Objects, matches: (view: WorkloadView) => boolean): KubeObject[] {
   return workloads.filter((workload) => {
     const result = getWorkloadView(cluster, workload);
     return result.is === 'found' && matches(result.view);
   });
 }
 
-function findObjects(inventory: Inventory, { kind, namespace, name }: Resource): KubeObject[] {
+/** Finds the objects that a resource stands for. */
+export function findObjects(inventory: Objects, { kind, namespace, name }: Resource): KubeObject[] {
   const isInNamespace = ({ metadata }: KubeObject) =>
     namespace === undefined || metadata.namespace === undefined || metadata.namespace === namespace;
   const selectNamed = (objects: readonly KubeObject[]) =>

@@ -1,5 +1,4 @@
 import type { Instant } from '../../contracts/common/time.ts';
-import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { getRuleCause, type UserRule } from '../../contracts/diagnosis/user-rules.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -7,7 +6,6 @@ import type { Precondition, Target } from '../../contracts/remediation/plan.ts';
 import { analyzedKinds, isSymptom } from '../causes/registry.ts';
 import { evaluateRules, getRuleFacts } from '../causes/user-rules/evaluate.ts';
 import { isJsonEqual } from '../common/json.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { formatObjectRef, toTarget } from '../model/finding.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { ClusterState } from '../model/types.ts';
@@ -72,14 +70,15 @@ export function mergeRuleFindings(
  */
 export function revalidateRule(
   { cause, object, facts }: Precondition,
-  record: ClusterStateRecord,
+  cluster: ClusterState,
+  rules: readonly UserRule[],
   since?: Instant,
 ): RevalidationResult {
   const absent = (why: string): RevalidationResult => ({ is: 'gone', state: 'absent', message: `${cause} ${why}` });
-  const rule = record.rules?.find((item) => getRuleCause(item) === cause);
+  const rule = rules.find((item) => getRuleCause(item) === cause);
   if (rule === undefined) return absent('was deleted');
   if (!isJsonEqual(getRuleFacts(rule), facts)) return absent('was changed');
-  const { analyses, evidenceGaps } = analyzeRules(createClusterState(record), [rule], {
+  const { analyses, evidenceGaps } = analyzeRules(cluster, [rule], {
     scope: object.namespace === undefined ? {} : { namespace: object.namespace },
     isWanted: (item) => toTargetKey(item) === toTargetKey(object),
     since,

@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { type FieldDiff, formatFieldPath } from '../../contracts/changes/change.ts';
 import type { Baseline } from '../../contracts/changes/history.ts';
 import { mapChildren } from '../../contracts/common/json.ts';
@@ -19,7 +18,7 @@ const maxDiffBytes = 64_000;
 const maxListedFields = 20;
 
 /** Returns the size of a value as JSON. */
-export const countBytes = (value: unknown): number => utf8ToBytes(JSON.stringify(value)).length;
+export const countBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
 /** How objects are prepared for storage. `key` is the key of the pseudonyms. */
 export interface RedactionOptions {

@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { CorrelationKey, DeadLetter } from '../../contracts/store/items.ts';
 import { deriveIncidentId, type IngestResult, type QueuedDelivery } from '../alerts/incoming.ts';
@@ -27,7 +26,7 @@ export async function recordDeadLetter(
   const reason = redactText(problem);
   const raw = await ports.objects.put(bytes);
   const key = `unreadable/${webhook}`;
-  const hash = sha256Hex(utf8ToBytes(key));
+  const hash = sha256Hex(key);
   const deadLetter: DeadLetter = {
     id: delivery.id,
     tenant,

@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
@@ -51,7 +50,7 @@ async function release(ports: SweepPorts, listed: Stored<SuppressedAlert>, now: 
   await ingestAlerts(ports, {
     delivery: { id: ports.ids.next(), tenant, webhook, receivedAt: now, contentType: 'application/json' },
     deliveryId: delivery,
-    redactBody: async () => utf8ToBytes(JSON.stringify(alert)),
+    redactBody: async () => new TextEncoder().encode(JSON.stringify(alert)),
     alerts: [alert],
     now,
   });

@@ -21,9 +21,9 @@ export function findManualChanges(
 ): FieldChange[] {
   const { analyzer, version, object: target, cause, facts } = analysis;
   const precondition = { analyzer, version, object: target, cause: cause.id, facts };
-  const result = revalidatePrecondition(precondition, fixed);
+  const result = revalidatePrecondition(precondition, createClusterState(fixed));
   if (result.is !== 'gone' || result.state !== 'healthy') return [];
-  if (revalidatePrecondition(precondition, broken).is !== 'valid') return [];
+  if (revalidatePrecondition(precondition, createClusterState(broken)).is !== 'valid') return [];
   const before = findTarget({ target, cluster: createClusterState(broken) });
   const after = findTarget({ target, cluster: createClusterState(fixed) });
   if ('refused' in before || 'refused' in after) return [];

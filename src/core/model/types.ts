@@ -16,7 +16,7 @@ export interface ClusterState {
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
   /** Summaries of the custom resources that could be read. */
-  readonly customResources: readonly KubeObject[];
+  listCustomResources(): readonly KubeObject[];
   /** Identical for all states with the same time and list results. Use it to cache values derived only from lists. */
   readonly listCacheKey: object;
   /** Lists objects sorted by namespace and name. An optional API that is not installed yields an empty list. */
@@ -29,13 +29,13 @@ export interface ClusterState {
   /** Whether any log of this pod was requested. A cheap way to skip most pods in a large cluster. */
   hasLogQuery(pod: Pick<KubeObject['metadata'], 'namespace' | 'name'>): boolean;
   /** The namespaces in which any log was requested, sorted. */
-  readonly logNamespaces: readonly string[];
+  listLogNamespaces(): readonly string[];
   /** Returns `absent` if no source is configured for this signal type, which is not an evidence gap. */
   signals<S extends SignalType>(
     type: S,
     namespace: string | undefined,
   ):
-    | { is: 'found'; items: readonly SignalItem<S>[]; incomplete?: string | undefined }
+    | { is: 'found'; items: readonly SignalItem<S>[]; incomplete?: string | undefined; gaps?: string[] | undefined }
     | { is: 'absent' }
     | UnknownResult;
 }

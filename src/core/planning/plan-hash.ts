@@ -1,5 +1,4 @@
-import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+import { hash } from 'node:crypto';
 import canonicalize from 'canonicalize';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
@@ -19,5 +18,5 @@ export function computePlanHash(plan: Plan): string {
       'the plan cannot be serialized as JSON',
       'Validate the plan before hashing it.',
     );
-  return bytesToHex(sha256(utf8ToBytes(text)));
+  return hash('sha256', text);
 }

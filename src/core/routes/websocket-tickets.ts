@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { webSocketLimits } from '../../contracts/incidents/event-stream.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
@@ -22,7 +21,7 @@ export const webSocketTicketHandlers = defineHandlers('websocket-tickets', {
     if (incident !== undefined) await requireIncident(store, { tenant, incident });
     const projects = getProjectLimit(caller);
     const ticket = ids.secret();
-    const sha256 = sha256Hex(utf8ToBytes(ticket));
+    const sha256 = sha256Hex(ticket);
     const expiresAt = addSeconds(clock.now(), webSocketLimits.ticketSeconds);
     await store.write([
       createItem(schemas.ticket, keys.ticket(sha256), {

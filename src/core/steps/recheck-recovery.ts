@@ -47,7 +47,7 @@ export const recheckRecovery = defineStep({
     const previous = (await loadVerification()).value;
     if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
-    const checks = createCheckContext(ports, proposal, now);
+    const checks = createCheckContext(ports, proposal, now, previous.startedAt);
     const observation = await observeRecovery(
       checks,
       initial.incident.value,
@@ -106,7 +106,8 @@ async function watchRecovery(
   // Until the incident has recovered, its other fixes are at work or a user has to look at it anyway.
   if (incident.value.status !== 'recovered') return next;
   // A cluster that cannot be read now may be readable at the next check.
-  if (!(await hasProblemAgain(createCheckContext(ports, proposal.value, now)).catch(() => false))) return next;
+  if (!(await hasProblemAgain(createCheckContext(ports, proposal.value, now, recoveredAt)).catch(() => false)))
+    return next;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
     if (stored.value.status !== 'recovered' || !isCurrent(stored.value, input.remediation)) return { output: done };

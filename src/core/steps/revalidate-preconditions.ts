@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
@@ -71,7 +70,8 @@ export const revalidatePreconditions = defineStep({
       ? await checkLivePlan(ports, proposal, initial.incident.value, now)
       : undefined;
     const record = await checks.getEvidence();
-    const evidence = record === undefined ? null : await ports.objects.put(utf8ToBytes(JSON.stringify(record)));
+    const evidence =
+      record === undefined ? null : await ports.objects.put(new TextEncoder().encode(JSON.stringify(record)));
     return commit<Output>(store, scope, async () => {
       if (!isJsonEqual(locks, await prepareLocks(store, proposal)))
         throw new MendgateError('Contended', 'another plan started while evidence was collected', 'Retry the check.');

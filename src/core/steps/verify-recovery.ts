@@ -2,8 +2,9 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import { scheduleRecheck } from '../execution/verification/recheck.ts';
 import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
-import { observeRecovery } from '../execution/verification/run-check.ts';
-import { getCheckInterval, updateVerification } from '../execution/verification/verify.ts';
+import { hasUnresolvedAlert, observeRecovery } from '../execution/verification/run-check.ts';
+import { getMinInterval, getTimeUntilCheck, scheduleCheck } from '../execution/verification/schedule.ts';
+import { updateVerification } from '../execution/verification/verify.ts';
 import {
   buildConfirmationWrites,
   buildRemediationUpdate,
@@ -32,13 +33,15 @@ export const verifyRecovery = defineStep({
     const key = keys.verification(tenant, incident, proposal.id);
     const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
-    const checkContext = createCheckContext(ports, proposal, now);
-    const observation = await observeRecovery(
-      checkContext,
-      initial.incident.value,
-      (await loadVerification()).value,
-      settings,
-    );
+    const previous = (await loadVerification()).value;
+    const { minIntervalSeconds = 0 } = getVerifier(proposal.plan.verification);
+    const minSeconds = Math.max(minIntervalSeconds, getMinInterval(settings, previous, now));
+    // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved.
+    const dueInSeconds = getTimeUntilCheck(previous, now);
+    if (dueInSeconds > 0 && (await hasUnresolvedAlert(store, proposal)))
+      return { verdict: 'continue', waitSeconds: Math.min(minSeconds, dueInSeconds) } satisfies Output;
+    const checkContext = createCheckContext(ports, proposal, now, previous.startedAt);
+    const observation = await observeRecovery(checkContext, initial.incident.value, previous, settings);
     const receipt = getStepIdempotencyKey('verify-recovery', input);
     return commit<Output>(store, { tenant, incident, receipt }, async () => {
       const stored = await loadVerification();
@@ -47,13 +50,13 @@ export const verifyRecovery = defineStep({
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
       if (verdict === 'verifying') {
-        const { minIntervalSeconds = 0 } = getVerifier(proposal.plan.verification);
-        const waitSeconds = Math.max(minIntervalSeconds, getCheckInterval(settings, verification, now));
+        const next = scheduleCheck(verification, observation);
+        const seconds = Math.max(minSeconds, next.seconds);
         const writes = [
-          updateItem(schemas.verification, stored, { ...verification, nextCheckAt: addSeconds(now, waitSeconds) }),
+          updateItem(schemas.verification, stored, { ...verification, nextCheckAt: addSeconds(now, seconds) }),
           ...(await buildRemediationUpdate(store, context, now, { reason: message })),
         ];
-        return { output: { verdict: 'continue', waitSeconds }, writes };
+        return { output: { verdict: 'continue', waitSeconds: next.awaitsAlert ? minSeconds : seconds }, writes };
       }
       const conclusion = concludeVerification(proposal.plan, verification);
       const mayRecover = conclusion.next === 'close' && conclusion.mayRecover;

@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import * as z from 'zod';
 import type { Ticket } from '../../contracts/auth/token.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -37,7 +36,7 @@ export const websocketConnect = defineStep({
       throw invalidTicketError('the ticket is missing or malformed');
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       const now = clock.now();
-      const storedTicket = await validateTicket(store, sha256Hex(utf8ToBytes(ticket)), now);
+      const storedTicket = await validateTicket(store, sha256Hex(ticket), now);
       const { tenant, user, incident, projects, token } = storedTicket.value;
       const { n, expired } = await findFreeSlot(store, storedTicket.value, now);
       // When reusing an expired connection's slot, delete its socket record too.

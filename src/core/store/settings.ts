@@ -50,14 +50,15 @@ export async function loadStoredSetting<N extends SettingName>(
 
 /** Creates the `Settings` port. It returns the tenant's latest version of a setting, or the default as version 0. */
 export function createSettingsReader(store: Pick<Store, 'query'>, defaults: DefaultConfig): Settings {
+  const defaultHashes: Partial<Record<SettingName, string>> = {};
   return {
     async read<N extends SettingName>(tenant: string, name: N) {
       const stored = await loadStoredSetting(store, tenant, name);
-      if (stored === undefined)
-        return {
-          value: defaults[name],
-          stamp: { document: name, version: 0, sha256: hashJson(defaults[name] as Json) },
-        };
+      if (stored === undefined) {
+        const sha256 = defaultHashes[name] ?? hashJson(defaults[name] as Json);
+        defaultHashes[name] = sha256;
+        return { value: defaults[name], stamp: { document: name, version: 0, sha256 } };
+      }
       // Another release may have saved a document that is invalid for this one. Fail closed instead of falling back.
       if (stored.problem) throw stored.problem;
       return { value: stored.value, stamp: { document: name, version: stored.version, sha256: stored.sha256 } };

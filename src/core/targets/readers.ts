@@ -1,5 +1,5 @@
 import { AwsRef, alarmKind, leadsToCluster } from '../../contracts/aws/resources.ts';
-import { isAwsResource } from '../../contracts/common/resource.ts';
+import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { UserRule } from '../../contracts/diagnosis/user-rules.ts';
@@ -11,6 +11,7 @@ import { isVisibleToProject } from '../access/tenancy/projects.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
 import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import type { Scope } from '../diagnosis/scope.ts';
+import { getScopeNamespace } from '../diagnosis/scope.ts';
 import { attachHistory, type Refresh } from '../history/evidence.ts';
 import { alarmDescriptionHint } from '../incidents/unlocated.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
@@ -23,6 +24,7 @@ import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { followToAws } from './graph/to-aws.ts';
+import { shareLists } from './shared-lists.ts';
 
 /** Reads one kind of target. `diagnosis/target-kinds.ts` interprets what it collects. */
 export interface TargetReader {
@@ -32,8 +34,12 @@ export interface TargetReader {
    *
    * @param options - `budgets` is how many investigations' budgets of follow-up queries it may spend (default 1). `rules`
    * are the user's. A replan passes none, because their findings have no fix and would displace a symptom that has one.
+   * Logs are read along the path of the `alerting` resources first.
    */
-  collect(scope: Scope, options?: { budgets: number; rules: readonly UserRule[] }): Promise<ClusterStateRecord>;
+  collect(
+    scope: Scope,
+    options?: { budgets?: number; rules?: readonly UserRule[]; alerting?: readonly Resource[] },
+  ): Promise<ClusterStateRecord>;
   /** Reads the live state that the findings' actions need. */
   readLive(findings: readonly FindingRecord[]): Promise<ClusterState>;
 }
@@ -95,11 +101,12 @@ async function openCluster(
   const source = requireCluster(incident);
   const { tenant, project } = incident;
   const client = await ports.clusters.open(source, 'reader', { session });
-  const refresh = createRefresh?.(client);
-  const cluster = attachHistory(ports.store, { tenant, cluster: source, client }, { at, project, refresh });
   return {
-    demo: cluster.demo,
-    async collect(scope, { budgets, rules } = { budgets: 1, rules: [] }) {
+    demo: client.demo,
+    async collect(scope, { budgets = 1, rules = [], alerting } = {}) {
+      const shared = shareLists(client, getScopeNamespace(scope));
+      const refresh = createRefresh?.(shared);
+      const cluster = attachHistory(ports.store, { tenant, cluster: source, client: shared }, { at, project, refresh });
       const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
       const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
       const mayFollow = isVisibleToProject(ports.store, incident, source);
@@ -111,12 +118,13 @@ async function openCluster(
         scope,
         settings,
         rules,
+        alerting,
         mayFollow,
       });
       return followToAws(ports.aws, record, incident, scope);
     },
     async readLive(findings) {
-      const state = await fetchPlanningState(cluster, findings, at);
+      const state = await fetchPlanningState(client, findings, at);
       const targets = findings.flatMap(({ analysis, actions }) =>
         actions.map(({ target = analysis.object }) => target),
       );

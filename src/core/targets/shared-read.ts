@@ -1,7 +1,7 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { leadsToCluster } from '../../contracts/aws/resources.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { Resource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -11,11 +11,13 @@ import type { Scope } from '../diagnosis/scope.ts';
 import { interpretEvidence } from '../diagnosis/target-kinds.ts';
 import { createRefresh } from '../history/evidence.ts';
 import { explainMissingCluster } from '../incidents/unlocated.ts';
+import { toTargetKey } from '../model/format.ts';
 import type { ObjectStore, Ports, Store } from '../ports.ts';
 import { deriveId, hashJson } from '../store/hash.ts';
 import { incidentPartition, indexes, keys, prefixes, readSlotPartition } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
-import { schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { parseItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { getAlertResource } from './findings.ts';
 import { followToCluster } from './graph/to-cluster.ts';
 import { openOutsideCluster, openTarget, type TargetPorts, type TargetReader } from './readers.ts';
 
@@ -91,8 +93,10 @@ export async function readSharedState(
   let result = latest;
   try {
     onRead?.();
-    const state = await storeState(ports.objects, await readCluster(ports, incident, scope, now));
-    result = { state, until: addSeconds(clock.now(), maxAgeSeconds) };
+    const record = await readCluster(ports, incident, scope, now);
+    const state = await storeState(ports.objects, record);
+    // Another incident may be about a workload that was skipped.
+    if (record.skippedWorkloads === undefined) result = { state, until: addSeconds(clock.now(), maxAgeSeconds) };
     return state;
   } finally {
     // Neither has an effect if its lease was taken over.
@@ -121,7 +125,7 @@ async function findFreeSlot(store: Store, incident: Incident, now: Instant) {
 
 /** Stores collected evidence, so that the diagnosis can be reproduced. */
 export async function storeState(objects: ObjectStore, record: ClusterStateRecord): Promise<StoredState> {
-  const bytes = utf8ToBytes(JSON.stringify(record));
+  const bytes = new TextEncoder().encode(JSON.stringify(record));
   return {
     sha256: await objects.put(bytes),
     at: record.at,
@@ -169,7 +173,31 @@ async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, a
     if (code !== 'NotFound') throw error;
     return createUnexaminedState(requireCluster(incident), at, `${message}. ${hint}`);
   }
-  const active = await ports.store.queryIndex({ list: indexes.active(incident.tenant), limit: maxPooledBudgets });
+  const active = await ports.store.queryIndex({
+    list: indexes.active(incident.tenant),
+    newestFirst: true,
+    limit: maxPooledBudgets,
+  });
   const { rules } = (await ports.settings.read(incident.tenant, 'rules')).value;
-  return target.collect(scope, { budgets: Math.max(1, active.items.length), rules });
+  const others = active.items
+    .map((item) => parseItem(schemas.active, item).value.incident)
+    .filter((id) => id !== incident.id);
+  const alerting = (await isReadShared(ports.store, incident, others))
+    ? []
+    : await listAlertingResources(ports.store, incident);
+  return target.collect(scope, { budgets: Math.max(1, active.items.length), rules, alerting });
+}
+
+/** Whether one of the other incidents is about to need the same read, as in a storm. A wrong answer only costs requests. */
+async function isReadShared(store: Store, { tenant, cluster, namespace }: Incident, others: readonly string[]) {
+  const stored = await Promise.all(others.map((id) => loadItem(store, schemas.incident, keys.incident(tenant, id))));
+  return stored
+    .flatMap((item) => item?.value ?? [])
+    .some((other) => other.status === 'open' && other.cluster === cluster && other.namespace === namespace);
+}
+
+async function listAlertingResources(store: Store, { tenant, id }: Incident): Promise<Resource[]> {
+  const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
+  const resources = alerts.flatMap(({ value }) => getAlertResource(value.alert) ?? []);
+  return [...new Map(resources.map((resource) => [toTargetKey(resource), resource])).values()];
 }

@@ -1,4 +1,5 @@
 // Undoes a change to each kind on a real control plane, with the shipped RBAC rules.
+
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
@@ -11,7 +12,8 @@ import { createEvidenceRedactor } from '../../../src/core/common/evidence-redact
 import type { ExecutionContext, StepResult } from '../../../src/core/execution/executors/executor.ts';
 import { getExecutor } from '../../../src/core/execution/executors/registry.ts';
 import { countReadyEndpoints } from '../../../src/core/execution/verification/kubernetes/namespace-health.ts';
-import { collectPlanState, kubernetesVerifier } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
+import { kubernetesVerifier } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
+import { createCheckContext } from '../../../src/core/execution/verification/registry.ts';
 import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
 import { getDesiredState } from '../../../src/core/model/changes/desired-state.ts';
 import { diffObjects } from '../../../src/core/model/changes/diff.ts';
@@ -175,8 +177,8 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
     proposal: { id: 'p1', cluster: 'real', plan },
   };
   const toCheckContext = () => {
-    const context = { ...base, now: now() } as unknown as CheckContext;
-    return { ...context, readClusterState: () => collectPlanState(context) };
+    const { ports, proposal } = base as unknown as CheckContext;
+    return createCheckContext(ports, proposal, now());
   };
   const outputs: StepOutput[] = [];
   async function runStep(index: number, run: (context: ExecutionContext) => Promise<StepResult> | undefined) {
@@ -215,7 +217,8 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
       for (const [index, step] of steps.entries())
         await runStep(index, (context) => getExecutor(step).execute(step, context));
       const verify = async () =>
-        (await kubernetesVerifier.check(verification, { ...toCheckContext(), baseline, startedAt })).is;
+        (await kubernetesVerifier.check(verification, { ...toCheckContext(), baseline, startedAt, isInterim: false }))
+          .is;
       await expect.poll(verify, { timeout: 60_000, interval: 500 }).toBe(expected);
     },
     async rollBack() {

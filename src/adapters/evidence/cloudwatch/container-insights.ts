@@ -34,12 +34,22 @@ const containerMetrics: readonly ContainerMetric[] = [
 
 const window = { seconds: 7200, periodSeconds: 300 };
 
-/** Yields the Container Insights metrics of a cluster for the two hours before `end`. */
+/** Yields the Container Insights metrics of a cluster or a namespace for the two hours before `end`. */
 export async function* listContainerMetrics(
   session: Session,
-  { cluster, end }: { cluster: string; end: Date },
+  {
+    cluster,
+    namespace,
+    omitNodes,
+    end,
+  }: { cluster: string; namespace: string | undefined; omitNodes: boolean | undefined; end: Date },
 ): AsyncGenerator<MetricSeries> {
-  const searches = containerMetrics.map((metric) => ({ ...metric, filter: { ClusterName: cluster } }));
+  // CloudWatch charges for each series that a search finds, and returns at most 500.
+  const inCluster = { ClusterName: cluster };
+  const inNamespace = { ...inCluster, ...(namespace !== undefined && { Namespace: namespace }) };
+  const searches = containerMetrics
+    .filter(({ schema }) => schema === pods.schema || !omitNodes)
+    .map((metric) => ({ ...metric, filter: metric.schema === pods.schema ? inNamespace : inCluster }));
   for await (const { search, labels, values } of searchMetrics(session, searches, { end, ...window })) {
     const { name, scale = 1 } = search;
     yield { name, labels, values: values.map(([at, value]) => [at, value * scale]) };

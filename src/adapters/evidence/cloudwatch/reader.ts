@@ -35,7 +35,7 @@ export function createCloudWatchReader(
       const parts: Part[] = [];
       if (signal === 'changes') parts.push(listChanges(session, scope));
       if (signal === 'calls') parts.push(readServiceCalls(session, scope));
-      if (signal === 'metrics') parts.push(listContainerMetrics(session, scope));
+      if (signal === 'metrics') parts.push(listContainerMetrics(session, { ...scope, omitNodes: query.omitNodes }));
       if (signal === 'metrics' && applicationSignals) parts.push(readServiceMetrics(session, scope));
       return (await collect(session, parts, query)) as SignalItem<typeof signal>[];
     },

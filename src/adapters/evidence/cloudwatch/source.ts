@@ -14,6 +14,7 @@ export const cloudwatch = defineEvidenceSource({
   awsActions: [...signalActions, ...logActions],
   selectAwsActions: ({ logs }) => (logs ? [...signalActions, ...logActions] : signalActions),
   capabilities: ({ logs }) => ['read', 'queryMetrics', ...(logs ? (['searchLogs'] as const) : [])],
+  getPeriodSeconds: ({ applicationSignals }) => (applicationSignals ? 60 : 300),
   languages: {
     queryMetrics: `CloudWatch: a Metrics Insights query (the last 3 hours), such as SELECT MAX(CPUUtilization) FROM "AWS/RDS" GROUP BY DBInstanceIdentifier; or metric math, such as SEARCH('{AWS/SQS,QueueName} MetricName="NumberOfMessagesSent"', 'Sum'); or a JSON array of MetricDataQuery`,
     searchLogs: 'the expression of one Logs Insights filter command, such as @message like /(?i)timeout/',

@@ -8,6 +8,7 @@ export const datadog = defineEvidenceSource({
   config: DatadogConfig,
   credential: { description: 'API_KEY:APPLICATION_KEY', isRequired: true, addressOptions: ['site', 'url'] },
   capabilities: () => ['read', 'queryMetrics', 'searchLogs', 'findAlertRule'],
+  getPeriodSeconds: () => 60,
   languages: {
     queryMetrics: 'Datadog metric query, such as sum:trace.http.request.errors{service:cart} by {version}.as_rate()',
     searchLogs: 'Datadog log search, such as status:error service:cart @http.status_code:>=500',

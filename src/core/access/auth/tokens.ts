@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type {
   ConfirmLoginRequest,
   CreateTokenRequest,
@@ -39,7 +38,7 @@ export const getSessionTtlSeconds = (method: AuthMethod): number =>
   method === 'oidc' ? 12 * hourSeconds : 7 * daySeconds;
 
 /** Hashes a code, token or session for storage, so that read access to the store does not reveal credentials. */
-export const hashSecret = (secret: string): string => sha256Hex(utf8ToBytes(secret));
+export const hashSecret = (secret: string): string => sha256Hex(secret);
 
 /** Returns the reason why a token or session is no longer valid, if there is one. */
 export function findTokenProblem(token: Token, user: User, now: Instant): string | undefined {

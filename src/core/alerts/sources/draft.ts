@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import type { Alert, AlertSource, ParsedDelivery } from '../../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
@@ -66,7 +65,7 @@ export function defineSource(
     parse(payload, fallbackId) {
       const delivery = buildDelivery(source, [read(new Fields(payload))].flat(), fallbackId);
       if (!options.hasUniqueEvents || delivery.alerts.some((alert) => !alert.changedAt)) return delivery;
-      return { ...delivery, deliveryId: deriveDeliveryId(source, utf8ToBytes(JSON.stringify(payload))) };
+      return { ...delivery, deliveryId: deriveDeliveryId(source, new TextEncoder().encode(JSON.stringify(payload))) };
     },
   };
 }

@@ -1,4 +1,5 @@
 import type { Change } from '../../../contracts/changes/change.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
 import {
   type ClusterStateRecord,
   type EvidenceQuery,
@@ -7,11 +8,13 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
-import { type Kind, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
+import { type Kind, type KubeObject, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { causes } from '../../causes/registry.ts';
 import { listRuleQueries } from '../../causes/user-rules/evaluate.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { toTarget } from '../../model/finding.ts';
+import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import type { LogQuery } from '../../model/types.ts';
 import { verificationKinds, workloadKinds } from '../../model/workloads/kinds.ts';
 import type { Cluster } from '../../ports.ts';
@@ -19,12 +22,20 @@ import { findCandidates } from '../candidates.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listMissingLogs } from '../stored-logs/requests.ts';
+import { isExplainedOnPath, listUnrelatedWorkloads } from './alert-path.ts';
 import { listCalledNamespaces } from './called-namespaces.ts';
 import { mergeChanges } from './changes.ts';
 import { planFollowUpQueries } from './follow-up-queries.ts';
 import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
 
 export type { Scope } from '../scope.ts';
+
+/** The kinds that every diagnosis lists. */
+export const collectedKinds: ReadonlySet<Kind> = new Set([
+  ...workloadKinds,
+  ...verificationKinds,
+  ...causes.flatMap((cause) => [...cause.kinds, ...cause.requiredKinds]),
+]);
 
 /** These lists take the longest, so they are started first. */
 const largestKinds: readonly Kind[] = ['Event', 'Pod'];
@@ -40,12 +51,12 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
   scope: Scope;
   /** The user's rules. Their evidence is collected too, and they are evaluated whenever the record is diagnosed. */
   rules?: readonly UserRule[];
+  /** What the alerts are about. Workloads off their path get follow-up queries only if nothing on it explains them. */
+  alerting?: readonly Resource[] | undefined;
   /** Whether a namespace that the workloads in scope call may be read too. Without it, none is. */
   mayFollow?: (namespace: string) => boolean | Promise<boolean>;
   /** Corrects for local clock skew. For read-only use: remediation compares evidence with its own local timestamps. */
   useClusterClock?: true;
-  /** Leaves out the change history of the signal source, which is slow to read and rate-limited on AWS, and deleted pods. */
-  skipChangeHistory?: true;
 };
 
 /**
@@ -64,7 +75,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
       if (namespaces.has(called) || namespaces.size > maxCalledNamespaces || !(await mayFollow(called))) continue;
       namespaces.add(called);
       const known = new Set(record.reads.map(({ query }) => formatQuery(query)));
-      const { reads } = await collectScope({ ...options, rules: [], scope: { namespace: called } });
+      const { reads } = await collectScope({ ...options, rules: [], alerting: [], scope: { namespace: called } });
       const added = reads.filter(({ query }) => !known.has(formatQuery(query)));
       record = { ...record, reads: [...record.reads, ...added], calledNamespaces: [...namespaces].slice(1) };
     }
@@ -72,19 +83,12 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
 }
 
 async function collectScope(options: CollectOptions): Promise<ClusterStateRecord> {
-  const { source, scope, settings } = options;
+  const { source, scope, settings, alerting = [] } = options;
   // Examples are left out of the record.
   const rules = (options.rules ?? []).map((rule) => UserRule.strip().parse(rule));
   const namespace = getScopeNamespace(scope);
   // Sorted so that the record does not depend on the order of the analyzer registry.
-  const kinds = [
-    ...new Set<Kind>([
-      ...workloadKinds,
-      ...verificationKinds,
-      ...causes.flatMap((cause) => [...cause.kinds, ...cause.requiredKinds]),
-      ...rules.flatMap(({ kind }) => kind ?? []),
-    ]),
-  ].sort();
+  const kinds = [...new Set([...collectedKinds, ...rules.flatMap(({ kind }) => kind ?? [])])].sort();
   const queries = [
     ...kinds.map(
       (kind): EvidenceQuery => ({
@@ -99,27 +103,48 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
     queries.push({ verb: 'custom-resources', ...(namespace !== undefined && { namespace }) });
   const changes: Change[] = [];
   const redactor = createEvidenceRedactor(await options.cluster.getRedactionKey?.());
-  const results = await runQueries({ ...options, redactor, onChange: (change) => changes.push(change) }, queries, {
-    priority: largestFirst,
-  });
+  // The history goes first: it must list the objects itself, and the lists below can then be shared with it.
+  const history = options.cluster.readHistory?.(namespace);
+  await Promise.allSettled([history]);
+  const cluster = history ? { ...options.cluster, readHistory: () => history } : options.cluster;
+  const results = await runQueries(
+    { ...options, cluster, redactor, onChange: (change) => changes.push(change) },
+    queries,
+    {
+      priority: largestFirst,
+    },
+  );
   const reads = mergeChanges([...results, ...getUnlistedNamespaceGaps(options, kinds)], changes, namespace);
   const at = (options.useClusterClock ? options.cluster.toClusterTime?.(options.at) : undefined) ?? options.at;
-  const record = (): ClusterStateRecord => ({ schema: 'mendgate.cluster-state/1', source, at, reads: [...reads] });
+  let skipped: KubeObject[] = [];
+  const record = (): ClusterStateRecord => ({
+    schema: 'mendgate.cluster-state/1',
+    source,
+    at,
+    reads: [...reads],
+    ...(skipped.length > 0 && { skippedWorkloads: skipped.map(toTarget) }),
+  });
   const completed = new Set(queries.map(formatQuery));
   // A snapshot stores current and previous logs in separate files, which may differ.
   const resolveEquivalent = options.cluster.hasLocalLogs
     ? (query: EvidenceQuery) => query
     : createLogQueryResolver(reads);
   let budget = settings.maxFollowUpQueries;
-  for (let round = 0; round < settings.maxRounds && budget > 0; round += 1) {
-    const next = planFollowUpQueries(createClusterState(record()), scope, options.cluster.hasLocalLogs)
-      .filter((query) => !completed.has(formatQuery(query)))
-      .slice(0, budget);
-    if (next.length === 0) break;
-    for (const query of next) completed.add(formatQuery(query));
-    budget -= next.length;
-    reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
+  async function followUp(focus: readonly Resource[]): Promise<void> {
+    for (let round = 0; round < settings.maxRounds && budget > 0; round += 1) {
+      const state = createClusterState(record());
+      skipped = listUnrelatedWorkloads(state, scope, focus);
+      const next = planFollowUpQueries(state, scope, { hasLocalLogs: cluster.hasLocalLogs, skipped })
+        .filter((query) => !completed.has(formatQuery(query)))
+        .slice(0, budget);
+      if (next.length === 0) break;
+      for (const query of next) completed.add(formatQuery(query));
+      budget -= next.length;
+      reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
+    }
   }
+  await followUp(alerting);
+  if (skipped.length > 0 && !isExplainedOnPath(createClusterState(record()), scope, alerting)) await followUp([]);
   if (rules.length === 0) return addMissingLogs({ ...options, redactor, at }, record());
   // Rules have their own budget, so that they never displace the evidence for built-in causes.
   const next = planRuleQueries(record(), rules, scope)
@@ -132,15 +157,14 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
 async function addMissingLogs(context: CollectOptions & QueryContext, record: ClusterStateRecord) {
   if (!hasLogStore(context.cluster.evidenceSources)) return record;
   const requests = listMissingLogs(createClusterState(record), context.scope);
-  // Verification reads often, and no plan rests on the log of a deleted pod.
-  const needed = context.skipChangeHistory ? requests.filter((request) => 'replaces' in request) : requests;
-  return addStoredLogs(context, record, needed);
+  return addStoredLogs(context, record, requests);
 }
 
 function planRuleQueries(record: ClusterStateRecord, rules: readonly UserRule[], scope: Scope): EvidenceQuery[] {
   const cluster = createClusterState(record);
+  const skipped = new Set(record.skippedWorkloads?.map(toTargetKey));
   const { requested = [], others = [] } = Object.groupBy(
-    findCandidates(cluster, scope, []).candidates,
+    findCandidates(cluster, scope, []).candidates.filter((object) => !skipped.has(toObjectKey(object))),
     ({ metadata }) => (metadata.name === scope.object?.name ? 'requested' : 'others'),
   );
   return listRuleQueries(cluster, rules, requested.length > 0 ? requested : others);
@@ -161,13 +185,9 @@ function getUnlistedNamespaceGaps({ cluster, scope }: CollectOptions, kinds: rea
 }
 
 /** Returns only the queries that the cluster has a source for. */
-function getSignalQueries(
-  { cluster, skipChangeHistory }: CollectOptions,
-  namespace: string | undefined,
-): EvidenceQuery[] {
+function getSignalQueries({ cluster }: CollectOptions, namespace: string | undefined): EvidenceQuery[] {
   return SignalType.options
     .filter((of) => cluster.signals !== undefined || (of === 'changes' && cluster.readHistory !== undefined))
-    .filter((of) => of !== 'changes' || !skipChangeHistory)
     .map((of) => ({ verb: 'signals', of, ...(namespace !== undefined && { namespace }) }));
 }
 

@@ -1,10 +1,10 @@
 import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { Kind, type KubeObject, type Pod } from '../../../contracts/kubernetes/core.ts';
-import type { Cause } from '../../causes/cause.ts';
 import { analyzedKinds, getCausesForKind } from '../../causes/registry.ts';
 import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
 import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
+import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import { extractLogSignals } from '../../model/logs/extract.ts';
 import { listBackendWorkloads } from '../../model/network/services.ts';
 import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
@@ -13,6 +13,7 @@ import { listPvcReferences } from '../../model/storage/pvcs.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { getAnalyzerQueries } from '../analyze-candidate.ts';
 import { findCandidates } from '../candidates.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 
@@ -29,11 +30,24 @@ const maxReplicas = 3;
 /**
  * Plans the next collection round: analyzer queries first, then logs of unhealthy workloads, then logs of healthy ones.
  *
- * @param hasLocalLogs - Set if logs are cheap to read, as in a snapshot. Disables sampling.
+ * @param options - `hasLocalLogs` disables sampling, because logs are cheap to read, as in a snapshot. Nothing is read
+ * for the `skipped` workloads.
  * @returns Unique queries in a deterministic order.
  */
-export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLocalLogs?: true): EvidenceQuery[] {
-  const { candidates } = findCandidates(cluster, scope, analyzedKinds);
+export function planFollowUpQueries(
+  cluster: ClusterState,
+  scope: Scope,
+  { hasLocalLogs, skipped = [] }: { hasLocalLogs?: true | undefined; skipped?: readonly KubeObject[] } = {},
+): EvidenceQuery[] {
+  const views = skipped.flatMap((workload) => findView(cluster, workload) ?? []);
+  const skippedKeys = new Set(
+    [...skipped, ...views.flatMap(({ pods, olderPods }) => [...pods, ...olderPods])].map(toObjectKey),
+  );
+  const isSkipped = (query: EvidenceQuery) =>
+    query.verb === 'logs' && skippedKeys.has(toTargetKey({ kind: 'Pod', namespace: query.namespace, name: query.pod }));
+  const candidates = findCandidates(cluster, scope, analyzedKinds).candidates.filter(
+    (object) => !skippedKeys.has(toObjectKey(object)),
+  );
   const queries = new Map<string, EvidenceQuery>();
   const add = (batch: readonly EvidenceQuery[]) => {
     for (const query of batch) if (!queries.has(formatQuery(query))) queries.set(formatQuery(query), query);
@@ -75,7 +89,7 @@ export function planFollowUpQueries(cluster: ClusterState, scope: Scope, hasLoca
       ? all
       : listReplicas(suspected.flatMap((object) => [object, ...listCallees(cluster, object)]));
   add(replicas.slice(0, healthyLogSampleSize).flatMap(getCurrentLogQueries));
-  return [...queries.values()];
+  return [...queries.values()].filter((query) => !isSkipped(query));
 }
 
 const listCallees = (cluster: ClusterState, workload: KubeObject): KubeObject[] =>
@@ -102,15 +116,6 @@ const sortByDependencyCount = (cluster: ClusterState, workloads: readonly KubeOb
     .map((workload) => ({ workload, dependencyCount: getDependencyEdges(cluster, workload).length }))
     .sort((a, b) => b.dependencyCount - a.dependencyCount)
     .map(({ workload }) => workload);
-
-/** Ignores exceptions. An analyzer that throws here also throws during analysis, where it is reported. */
-function getAnalyzerQueries(analyzer: Cause, cluster: ClusterState, candidate: KubeObject): EvidenceQuery[] {
-  try {
-    return analyzer.followUpQueries?.(cluster, candidate) ?? [];
-  } catch {
-    return [];
-  }
-}
 
 /** Whether a node has a finding that a drain could fix, and a pod whose data the drain could leave behind. */
 function mayDrainVolumes(cluster: ClusterState, node: KubeObject): boolean {

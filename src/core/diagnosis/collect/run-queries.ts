@@ -17,7 +17,7 @@ import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { redactText } from '../../common/redaction.ts';
 import { asRecord, parsePods } from '../../model/cluster-state/parse.ts';
 import { ageSeconds, listContainers } from '../../model/pods/pod-state.ts';
-import type { Cluster, EvidenceRedactor, LogPeriod } from '../../ports.ts';
+import type { Cluster, EvidenceRedactor, LogPeriod, SignalQuery } from '../../ports.ts';
 import { extractChanges } from './changes.ts';
 import { compareWithLastApplied } from './last-applied.ts';
 import { correctPodTimes } from './pod-times.ts';
@@ -72,6 +72,7 @@ export interface QueryContext {
   settings: DiagnosisSettings;
   /** Limits the logs that are read. */
   logPeriod?: LogPeriod;
+  signalOptions?: Pick<SignalQuery, 'reuseSince' | 'omitNodes'>;
   /** Called for each recent change found in the metadata of listed objects. */
   onChange?: (change: Change) => void;
 }
@@ -165,7 +166,7 @@ export const runSingleQuery = (options: Omit<QueryContext, 'redactor'>, query: E
   openQuerySession(options).run(query);
 
 async function runQuery(
-  { cluster, settings, at, onChange, redactor, logPeriod }: QueryContext,
+  { cluster, settings, at, onChange, redactor, logPeriod, signalOptions }: QueryContext,
   query: EvidenceQuery,
 ): Promise<QueryResult> {
   const sanitize = (object: KubeObject) =>
@@ -224,7 +225,7 @@ async function runQuery(
           readHistory?.(namespace).catch((error: unknown) => ({ items: [], incomplete: toGapReason(error) })),
           // The history is still useful if the source fails.
           cluster.signals
-            ?.read(of, { ...(namespace !== undefined && { namespace }), at, budget, onIncomplete })
+            ?.read(of, { ...(namespace !== undefined && { namespace }), ...signalOptions, at, budget, onIncomplete })
             .catch((error) => (readHistory || reasons.size > 0 ? onIncomplete(error) : Promise.reject(error))),
         ]);
         const items = history ? [...history.items, ...(reported ?? [])] : reported;

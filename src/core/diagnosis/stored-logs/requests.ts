@@ -51,6 +51,10 @@ export const listMissingLogs = (cluster: ClusterState, scope: Scope): LogRequest
     return request ?? [];
   });
 
+/** Finds the failing containers whose logs a store must supply. */
+export const listUnreadLogs = (cluster: ClusterState, scope: Scope): LogRequest[] =>
+  listMissingLogs(cluster, scope).filter((request) => 'replaces' in request);
+
 /** Finds a failing container whose node is unreachable or has removed its log. */
 function findUnreadLog(cluster: ClusterState, { problems }: WorkloadView): LogRequest | undefined {
   const requested = problems.filter(({ pod }) => cluster.hasLogQuery(pod.metadata));

@@ -24,7 +24,7 @@ function describeGap({ aws }: ClusterStateRecord): string | undefined {
 export const awsChecker: PreconditionChecker = {
   handles: ({ analyzer, version }) => getAwsCause(analyzer) !== undefined && version === awsCausesVersion,
   async check({ analyzer, object, facts }, context) {
-    const record = await context.readClusterState();
+    const record = await context.readAwsState();
     const label = formatAwsRef(object);
     if (record.aws?.absent) return { is: 'gone', state: 'absent', message: `${label} no longer exists` };
     const rule = getAwsCause(analyzer);
@@ -43,7 +43,7 @@ export const awsChecker: PreconditionChecker = {
 
 /** Requires that the resource of a plan exists, and that its action would still be safe. */
 export async function checkAwsAction(context: CheckContext): Promise<RevalidationResult> {
-  const record = await context.readClusterState();
+  const record = await context.readAwsState();
   const { target } = context.proposal.plan;
   if (record.aws?.absent) return { is: 'gone', state: 'absent', message: `${formatAwsRef(target)} no longer exists` };
   const [result, gap] = [await checkAction(record, context), describeGap(record)];
@@ -65,8 +65,8 @@ async function checkAction(record: ClusterStateRecord, { ports, proposal }: Chec
 export const awsVerifier: Verifier<AwsVerification> = {
   // CloudWatch charges for each read and has one new datapoint a minute.
   minIntervalSeconds: 60,
-  async check(_, { proposal: { plan }, startedAt, readClusterState }) {
-    const record = await readClusterState();
+  async check(_, { proposal: { plan }, startedAt, readAwsState }) {
+    const record = await readAwsState();
     const view = findAwsView(record, plan.target, startedAt);
     const [precondition] = plan.preconditions;
     const gap = describeGap(record);

@@ -1,18 +1,15 @@
-import { isAwsResource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Precondition, VerificationSpec } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { openWithSources } from '../../access/evidence-sources/attach.ts';
+import { requireCluster } from '../../access/tenancy/clusters.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
+import { createStateReader } from '../../diagnosis/collect/state-reader.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import { awsChecker, awsVerifier } from './aws.ts';
-import {
-  analyzerChecker,
-  changeChecker,
-  collectPlanState,
-  kubernetesVerifier,
-  ruleChecker,
-} from './kubernetes/verifier.ts';
+import { getPlanNamespace } from './kubernetes/plan-scope.ts';
+import { analyzerChecker, changeChecker, kubernetesVerifier, ruleChecker } from './kubernetes/verifier.ts';
 import { probeChecker, probeVerifier, withConfiguredProbes } from './probes.ts';
 import { runbookVerifier } from './runbook.ts';
 import type { CheckContext, PreconditionChecker, Verifier } from './verifier.ts';
@@ -46,20 +43,37 @@ export async function checkPrecondition(
   return checker.check(precondition, context);
 }
 
-/** Creates the context for one round of checks. */
-export function createCheckContext(ports: CheckContext['ports'], proposal: Proposal, now: Instant): CheckContext {
-  let record: Promise<ClusterStateRecord> | undefined;
+/**
+ * Creates the context for one round of checks.
+ *
+ * @param reuseSince - Metrics that an earlier round has read from this time on are used until their period ends.
+ */
+export function createCheckContext(
+  ports: CheckContext['ports'],
+  proposal: Proposal,
+  now: Instant,
+  reuseSince?: Instant,
+): CheckContext {
+  const { id: session, tenant, plan } = proposal;
+  const cluster = createStateReader({
+    source: proposal.cluster ?? '',
+    at: now,
+    open: async () => ({
+      cluster: await openWithSources(ports, { ...proposal, cluster: requireCluster(proposal), session }),
+      settings: (await ports.settings.read(tenant, 'diagnosis')).value,
+      signalOptions: { reuseSince, omitNodes: getPlanNamespace(plan) !== undefined },
+    }),
+  });
+  let aws: Promise<ClusterStateRecord> | undefined;
   return {
     ports,
     proposal,
     now,
-    readClusterState() {
-      const { target } = proposal.plan;
-      record ??= isAwsResource(target)
-        ? collectAwsState(ports.aws, { resource: target, at: now, session: proposal.id })
-        : collectPlanState({ ports, proposal, now });
-      return record;
+    cluster,
+    readAwsState: () => (aws ??= collectAwsState(ports.aws, { resource: plan.target, at: now, session })),
+    async getEvidence() {
+      const record = cluster.getRecord();
+      return aws ?? (record.reads.length > 0 ? record : undefined);
     },
-    getEvidence: () => record,
   };
 }

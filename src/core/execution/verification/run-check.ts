@@ -3,12 +3,15 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { Verification } from '../../../contracts/remediation/remediation.ts';
+import type { Proposal, Verification } from '../../../contracts/remediation/remediation.ts';
 import { redactText } from '../../common/redaction.ts';
+import type { Store } from '../../ports.ts';
 import { incidentPartition, prefixes } from '../../store/keys.ts';
 import { loadItems } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
+import { listExtraProbes } from './probes.ts';
 import { getVerifier } from './registry.ts';
+import { isInterimCheck } from './schedule.ts';
 import { checkAlertQueries } from './symptoms/alert-queries.ts';
 import { checkSymptoms, loadAlerts } from './symptoms/check.ts';
 import type { CheckContext } from './verifier.ts';
@@ -25,7 +28,8 @@ export async function observeRecovery(
   const { baseline, startedAt } = previous;
   const spec = proposal.plan.verification;
   try {
-    const check = await getVerifier(spec).check(spec, { ...context, baseline, startedAt });
+    const isInterim = isInterimCheck(previous, settings, now);
+    const check = await getVerifier(spec).check(spec, { ...context, baseline, startedAt, isInterim });
     if (check.is !== 'passed' && !(check.is === 'waiting' && check.isReady)) return { check, settings, now };
     const next = updateVerification({ previous, check, settings, now });
     // While a finding remains there is no stable period, so the time counts from the end of the rollout.
@@ -41,13 +45,26 @@ export async function observeRecovery(
     const found = await checkSymptoms(context, previous, { incident, monitors, settings, stableSince });
     const symptoms = { ...found, statuses: [...queries.map(({ status }) => status), ...found.statuses] };
     const firing = monitors.find(({ resolvedAt }) => resolvedAt === undefined);
-    return { check, settings, now, symptoms, firingAlert: firing?.alert, otherFix: await findOtherFix(context) };
+    return {
+      check,
+      settings,
+      now,
+      symptoms,
+      firingAlert: firing?.alert,
+      otherFix: await findOtherFix(context),
+      hasHistory: spec.type === 'kubernetes' && (await listExtraProbes(context)).length === 0,
+      periodSeconds: Math.max(0, ...queries.flatMap(({ periodSeconds }) => periodSeconds ?? [])),
+    };
   } catch (thrown) {
     // An error does not show that the fix failed, so it counts as an evidence gap.
     const message = truncateText(redactText(toMendgateError(thrown).message), 1000);
     return { check: { is: 'unknown', message }, settings, now };
   }
 }
+
+/** Whether an alert of the plan's incident has yet to resolve. */
+export const hasUnresolvedAlert = async (store: Store, proposal: Proposal): Promise<boolean> =>
+  (await loadAlerts(store, proposal)).some(({ alert, resolvedAt }) => sendsResolveEvent(alert) && !resolvedAt);
 
 async function findOtherFix({ ports, proposal }: CheckContext): Promise<Observation['otherFix']> {
   const pk = incidentPartition(proposal.tenant, proposal.incident);

@@ -5,6 +5,7 @@ import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-st
 import type { UsageChange } from '../../../contracts/learning/episode.ts';
 import type { Precondition, VerificationSpec } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { StateReader } from '../../diagnosis/collect/state-reader.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import type { Ports } from '../../ports.ts';
 
@@ -13,10 +14,20 @@ export interface CheckContext {
   ports: Pick<Ports, (typeof verifierPorts)[number]>;
   proposal: Proposal;
   now: Instant;
-  /** Collects the part of the cluster that the plan concerns. Repeated calls share one read. */
-  readClusterState(): Promise<ClusterStateRecord>;
-  /** Returns the cluster state if a check has read it. */
-  getEvidence(): Promise<ClusterStateRecord> | undefined;
+  /** Reads the plan's cluster. The checks of one round share its reads. */
+  cluster: StateReader;
+  /** Reads the AWS resource that the plan changes. Repeated calls share one read. */
+  readAwsState(): Promise<ClusterStateRecord>;
+  /** Returns what the checks have read, if anything. */
+  getEvidence(): Promise<ClusterStateRecord | undefined>;
+}
+
+/** The context of a check after execution. */
+export interface RecoveryContext extends CheckContext {
+  baseline: Json;
+  startedAt: Instant;
+  /** Set if the check cannot lead to "Recovered". It need not look for other problems of healthy objects. */
+  isInterim: boolean;
 }
 
 /** Checks one family of preconditions against fresh evidence. */
@@ -52,5 +63,5 @@ export interface Verifier<S extends VerificationSpec> {
   readonly minIntervalSeconds?: number;
   /** Records the state just before execution. If it throws, the plan does not run. */
   captureBaseline?(spec: S, context: CheckContext): Promise<Json>;
-  check(spec: S, context: CheckContext & { baseline: Json; startedAt: Instant }): Promise<RecoveryCheck>;
+  check(spec: S, context: RecoveryContext): Promise<RecoveryCheck>;
 }

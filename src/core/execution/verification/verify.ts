@@ -10,10 +10,6 @@ import type { RecoveryCheck } from './verifier.ts';
 
 /** Without this cap, a failure that recurs every few weeks would hold its locks for months. */
 export const maxExtendedWindowSeconds = 3600;
-/** Keeps an execution below the Step Functions limit of 25,000 history events. */
-const maxChecksPerWindow = 200;
-/** The interval grows to this share of the elapsed time, for the same reason. */
-const backoffShare = 0.02;
 /** Covers the time that a check itself takes. */
 const toleratedDelaySeconds = 15;
 /** The starts of the periods that verification measures. */
@@ -29,19 +25,6 @@ const maxListedSymptoms = 3;
  */
 export const getStabilityWindow = (settings: RecoverySettings, longestGapSeconds: number): number =>
   Math.max(settings.stabilityWindowSeconds, Math.min(settings.gapFactor * longestGapSeconds, maxExtendedWindowSeconds));
-
-/** Returns the whole seconds between checks: the configured interval, or more for a long window or a long rollout. */
-export function getCheckInterval(
-  settings: RecoverySettings,
-  { longestGapSeconds, firstCheckAt }: Pick<Verification, 'longestGapSeconds' | 'firstCheckAt'>,
-  now: Instant,
-): number {
-  return Math.max(
-    settings.checkIntervalSeconds,
-    Math.ceil(getStabilityWindow(settings, longestGapSeconds) / maxChecksPerWindow),
-    Math.floor(secondsBetween(firstCheckAt ?? now, now) * backoffShare),
-  );
-}
 
 /** Creates the verification state just before execution. */
 export const startVerification = (baseline: Json, longestGapSeconds: number, now: Instant): Verification => ({
@@ -61,6 +44,10 @@ export interface Observation {
   otherFix?: 'pending' | 'blocked' | undefined;
   /** An alert that has yet to resolve. */
   firingAlert?: Pick<Alert, 'title' | 'source'> | undefined;
+  /** Set if a failure between two checks would leave a trace, as a restart does in the status of a pod. */
+  hasHistory?: boolean;
+  /** The longest period of the alerts' queries that were run. */
+  periodSeconds?: number;
   settings: RecoverySettings;
   now: Instant;
 }

@@ -5,13 +5,12 @@ import { suspectChange } from '../../causes/changes/suspect-change.ts';
 import { getCause } from '../../causes/registry.ts';
 import { failsAgain } from '../../diagnosis/changes/revalidate-change.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
-import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { loadPlanScope } from './kubernetes/plan-scope.ts';
 import type { CheckContext } from './verifier.ts';
 
 const defaultWatchSeconds = 1800;
-/** A problem that returns usually does so soon. The interval grows with the elapsed time, which makes about 12 checks. */
-const backoffShare = 0.5;
-const minIntervalSeconds = 15;
+/** A problem that returns usually does so soon. The interval grows with the elapsed time, which makes about 10 checks. */
+const intervalSeconds = { min: 30, max: 300 };
 
 /** Only the rules can be run again without side effects, and only the version that made the finding can be compared. */
 const listWatched = ({ verification, preconditions }: Plan) =>
@@ -28,15 +27,15 @@ export function getWatchInterval(
 ): number | undefined {
   const elapsed = secondsBetween(recoveredAt, now);
   if (elapsed >= watchSeconds || listWatched(plan).length === 0) return undefined;
-  return Math.ceil(Math.min(Math.max(minIntervalSeconds, elapsed * backoffShare), watchSeconds - elapsed));
+  return Math.ceil(Math.min(Math.max(intervalSeconds.min, elapsed), intervalSeconds.max, watchSeconds - elapsed));
 }
 
-/** Whether an object that the plan fixed has a finding again. A rollout, a scale-down or missing evidence is not one. */
-export async function hasProblemAgain({ proposal, readClusterState }: CheckContext): Promise<boolean> {
-  const record = await readClusterState();
-  return listWatched(proposal.plan).some((precondition) => {
-    if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, createClusterState(record));
-    const result = revalidatePrecondition(precondition, record);
-    return result.is === 'valid' || (result.is === 'changed' && result.signal !== 'gone');
-  });
-}
+/** Whether a fixed object has its cause again, or failing pods. A rollout, a scale-down or missing evidence is neither. */
+export const hasProblemAgain = async (context: CheckContext): Promise<boolean> =>
+  context.cluster.evaluate(await loadPlanScope(context), (cluster) =>
+    listWatched(context.proposal.plan).some((precondition) => {
+      if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, cluster);
+      const result = revalidatePrecondition(precondition, cluster, { skipOtherCauses: true });
+      return result.is === 'valid' || (result.is === 'changed' && result.signal !== 'gone');
+    }),
+  );

@@ -132,9 +132,10 @@ export function createClusterState(
   return {
     at: record.at,
     aws: record.aws,
-    customResources: record.reads.flatMap(({ query, result }) =>
-      query.verb === 'custom-resources' && result.is === 'objects' ? result.objects : [],
-    ),
+    listCustomResources: () =>
+      record.reads.flatMap(({ query, result }) =>
+        query.verb === 'custom-resources' && result.is === 'objects' ? result.objects : [],
+      ),
     listCacheKey: getListCacheKey(record),
     list: (kind, namespace) => trackGap(list(kind, namespace), kind),
     get: (ref) => trackGap(get(ref), ref.kind),
@@ -143,7 +144,7 @@ export function createClusterState(
       const result = results.get(formatQuery({ verb: 'logs', ...query }));
       return result?.is === 'text' ? result : undefined;
     },
-    logNamespaces: [...podsWithLogQueries.keys()].flatMap((namespace) => namespace ?? []).sort(),
+    listLogNamespaces: () => [...podsWithLogQueries.keys()].flatMap((namespace) => namespace ?? []).sort(),
     hasLogQuery: ({ namespace, name }) => podsWithLogQueries.get(namespace ?? '')?.has(name) === true,
     // The result was looked up by signal type, so the cast is safe.
     signals: <S extends SignalType>(type: S, namespace: string | undefined) =>

@@ -17,11 +17,11 @@ import { type ControllerReport, listControllerReports } from './reports.ts';
 /** Returns the custom resources by key. One that only Warning events name has no spec or status. */
 export const indexCustomResources = memoizeByLists(
   (cluster, namespace: string | undefined): ReadonlyMap<string, KubeObject> => {
-    const listedKinds = new Set(cluster.customResources.map(({ kind }) => kind));
+    const listedKinds = new Set(cluster.listCustomResources().map(({ kind }) => kind));
     const events = cluster.list('Event', namespace);
     const named = (events.is === 'found' ? events.objects : []).flatMap(listNamedResources);
     // If its kind was listed, a resource that only events name has been deleted.
-    const all = [...named.filter(({ kind }) => !listedKinds.has(kind)), ...cluster.customResources];
+    const all = [...named.filter(({ kind }) => !listedKinds.has(kind)), ...cluster.listCustomResources()];
     return new Map(
       all.map((object) => [toObjectKey(object), object] as const).sort(([a], [b]) => compareStrings(a, b)),
     );
@@ -79,7 +79,7 @@ const indexByManager = memoizeByLists((cluster, namespace: string | undefined) =
 });
 
 const groupByNamespace = memoizeByLists((cluster, _: undefined) =>
-  Map.groupBy(cluster.customResources, ({ metadata }) => metadata.namespace),
+  Map.groupBy(cluster.listCustomResources(), ({ metadata }) => metadata.namespace),
 );
 
 /** Lists the workloads that wait for the Secret that a resource should create. */

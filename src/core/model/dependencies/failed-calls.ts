@@ -44,7 +44,7 @@ const current = { seconds: 60, entries: 10 };
 
 /** Lists the workloads whose logs were read, in all namespaces. */
 export const listCallingWorkloads = memoizeByState((cluster): readonly CallingWorkload[] =>
-  cluster.logNamespaces.flatMap((namespace) => listInNamespace(cluster, namespace)),
+  cluster.listLogNamespaces().flatMap((namespace) => listInNamespace(cluster, namespace)),
 );
 
 const listInNamespace = (cluster: ClusterState, namespace: string) =>

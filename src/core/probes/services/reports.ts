@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import pMap from 'p-map';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
@@ -132,8 +131,8 @@ export async function exportFile(
   if (name !== 'report.html' && name !== reportFile) return readRunFile(files, tenant, run, name);
   const report = await readReport(ports, tenant, run);
   if (report === undefined) return undefined;
-  if (name === reportFile) return utf8ToBytes(JSON.stringify(report));
-  return utf8ToBytes(renderHtmlReport({ report, attachments: await readAttachments(files, tenant, run) }));
+  if (name === reportFile) return new TextEncoder().encode(JSON.stringify(report));
+  return new TextEncoder().encode(renderHtmlReport({ report, attachments: await readAttachments(files, tenant, run) }));
 }
 
 /** Stores a run's files and returns the write that completes it. They are listed first, so a crash orphans none. */
@@ -143,7 +142,7 @@ export async function storeResult(
   stored: Stored<ProbeRunRecord>,
   { report, attachments }: ProbeRun,
 ): Promise<Write> {
-  const files = new Map(attachments).set(reportFile, utf8ToBytes(JSON.stringify(report)));
+  const files = new Map(attachments).set(reportFile, new TextEncoder().encode(JSON.stringify(report)));
   const run = { ...stored.value, files: [...new Set([...stored.value.files, ...files.keys()])] };
   if (!(await store.write([updateItem(schemas.probeRun, stored, run)])).ok)
     throw new MendgateError('Contended', `run ${run.id} was completed or deleted elsewhere`, 'No action is needed.');

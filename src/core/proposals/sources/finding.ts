@@ -67,7 +67,7 @@ export async function rebuildFromFinding(
     ? incident.namespace
     : object.namespace && (incident.namespace ?? object.namespace);
   const scope = namespace === undefined ? {} : { namespace };
-  const record = await reader.collect(scope);
+  const record = await reader.collect(scope, { alerting: [object, ...(incident.resource ? [incident.resource] : [])] });
   const [precondition] = previous.plan.preconditions;
   const isReused = precondition && (getOrigin(precondition) === 'llm' || precondition.analyzer === suspectChange.id);
   const latest = isReused
@@ -112,7 +112,7 @@ function reuseFinding(
   precondition: Precondition,
   clusterState: ClusterStateRecord,
 ): FindingRecord | Refusal {
-  const result = revalidatePrecondition(precondition, clusterState);
+  const result = revalidatePrecondition(precondition, createClusterState(clusterState));
   // The other suspects remain if the last one has been undone or edited.
   const hasOtherSuspects = getOrigin(precondition) === 'rules' && finding.analysis.suspects !== undefined;
   if (result.is === 'valid' || (result.is === 'changed' && hasOtherSuspects)) return finding;
@@ -145,7 +145,9 @@ function diagnoseAgain(
       return { refused: 'withdrawn because all probes pass', isResolved: true };
     // Revalidation distinguishes recovery from a workload that was deleted or scaled to zero.
     const revalidation =
-      precondition && !clusterState.probes ? revalidatePrecondition(precondition, clusterState) : undefined;
+      precondition && !clusterState.probes
+        ? revalidatePrecondition(precondition, createClusterState(clusterState))
+        : undefined;
     if (revalidation?.is === 'gone' && revalidation.state === 'healthy')
       return { refused: `withdrawn because the problem has resolved: ${revalidation.message}`, isResolved: true };
     const message =

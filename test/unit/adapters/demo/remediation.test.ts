@@ -35,7 +35,7 @@ async function remediate(fixture: DemoFixture, name: string, ops: PatchOp[]): Pr
     clock.advance(5_000);
     const now = clock.now();
     const observed = await collectState(reader, clock);
-    const result = revalidatePrecondition(precondition, observed);
+    const result = revalidatePrecondition(precondition, createClusterState(observed));
     const check = checkWorkload({
       clusterState: createClusterState(observed),
       target: analysis.object,

@@ -38,11 +38,13 @@ const examples: readonly Example[] = [
 for (const example of examples) {
   const { cause, action, params = {}, answers = {}, target } = example;
   test(action === undefined ? `${cause} is reported` : `${cause} is fixed by ${action}`, async () => {
-    const { causes, facts, suggestions, plan } = await diagnoseExample(example);
+    const { causes, facts, suggestions, plan, revalidate } = await diagnoseExample(example);
     expect(causes[0], `findings: ${causes.join(', ')}`).toBe(cause);
     // A fix gets no facts, and derives nothing, unless they parse. AWS causes do not expose their schemas.
     const schemas = getCause(cause)?.facts;
     if (schemas) expect(z.strictObject(schemas).safeParse(facts).error?.issues).toBeUndefined();
+    const { onDemand, collected } = (await revalidate()) ?? {};
+    expect(onDemand).toEqual(collected);
     if (action === undefined) return;
 
     const proposed = await plan(action);

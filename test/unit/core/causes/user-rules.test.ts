@@ -6,6 +6,7 @@ import { assertValidRules } from '../../../../src/core/causes/user-rules/validat
 import { collectClusterState, type Scope } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidateRule } from '../../../../src/core/diagnosis/user-rules.ts';
+import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { app, configMap } from '../../../support/builders/network.ts';
 import { node } from '../../../support/builders/nodes.ts';
 import { ago, collectedAt, event } from '../../../support/builders/objects.ts';
@@ -184,11 +185,14 @@ test('a precondition holds until the rule or the evidence changes, and after a f
   const [analysis] = diagnose(record, {}, () => []).analyses;
   if (analysis === undefined) throw new Error('no finding');
   const precondition = { ...analysis, cause: analysis.cause.id };
-  const check = (rules: UserRule[], since?: string) => revalidateRule(precondition, { ...record, rules }, since);
+  const check = (rules: UserRule[], since?: string) =>
+    revalidateRule(precondition, createClusterState(record), rules, since);
   expect(check([{ ...frozen, title: 'Reworded' }])).toEqual({ is: 'valid' });
   expect(check([{ ...frozen, runbook: 'other' }])).toMatchObject({ state: 'absent', message: 'rule.mine was changed' });
   expect(check([])).toMatchObject({ state: 'absent', message: 'rule.mine was deleted' });
-  expect(revalidateRule(precondition, await collect(cart, [frozen]))).toMatchObject({ state: 'absent' });
+  expect(revalidateRule(precondition, createClusterState(await collect(cart, [frozen])), [frozen])).toMatchObject({
+    state: 'absent',
+  });
   expect(check([frozen], '2020-01-01T00:00:00.000Z')).toEqual({ is: 'valid' });
   expect(check([frozen], collectedAt)).toMatchObject({ is: 'gone' });
 });

@@ -9,6 +9,7 @@ import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-
 import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/last-applied.ts';
+import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import type { CheckContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
@@ -19,6 +20,7 @@ import { toTarget } from '../../../../src/core/model/finding.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestRemediations, toPlanningFields } from '../../../../src/core/planning/suggestions.ts';
 import { analyzeRecord, selectFindings } from '../../../../src/core/targets/findings.ts';
+import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
 import { ago, collectedAt, crashLoopStatus, service, waiting } from '../../../support/builders/objects.ts';
@@ -453,7 +455,7 @@ describe('a dependency in another namespace', () => {
 it('does not run a revert after the same field was edited again', () => {
   const [precondition] = investigate({ objects: silent, changes: [poolChange(610)] }).plan?.preconditions ?? [];
   const check = (data: Record<string, string>) =>
-    precondition && revalidatePrecondition(precondition, cluster([configMap('settings', data)])).is;
+    precondition && revalidatePrecondition(precondition, createClusterState(cluster([configMap('settings', data)]))).is;
   expect(check({ POOL_SIZE: '0', RETRIES: '7' })).toBe('valid');
   expect(check({ POOL_SIZE: '5' })).toBe('changed');
 });
@@ -463,8 +465,11 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
   const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
   const { plan } = investigate({ ...broken, changes: [poolChange(610)] });
   const restored = configMap('settings', { POOL_SIZE: '10' });
-  const check = (objects: KubeObject[]) =>
-    hasProblemAgain({ proposal: { plan }, readClusterState: async () => cluster(objects) } as CheckContext);
+  const check = (fixtures: KubeObject[]) => {
+    const open = async () => ({ cluster: createFakeCluster({ fixtures }), settings: collectionSettings });
+    const reader = createStateReader({ source: 'test', at: collectedAt, open });
+    return hasProblemAgain({ proposal: { plan }, cluster: reader } as CheckContext);
+  };
   expect(plan?.pattern).toBe('change.preceded-failure');
   expect(await check([...appWithService('prices'), restored])).toBe(false);
   expect(await check([...prices.objects, restored])).toBe(true);

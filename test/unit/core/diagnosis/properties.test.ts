@@ -114,7 +114,9 @@ describe('arbitrary cluster data', () => {
         planFollowUpQueries(createClusterState(record), shop);
         for (const { analyzer, version, object, cause, facts } of analyses) {
           // Every finding must revalidate against the record it came from.
-          expect(revalidatePrecondition({ analyzer, version, object, cause: cause.id, facts }, record)).toEqual({
+          expect(
+            revalidatePrecondition({ analyzer, version, object, cause: cause.id, facts }, createClusterState(record)),
+          ).toEqual({
             is: 'valid',
           });
         }

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../../src/contracts/remediation/plan.ts';
 import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import {
   clusterRecord,
   container,
@@ -36,7 +37,7 @@ const precondition = ((): Precondition => {
 const bigger = container({ resources: { limits: { memory: '512Mi' } } });
 test("a verification does not give the plan's own change as the reason for not confirming a recovery", () => {
   const objects = withContainerStatus(crashLoopStatus('app', 137, 'OOMKilled'), [bigger]);
-  const revalidation = revalidatePrecondition(precondition, clusterRecord(objects));
+  const revalidation = revalidatePrecondition(precondition, createClusterState(clusterRecord(objects)));
   expect(runChecks([{ at: 700, revalidation }]).message).toBe(
     'Recovery was not confirmed in time: Deployment cart: the original problem is still present.',
   );
@@ -248,13 +249,16 @@ const recoveryCases: [string, KubeObject, Expected][] = [
 
 describe('revalidatePrecondition', () => {
   test.each(rows)('%s', (_, input, objects, overrides, is, message) => {
-    const result = revalidatePrecondition(input, clusterRecord(objects, overrides));
+    const result = revalidatePrecondition(input, createClusterState(clusterRecord(objects, overrides)));
     expect(result.is).toBe(is);
     expect('message' in result ? result.message : '').toMatch(message);
   });
 
   test('reports a deleted object as absent rather than healthy', () => {
-    expect(revalidatePrecondition(precondition, clusterRecord([]))).toMatchObject({ is: 'gone', state: 'absent' });
+    expect(revalidatePrecondition(precondition, createClusterState(clusterRecord([])))).toMatchObject({
+      is: 'gone',
+      state: 'absent',
+    });
   });
 
   test.each(recoveryCases)('problem no longer detected: %s', (_, object, result) => {
@@ -268,7 +272,9 @@ describe('revalidatePrecondition', () => {
     );
     const sets = cartWithNewRevision([small]).filter((item) => item.kind === 'ReplicaSet');
     const record = clusterRecord([object, ...(kind === 'Deployment' ? sets : []), ...pods]);
-    expect(revalidatePrecondition({ ...precondition, object: { ...precondition.object, kind } }, record)).toEqual({
+    expect(
+      revalidatePrecondition({ ...precondition, object: { ...precondition.object, kind } }, createClusterState(record)),
+    ).toEqual({
       ...result,
       message: expect.stringMatching(result.message),
     });
@@ -283,6 +289,6 @@ describe('revalidatePrecondition', () => {
       object: { kind: 'Deployment', namespace: 'shop', name: 'cart' },
       facts: { revision: 2, symptom: 'crash', lastGood: { number: 1, replicaSet: replicaSetName('cart', 1) } },
     };
-    expect(revalidatePrecondition(revision, clusterRecord(unhealthy))).toEqual({ is: 'valid' });
+    expect(revalidatePrecondition(revision, createClusterState(clusterRecord(unhealthy)))).toEqual({ is: 'valid' });
   });
 });

@@ -4,6 +4,7 @@ import { formatSourceFailure } from '../../../../src/contracts/diagnosis/gaps.ts
 import { memoryLeak } from '../../../../src/core/causes/metrics/memory.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { buildApps, stateWithTelemetry, timeSeries } from '../model/metrics/fixtures.ts';
 
 const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
@@ -38,7 +39,7 @@ test('a finding from metrics is not gone while a source fails, but is if one has
     facts: {},
   };
   const results = [healthy, withGap(failure), withGap('Only 500 series are listed.')].map(
-    (record) => revalidatePrecondition(precondition, record).is,
+    (record) => revalidatePrecondition(precondition, createClusterState(record)).is,
   );
   expect(results).toEqual(['gone', 'unknown', 'gone']);
 });

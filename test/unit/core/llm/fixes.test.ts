@@ -639,7 +639,7 @@ describe('live state', () => {
     ],
   ])('the precondition knows that %s', (_, action, objects, is) => {
     const [precondition = expect.unreachable()] = requirePlan(action).preconditions;
-    expect(revalidatePrecondition(precondition, toSubject(objects).clusterState).is).toBe(is);
+    expect(revalidatePrecondition(precondition, createClusterState(toSubject(objects).clusterState)).is).toBe(is);
   });
 });
 

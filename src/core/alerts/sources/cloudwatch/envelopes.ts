@@ -1,4 +1,3 @@
-import { utf8ToBytes } from '@noble/hashes/utils.js';
 import * as z from 'zod';
 import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
 import { parseUntrustedJson, toValidationError } from '../../../common/parse-json.ts';
@@ -93,7 +92,7 @@ function fromAlarmAction(action: Fields): unknown {
 
 function parseMessageBody(text: string): unknown {
   try {
-    return parseUntrustedJson(utf8ToBytes(text.toWellFormed()), alertLimits);
+    return parseUntrustedJson(new TextEncoder().encode(text.toWellFormed()), alertLimits);
   } catch (error) {
     const { code, message, extra } = toMendgateError(error);
     throw new MendgateError(code, message.replace('(whole body)', 'Message'), hint, { ...extra, fields: ['Message'] });

@@ -3,34 +3,28 @@ import { isRevertAction } from '../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
-import { getRuleCause, isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
+import { isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
-import { openWithSources } from '../../../access/evidence-sources/attach.ts';
-import { requireCluster } from '../../../access/tenancy/clusters.ts';
-import { isVisibleToProject } from '../../../access/tenancy/projects.ts';
 import { hasOutage } from '../../../alerts/incoming.ts';
 import { hasHealthyPods, suspectChange } from '../../../causes/changes/suspect-change.ts';
-import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
 import { getCause } from '../../../causes/registry.ts';
-import { describeFailure } from '../../../diagnosis/changes/failures.ts';
-import { collectClusterState } from '../../../diagnosis/collect/collect.ts';
+import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
 import { findPodFailure, isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
 import { revalidateRule } from '../../../diagnosis/user-rules.ts';
-import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../../../model/types.ts';
 import { keys } from '../../../store/keys.ts';
 import { loadItem } from '../../../store/read.ts';
 import { schemas } from '../../../store/schemas.ts';
 import { formatName, isSameObject } from '../../executors/kubernetes/client.ts';
 import { checkAwsAction } from '../aws.ts';
-import type { CheckContext, PreconditionChecker, RecoveryCheck, Verifier } from '../verifier.ts';
+import type { PreconditionChecker, RecoveryCheck, RecoveryContext, Verifier } from '../verifier.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
 import { describeDegradedNeighbors, getNamespaceHealth } from './namespace-health.ts';
 import { checkObject } from './objects.ts';
+import { loadPlanScope } from './plan-scope.ts';
 import {
   changesSelector,
   createsRevision,
@@ -58,7 +52,13 @@ const maxSubjects = 500;
 /** Revalidates a finding by running its analyzer again. */
 export const analyzerChecker: PreconditionChecker = {
   handles: (precondition) => getOrigin(precondition) === 'llm' || getCause(precondition.analyzer) !== undefined,
-  check: async (precondition, context) => revalidatePrecondition(precondition, await context.readClusterState()),
+  async check(precondition, context) {
+    const scope = await loadPlanScope(context);
+    const revalidate = (cluster: ClusterState) => revalidatePrecondition(precondition, cluster);
+    const result = await context.cluster.evaluate(scope, revalidate);
+    // The diagnosis may have used the logs of unrelated workloads, so they count before a plan is withdrawn.
+    return result.is === 'valid' ? result : context.cluster.evaluate({ ...scope, subjects: undefined }, revalidate);
+  },
 };
 
 /** Revalidates a change or an LLM's fix whose failure no pods show, so that only the alerts say whether it has ended. */
@@ -76,67 +76,52 @@ export const changeChecker: PreconditionChecker = {
 /** Revalidates the finding of a user's rule. It is in the cluster even if its runbook changes an AWS resource. */
 export const ruleChecker: PreconditionChecker = {
   handles: ({ cause }) => isRuleCause(cause),
-  check: async (precondition, context) =>
-    revalidateRule(
-      precondition,
-      await (isAwsResource(context.proposal.plan.target) ? collectPlanState(context) : context.readClusterState()),
-    ),
+  async check(precondition, context) {
+    const scope = await loadPlanScope(context);
+    return context.cluster.evaluate(scope, (cluster) => revalidateRule(precondition, cluster, scope.rules));
+  },
 };
-
-/** Collects the plan's namespace, or the whole cluster if it concerns several or its finding is cluster-scoped. */
-export async function collectPlanState({
-  ports,
-  proposal,
-  now,
-}: Pick<CheckContext, 'ports' | 'proposal' | 'now'>): Promise<ClusterStateRecord> {
-  const { plan } = proposal;
-  const source = requireCluster(proposal);
-  const { namespace } = plan.preconditions[0]?.object ?? plan.target;
-  const affected = plan.verification.type === 'kubernetes' ? (plan.verification.affected ?? []) : [];
-  const objects = [...listPlanObjects(plan), ...listRemovedPods(plan), ...affected];
-  const isLocal = namespace !== undefined && objects.every((object) => (object.namespace ?? namespace) === namespace);
-  const causes = plan.preconditions.map(({ cause }) => cause);
-  const rules = causes.some(isRuleCause) ? (await ports.settings.read(proposal.tenant, 'rules')).value.rules : [];
-  return collectClusterState({
-    rules: rules.filter((rule) => causes.includes(getRuleCause(rule))),
-    skipChangeHistory: true,
-    cluster: await openWithSources(ports, { ...proposal, cluster: source, session: proposal.id }),
-    source,
-    at: now,
-    scope: isLocal ? { namespace } : {},
-    // Pods are known to be stuck only next to their dependencies. Without those, they would seem to have recovered.
-    ...(causes.includes(podsStuck.id) && { mayFollow: isVisibleToProject(ports.store, proposal, source) }),
-    settings: (await ports.settings.read(proposal.tenant, 'diagnosis')).value,
-  });
-}
 
 /** Verifies that the findings are gone, that each object works and that no other workload in the namespace is degraded. */
 export const kubernetesVerifier: Verifier<KubernetesVerification> = {
-  async captureBaseline(spec, { proposal: { plan }, readClusterState }) {
-    const clusterState = createClusterState(await readClusterState());
-    const affected = (spec.affected ?? []).filter((object) => findObject(clusterState, object).is === 'found');
-    const health = plan.target.namespace === undefined ? undefined : getNamespaceHealth(clusterState, plan.target, {});
-    const neighbors = health?.is === 'found' ? health.health.neighbors : {};
-    for (const { name } of listRemovedPods(plan)) delete neighbors[`Pod/${name}`];
-    const subjects = listSubjects(plan, affected, clusterState)
-      .slice(0, maxSubjects)
-      .map((object) => captureSubject(plan, clusterState, object));
-    return { subjects, neighbors, usage: measureUsage(clusterState, plan.target) } as Json;
-  },
+  captureBaseline: async (spec, context) =>
+    context.cluster.evaluate(await loadPlanScope(context), (cluster) =>
+      capturePlanBaseline(spec, context.proposal.plan, cluster),
+    ),
 
   async check(_spec, context) {
-    const { subjects, neighbors, usage: before } = PlanBaseline.parse(context.baseline);
-    const record = await context.readClusterState();
-    const clusterState = createClusterState(record);
-    const checks: RecoveryCheck[] = [];
-    for (const subject of subjects) checks.push(await checkSubject(subject, { ...context, record, clusterState }));
-    const { target } = context.proposal.plan;
-    const result = combineChecks([...checks, checkNeighbors(clusterState, target, neighbors, context.startedAt)]);
-    return result.is === 'passed'
-      ? { ...result, usage: { before, after: measureUsage(clusterState, target) } }
-      : result;
+    const baseline = PlanBaseline.parse(context.baseline);
+    const scope = await loadPlanScope(context);
+    return context.cluster.evaluate(scope, (clusterState) =>
+      checkPlan(baseline, { ...context, clusterState, rules: scope.rules }),
+    );
   },
 };
+
+function capturePlanBaseline(spec: KubernetesVerification, plan: Plan, clusterState: ClusterState): Json {
+  const affected = (spec.affected ?? []).filter((object) => findObject(clusterState, object).is === 'found');
+  const health = plan.target.namespace === undefined ? undefined : getNamespaceHealth(clusterState, plan.target, {});
+  const neighbors = health?.is === 'found' ? health.health.neighbors : {};
+  for (const { name } of listRemovedPods(plan)) delete neighbors[`Pod/${name}`];
+  const subjects = listSubjects(plan, affected, clusterState)
+    .slice(0, maxSubjects)
+    .map((object) => captureSubject(plan, clusterState, object));
+  return { subjects, neighbors, usage: measureUsage(clusterState, plan.target) } as Json;
+}
+
+function checkPlan(
+  { subjects, neighbors, usage: before }: z.infer<typeof PlanBaseline>,
+  context: SubjectContext,
+): RecoveryCheck {
+  const { clusterState, startedAt, isInterim } = context;
+  const { target } = context.proposal.plan;
+  const result = combineChecks([
+    ...subjects.map((subject) => checkSubject(subject, context)),
+    checkNeighbors(clusterState, target, neighbors, startedAt),
+  ]);
+  if (result.is !== 'passed' || isInterim) return result;
+  return { ...result, usage: { before, after: measureUsage(clusterState, target) } };
+}
 
 function captureSubject(plan: Plan, clusterState: ClusterState, object: Target): Subject {
   const isCreated = plan.steps.some(({ type, ref }) => type === 'kubernetes.create' && isSameObject(ref, object));
@@ -146,25 +131,26 @@ function captureSubject(plan: Plan, clusterState: ClusterState, object: Target):
   return { object, baseline: typeof replicas === 'number' ? scaleBaseline(baseline, replicas) : baseline };
 }
 
-type SubjectContext = CheckContext & { record: ClusterStateRecord; clusterState: ClusterState; startedAt: Instant };
+type SubjectContext = RecoveryContext & { clusterState: ClusterState; rules: readonly UserRule[] };
 
-async function checkSubject({ object: target, baseline }: Subject, context: SubjectContext): Promise<RecoveryCheck> {
+function checkSubject({ object: target, baseline }: Subject, context: SubjectContext): RecoveryCheck {
   const { clusterState, startedAt, proposal } = context;
   const revalidation = proposal.plan.preconditions
     // That a change has been undone shows nothing: the affected objects and the symptoms do.
     .filter(({ object, cause }) => isSameObject(object, target) && cause !== suspectChange.id)
     .filter((precondition) => getOrigin(precondition) !== 'llm')
     .flatMap((precondition) => {
-      if (!isRuleCause(precondition.cause)) return revalidatePrecondition(precondition, context.record);
+      if (!isRuleCause(precondition.cause))
+        return revalidatePrecondition(precondition, clusterState, { skipOtherCauses: context.isInterim });
       // Earlier lines stay in a log after a fix, so only a new match counts.
-      const result = revalidateRule(precondition, context.record, startedAt);
+      const result = revalidateRule(precondition, clusterState, context.rules, startedAt);
       return result.is === 'gone' ? [] : result;
     })
     .concat(checkReverted(target, context), checkLlmFix(target, context))
     .find((result) => result.is !== 'gone' || result.state !== 'healthy');
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, target) };
   if (baseline !== undefined) return checkWorkload({ ...options, target, baseline, revalidation });
-  const lookup = await readObject(target, context);
+  const lookup = findObject(clusterState, target);
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
   if (lookup.is === 'absent') return { is: 'waiting', message: `${formatName(target)} does not exist` };
   return combineChecks([checkObject(lookup.object, options), toFindingCheck(revalidation)]);
@@ -175,7 +161,7 @@ function checkReverted(target: Target, { proposal: { plan }, clusterState }: Sub
   const restarted = listPlanObjects(plan).filter((object) => createsRevision(plan, object));
   if (!isRevertAction(plan.action.id) || !restarted.every((object) => isSameObject(object, target))) return [];
   const found = findObject(clusterState, target);
-  const [problem] = (found.is === 'found' && describeFailure(clusterState, found.object)?.view.problems) || [];
+  const [problem] = (found.is === 'found' && analyzeCandidate(clusterState, found.object, []).view?.problems) || [];
   return problem === undefined ? [] : [{ is: 'changed', message: problem.message }];
 }
 
@@ -190,19 +176,6 @@ function findObject(clusterState: ClusterState, target: Target): ReturnType<Clus
   const kind = Kind.safeParse(target.kind).data;
   if (kind === undefined) return getCustomWorkload(clusterState, target);
   return clusterState.get({ kind, namespace: target.namespace, name: target.name });
-}
-
-/** Falls back to the API for kinds that diagnosis does not collect. */
-async function readObject(
-  target: Target,
-  { clusterState, ports, proposal }: SubjectContext,
-): Promise<ReturnType<ClusterState['get']>> {
-  const collected = findObject(clusterState, target);
-  const kind = Kind.safeParse(target.kind).data;
-  if (collected.is !== 'unknown' || kind === undefined) return collected;
-  const cluster = await ports.clusters.open(requireCluster(proposal), 'reader', { session: proposal.id });
-  const object = await cluster.get({ kind, namespace: target.namespace, name: target.name });
-  return object === undefined ? { is: 'absent' } : { is: 'found', object };
 }
 
 function toFindingCheck(unresolved: RevalidationResult | undefined): RecoveryCheck {

@@ -44,6 +44,8 @@ export interface QueryCheck {
   status: SymptomStatus;
   /** Whether the monitoring system's own rule has ended, so that its notification need not be waited for. */
   isResolved: boolean;
+  /** How often the query has a new value, if it was run and its source aggregates by period. */
+  periodSeconds: number | undefined;
 }
 
 /** Runs the queries that showed an alert's violation at the diagnosis, and those that could not be run then. */
@@ -75,9 +77,10 @@ async function checkQuery(
   const { result, gap } = recorded.result ? recorded : ((await collectAlertQuery(context, record)) ?? {});
   const subject = `the query of the alert "${recorded.title}"`;
   const toFailure = (reason: string) => toOpen(`${subject} cannot be run (${reason})`);
+  let periodSeconds: number | undefined;
   const toCheck = (status: SymptomStatus | undefined) => {
     const isResolved = status?.is === 'ended' && result?.rule.origin === 'source' && !isChildAlarm(result, record);
-    return status && { alert: recorded.alert, status, isResolved };
+    return status && { alert: recorded.alert, status, isResolved, periodSeconds };
   };
   if (result === undefined) return toCheck(gap === undefined ? undefined : toFailure(gap));
   if (result.violation === undefined) return undefined;
@@ -93,6 +96,7 @@ async function checkQuery(
     const readings = await readAgain(context, record, result, timing.quietSeconds);
     const [reading] = readings;
     if (reading === undefined) return toCheck(toFailure(`${result.source} no longer has it`));
+    if (getDelay(result) > 0) periodSeconds = reading.stepSeconds;
     const status = assessReading(reading, result, { ...timing, subject, settledAt, now: context.at }) ?? unsettled;
     const isViolated = (reading.conditionTimes?.length ?? 0) > 0;
     if (isObjectStatus) return toCheck(isViolated && status.is !== 'ended' ? toOpen(status.message) : undefined);

@@ -18,7 +18,7 @@ import type { ClusterState } from '../../../model/types.ts';
 import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
 import { listPlanObjects } from '../kubernetes/subjects.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
-import { findView, type SymptomReader } from './evidence.ts';
+import type { SymptomReader } from './evidence.ts';
 import { fullVolumePercent, getMemoryLimit } from './growth.ts';
 import { findLogSymptoms, hasFailures, summarizeLogs } from './logs.ts';
 import { assessEndpoints, hasReadyPods } from './observe.ts';
@@ -41,72 +41,63 @@ export interface SymptomSubject {
   now: Instant;
   gapFactor: number;
 }
-type Located<T> = { cluster: ClusterState; item: T };
 
 /** Records what is wrong at the objects of a plan, at those that the alerts name, and at their callers. */
 export async function captureSymptoms(reader: SymptomReader, subject: SymptomSubject): Promise<SymptomRecord> {
   const { plan, alerts } = subject;
   const affected = plan.verification.type === 'kubernetes' ? (plan.verification.affected ?? []) : [];
-  const planned = await locate(reader, listPlanObjects(plan));
-  const alerted = await locate(
-    reader,
-    alerts.flatMap(({ resource }) => resource ?? []),
-  );
-  const named = [...planned, ...alerted];
-  const [own, reported] = [expand(planned, resolveWorkloads), expand(named, resolveWorkloads)];
-  const others = expand(await locate(reader, affected), resolveWorkloads);
-  const workloads = dedupe([...reported, ...others, ...expand(reported, listUpstreamCallers)]).slice(
-    0,
-    limits.workloads,
-  );
-  const logs = await Promise.all(workloads.map(({ item }) => captureLogs(reader, item, subject)));
-  const services = named.flatMap(({ cluster, item }) =>
-    resolveServices(cluster, item).map((service) => ({ cluster, item: toTarget(service) })),
-  );
+  const planned = selectResources(listPlanObjects(plan));
+  const named = dedupe([...planned, ...selectResources(alerts.flatMap(({ resource }) => resource ?? []))]);
+
+  async function expand<T>(resources: readonly Resource[], list: (cluster: ClusterState, item: Resource) => T[]) {
+    const groups = [...Map.groupBy(resources, ({ namespace }) => namespace)].map(([namespace, items]) =>
+      reader.evaluate(namespace, (cluster) => items.flatMap((item) => list(cluster, item))),
+    );
+    return (await Promise.all(groups)).flat();
+  }
+  const expandWorkloads = <T>(
+    resources: readonly Resource[],
+    list: (cluster: ClusterState, view: WorkloadView) => T[],
+  ) => expand(resources, (cluster, item) => resolveWorkloads(cluster, item).flatMap((view) => list(cluster, view)));
+
+  const reported = await expand(named, resolveWorkloads);
+  const others = await expand(selectResources(affected), resolveWorkloads);
+  const callers = await expandWorkloads(named, listUpstreamCallers);
+  const workloads = dedupe([...reported, ...others, ...callers]).slice(0, limits.workloads);
+  const logs = await Promise.all(workloads.map((view) => captureLogs(reader, view, subject)));
+  const services = (await expand(named, resolveServices)).map(toTarget);
   const symptoms: Symptom[] = [
-    ...dedupe(own).flatMap(({ cluster, item }) => findResourceSymptoms(cluster, item, subject)),
-    ...planned.flatMap(({ cluster, item }) => findFullVolume(cluster, item)),
+    ...(await expandWorkloads(planned, (cluster, view) => findResourceSymptoms(cluster, view, subject))),
+    ...(await expand(planned, findFullVolume)),
     ...logs.flatMap((log) => log.symptoms),
-    ...workloads.flatMap(({ cluster, item }) => findMetricSymptoms(cluster, item)),
-    ...dedupe([...named, ...services]).flatMap(({ cluster, item }) => findCheckSymptoms(cluster, item)),
-    ...services
-      .filter(({ cluster, item }) => assessEndpoints(item, cluster).is === 'unchanged')
-      .map(({ item }) => ({ type: 'no_endpoints', object: item }) as const),
+    ...(await expandWorkloads(workloads, findMetricSymptoms)),
+    ...(await expand(dedupe([...named, ...services]), findCheckSymptoms)),
+    ...(await expand(services, findMissingEndpoints)),
     ...reported
-      .filter(({ item }) => !hasReadyPods(item))
-      .map(({ item }) => ({ type: 'unready_pods', object: toTarget(item) }) as const),
+      .filter((view) => !hasReadyPods(view))
+      .map((view) => ({ type: 'unready_pods', object: toTarget(view) }) as const),
   ];
   const distinct = new Map(symptoms.map((symptom) => [JSON.stringify(symptom), symptom]));
   return {
     symptoms: [...distinct.values()].slice(0, limits.symptoms),
     watched: logs.map((log) => log.watched),
-    wasHealthy: isAlreadyHealthy(plan, planned),
+    wasHealthy: isAlreadyHealthy(plan, reported),
   };
 }
 
-async function locate(reader: SymptomReader, resources: readonly Resource[]): Promise<Located<Resource>[]> {
-  const byNamespace = Map.groupBy(
-    resources.filter((item) => !isAwsResource(item)),
-    ({ namespace }) => namespace,
-  );
-  byNamespace.delete(undefined);
-  const located: Located<Resource>[] = [];
-  for (const [namespace, items] of [...byNamespace].slice(0, limits.namespaces)) {
-    const cluster = await reader.readState(namespace);
-    located.push(...items.map((item) => ({ cluster, item })));
-  }
-  return dedupe(located).slice(0, limits.resources);
+/** Selects the namespaced objects that are within the limits. */
+function selectResources(resources: readonly Resource[]): Resource[] {
+  const namespaced = resources.filter((item) => item.namespace !== undefined && !isAwsResource(item));
+  const groups = [...Map.groupBy(namespaced, ({ namespace }) => namespace).values()];
+  return dedupe(groups.slice(0, limits.namespaces).flat()).slice(0, limits.resources);
 }
 
-const expand = <T>(
-  located: readonly Located<T>[],
-  list: (cluster: ClusterState, item: T) => WorkloadView[],
-): Located<WorkloadView>[] =>
-  dedupe(located.flatMap(({ cluster, item }) => list(cluster, item).map((view) => ({ cluster, item: view }))));
-
-const dedupe = <T extends Resource>(located: readonly Located<T>[]): Located<T>[] => [
-  ...new Map(located.map((entry) => [toTargetKey(entry.item), entry])).values(),
+const dedupe = <T extends Resource>(items: readonly T[]): T[] => [
+  ...new Map(items.map((item) => [toTargetKey(item), item])).values(),
 ];
+
+const findMissingEndpoints = (cluster: ClusterState, service: Resource): Symptom[] =>
+  assessEndpoints(service, cluster).is === 'unchanged' ? [{ type: 'no_endpoints', object: service }] : [];
 
 async function captureLogs(reader: SymptomReader, view: WorkloadView, { plan, since, now }: SymptomSubject) {
   const age = Math.max(0, Math.ceil(secondsBetween(since, now)));
@@ -180,7 +171,7 @@ function findMemoryGrowth(cluster: ClusterState, view: WorkloadView, plan: Plan)
 }
 
 const findFullVolume = (cluster: ClusterState, object: Resource): Symptom[] =>
-  object.kind === 'PersistentVolumeClaim' && (measureVolume(cluster, object) ?? 0) >= fullVolumePercent
+  object.kind === 'PersistentVolumeClaim' && (measureVolume(cluster, object)?.value ?? 0) >= fullVolumePercent
     ? [{ type: 'full_volume', object, samples: [] }]
     : [];
 
@@ -219,7 +210,7 @@ function getRecurrenceSeconds(view: WorkloadView, { plan, since, gapFactor }: Sy
 }
 
 /** Whether a plan is verified only by the health of workloads that are healthy already. */
-function isAlreadyHealthy(plan: Plan, planned: readonly Located<Resource>[]): boolean {
+function isAlreadyHealthy(plan: Plan, workloads: readonly WorkloadView[]): boolean {
   const hasOwnChecks = plan.verification.type === 'runbook' && plan.verification.checks.length > 0;
   if (plan.preconditions.some(isLlmFixOfHealthyPods)) return !hasOwnChecks;
   // A user's rule is itself the symptom.
@@ -227,8 +218,7 @@ function isAlreadyHealthy(plan: Plan, planned: readonly Located<Resource>[]): bo
   if (plan.verification.type !== 'kubernetes' || !hasFinding) return false;
   if (plan.preconditions.some(hasHealthyPods)) return true;
   return listPlanObjects(plan).every((object) => {
-    const cluster = planned.find(({ item }) => toTargetKey(item) === toTargetKey(object))?.cluster;
-    const view = cluster && findView(cluster, object);
+    const view = workloads.find((item) => toTargetKey(item) === toTargetKey(object));
     return view !== undefined && hasReadyPods(view) && view.problems.length === 0 && view.failedPods.length === 0;
   });
 }

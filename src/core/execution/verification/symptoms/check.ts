@@ -1,4 +1,5 @@
 import type { Alert } from '../../../../contracts/alerts/alert.ts';
+import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isAwsResource, isKubernetesResource } from '../../../../contracts/common/resource.ts';
 import { formatDuration, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../../contracts/config/settings.ts';
@@ -14,7 +15,7 @@ import { listExtraProbes } from '../probes.ts';
 import type { CheckContext } from '../verifier.ts';
 import { getStabilityWindow } from '../verify.ts';
 import { captureSymptoms } from './capture.ts';
-import { openSymptomReader } from './evidence.ts';
+import { createSymptomReader } from './evidence.ts';
 import { observeSymptoms, sampleUsage } from './observe.ts';
 import { type SymptomCheck, type SymptomStatus, toOpen } from './status.ts';
 
@@ -41,10 +42,10 @@ export async function recordSymptoms(context: CheckContext): Promise<SymptomReco
   const [since = createdAt] = records.map(({ alert, receivedAt }) => alert.startedAt ?? receivedAt).sort();
   const { gapFactor } = (await ports.settings.read(tenant, 'recovery')).value;
   // A runbook may be what repairs a cluster that cannot be reached.
-  const reader = await openSymptomReader(context).catch((error) => {
-    if (plan.verification.type === 'kubernetes') throw error;
+  return captureSymptoms(createSymptomReader(context), { plan, alerts, since, now, gapFactor }).catch((error) => {
+    if (plan.verification.type === 'kubernetes' || !(error instanceof MendgateError)) throw error;
+    return undefined;
   });
-  return reader ? captureSymptoms(reader, { plan, alerts, since, now, gapFactor }) : undefined;
 }
 
 /** An alert on a pod or a workload can resolve as soon as the pods are replaced, whether or not they work. */
@@ -112,7 +113,7 @@ async function checkRecorded(
 ): Promise<SymptomCheck> {
   if (recorded === undefined) return { record: undefined, statuses: [] };
   const { now } = context;
-  const reader = await openSymptomReader(context);
+  const reader = createSymptomReader(context);
   const record = { ...recorded, symptoms: await sampleUsage(reader, recorded.symptoms, { stableSince, now }) };
   const stableSeconds = secondsBetween(stableSince, now);
   if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) return { record, statuses: [], isPending: true };

@@ -27,11 +27,12 @@ export function getMemoryLimit(container: Container | undefined): number | undef
   return limit === undefined ? undefined : quantityToNumber(limit);
 }
 
-/** Adds a reading, and drops those from before the stable period. Times are epoch seconds. */
-export function addSample(samples: UsageSamples, since: number, now: number, value: number | undefined): UsageSamples {
-  const kept = samples.filter(([at]) => at >= since && at < now);
+/** Adds a reading if it is new, and drops those from before the stable period. Times are epoch seconds. */
+export function addSample(samples: UsageSamples, since: number, time: number, value: number | undefined): UsageSamples {
+  const kept = samples.filter(([at]) => at >= since);
   const thinned = kept.length < maxSamples ? kept : kept.filter((_, index) => index % 2 === 0);
-  return value === undefined ? thinned : [...thinned, [now, value]];
+  const isNew = value !== undefined && time >= since && kept.every(([at]) => at < time);
+  return isNew ? [...thinned, [time, value]] : kept;
 }
 
 /** Returns the growth per second over the last `seconds`, and whether the samples cover that time. */
@@ -78,7 +79,7 @@ export function assessMemory(symptom: SymptomOf<'memory'>, limit: number | undef
 export function assessVolume({ object, samples }: SymptomOf<'full_volume'>, timing: Timing): SymptomStatus {
   const name = formatResource(object);
   const [, percent] = samples.at(-1) ?? [];
-  if (percent === undefined) return toOpen(`the usage of ${name} is no longer reported`);
+  if (percent === undefined) return toOpen(`the usage of ${name} has not been reported since the fix`);
   if (percent >= fullVolumePercent) return toOpen(`${name} is still ${Math.round(percent)} % full`);
   // The drop from a resize or a cleanup would hide the growth after it.
   const drop = samples.findLastIndex(([, value], index) => value < (samples[index - 1]?.[1] ?? 0) - 5);

@@ -37,11 +37,14 @@ export async function sampleUsage(
   const sample = async (symptom: Symptom): Promise<Symptom> => {
     if (!('samples' in symptom)) return symptom;
     const { type, object, samples } = symptom;
-    const cluster = await reader.readState(object.namespace);
-    const view = findView(cluster, object);
-    const value =
-      type === 'memory' ? view && measureMemory(cluster, view, object.container) : measureVolume(cluster, object);
-    return { ...symptom, samples: addSample(samples, toMillis(stableSince) / 1000, toMillis(now) / 1000, value) };
+    const latest = await reader.evaluate(object.namespace, (cluster) => {
+      if (type !== 'memory') return measureVolume(cluster, object);
+      const view = findView(cluster, object);
+      return view && measureMemory(cluster, view, object.container);
+    });
+    // A source repeats its last value until it has a new one, which would look like level usage.
+    const { at = toMillis(now) / 1000, value } = latest ?? {};
+    return { ...symptom, samples: addSample(samples, toMillis(stableSince) / 1000, at, value) };
   };
   return Promise.all(symptoms.map(sample));
 }
@@ -62,7 +65,9 @@ export async function observeSymptoms(
     watched.map((workload) => observeLogs(reader, workload, relevant, timing, isMonitored)),
   );
   const others = await Promise.all(
-    relevant.map(async (symptom) => assess(symptom, await reader.readState(symptom.object.namespace), timing) ?? []),
+    relevant.map((symptom) =>
+      reader.evaluate(symptom.object.namespace, (cluster) => assess(symptom, cluster, timing) ?? []),
+    ),
   );
   return [...logs.flat(), ...others.flat()];
 }
@@ -116,7 +121,7 @@ async function observeLogs(
   const requests = own.find((symptom) => symptom.type === 'failed_requests');
   const quietSeconds = errors.map((error) => Math.min(stableSeconds, getQuietSeconds(error, gapFactor)));
   const sinceSeconds = Math.ceil(Math.max(1, Math.min(stableSeconds / 2, maxLogSeconds), ...quietSeconds));
-  const view = findView(await reader.readState(workload.object.namespace), workload.object);
+  const view = await reader.evaluate(workload.object.namespace, (cluster) => findView(cluster, workload.object));
   const log = view === undefined ? { reason: 'it has no pods' } : await reader.readLogs(view, { sinceSeconds });
   const known = errors.map(({ template }) => template);
   const found = [

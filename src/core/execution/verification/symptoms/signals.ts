@@ -70,10 +70,16 @@ export function assessCheck({ object, check }: SymptomOf<'failing_check'>, clust
   return results.every(({ ok }) => ok) ? ended : { is: 'unchanged', message: `${name} still fails` };
 }
 
-const getHighest = (values: readonly (number | undefined)[]): number | undefined => {
-  const known = values.filter((value) => value !== undefined);
-  return known.length === 0 ? undefined : Math.max(...known);
-};
+/** A measured usage. `at` is in epoch seconds, and is absent for a value of the present. */
+interface UsageReading {
+  at?: number | undefined;
+  value: number | undefined;
+}
+
+const toReading = (metric: Metric): UsageReading => ({ at: metric.samples.at(-1)?.[0], value: getLatest(metric) });
+
+const getHighest = (readings: readonly UsageReading[]): UsageReading | undefined =>
+  readings.filter(({ value }) => value !== undefined).sort((a, b) => (b.value ?? 0) - (a.value ?? 0))[0];
 
 /** Returns the highest memory usage of a container among a workload's pods, from metrics-server or a metrics source. */
 export const measureMemory = (cluster: ClusterState, view: WorkloadView, container: string | undefined) =>
@@ -81,19 +87,19 @@ export const measureMemory = (cluster: ClusterState, view: WorkloadView, contain
     view.pods.flatMap((pod) =>
       pod.spec.containers
         .filter(({ name }) => name === (container ?? name))
-        .map((spec) => getContainerUsage(cluster, pod, spec)?.memoryBytes),
+        .map((spec) => ({ value: getContainerUsage(cluster, pod, spec)?.memoryBytes })),
     ),
   ) ??
   getHighest(
     listLiveMetrics(cluster, view, 'memory_bytes')
       .filter(({ labels }) => container === undefined || (labels.container ?? container) === container)
-      .map(getLatest),
+      .map(toReading),
   );
 
 /** Returns how full a PersistentVolumeClaim is, in percent of its bytes or inodes. */
-export const measureVolume = (cluster: ClusterState, { namespace, name }: Resource): number | undefined =>
+export const measureVolume = (cluster: ClusterState, { namespace, name }: Resource): UsageReading | undefined =>
   getHighest(
     getPvcMetrics(cluster, namespace, name)
       .filter((metric) => metric.name === 'volume_used_percent' || metric.name === 'volume_inodes_used_percent')
-      .map(getLatest),
+      .map(toReading),
   );

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import type { Proposal } from '../../../../../src/contracts/remediation/remediation.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
-import { revalidatePrecondition } from '../../../../../src/core/diagnosis/revalidate.ts';
-import { collectPlanState } from '../../../../../src/core/execution/verification/kubernetes/verifier.ts';
+import { checkPrecondition, createCheckContext } from '../../../../../src/core/execution/verification/registry.ts';
+import type { CheckContext } from '../../../../../src/core/execution/verification/verifier.ts';
 import { analyzeRecord, selectFindings } from '../../../../../src/core/targets/findings.ts';
 import { loadConfig } from '../../../../../src/runtime/local/offline-diagnosis.ts';
 import { type Repeated, timedLog } from '../../../../support/builders/logs.ts';
@@ -305,10 +306,12 @@ test('a restart is still valid before it runs if the evidence for it is in anoth
     evidence: { open: async () => [] },
     settings: { read: async () => ({ value: loadConfig(undefined).diagnosis }) },
   };
-  const context = { ports, proposal: { id: 'p1', tenant: 'default', cluster: 'test', plan }, now: collectedAt };
-  const record = await collectPlanState(context as unknown as Parameters<typeof collectPlanState>[0]);
+  const proposal = { id: 'p1', tenant: 'default', cluster: 'test', plan } as Proposal;
+  const context = createCheckContext(ports as unknown as CheckContext['ports'], proposal, collectedAt);
   expect(plan?.target.name).toBe('billing');
-  expect(plan?.preconditions.map((item) => revalidatePrecondition(item, record))).toEqual([{ is: 'valid' }]);
+  expect(await Promise.all(proposal.plan.preconditions.map((item) => checkPrecondition(item, context)))).toEqual([
+    { is: 'valid' },
+  ]);
 });
 
 describe('an alert on the front', () => {

@@ -17,6 +17,7 @@ import { loadConfig } from '../../../../../src/runtime/local/offline-diagnosis.t
 import { incidentsFolder } from '../../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../../tools/incidents/replay.ts';
 import { collectedAt } from '../../../../support/builders/objects.ts';
+import { revalidateBothWays } from '../../../../support/builders/revalidation.ts';
 import { type ClusterContents, createFakeCluster } from '../../diagnosis/scenarios/fake-cluster.ts';
 import type { Fixture } from '../../diagnosis/scenarios/fixtures.ts';
 
@@ -107,5 +108,20 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;
   }
-  return { causes: diagnosis.findings.map(({ cause }) => cause.id), facts: analyses[0]?.facts, suggestions, plan };
+  const revalidate = () =>
+    cluster &&
+    analyses[0] &&
+    revalidateBothWays(analyses[0], {
+      record,
+      cluster,
+      namespace: scope.namespace,
+      affected: diagnosis.findings[0]?.affected,
+    });
+  return {
+    causes: diagnosis.findings.map(({ cause }) => cause.id),
+    facts: analyses[0]?.facts,
+    suggestions,
+    plan,
+    revalidate,
+  };
 }

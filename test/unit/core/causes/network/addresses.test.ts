@@ -218,8 +218,10 @@ describe(serviceMissing.id, () => {
       }),
     );
     if (precondition === undefined) throw new Error('expected a finding');
-    expect(revalidatePrecondition(precondition, record)).toEqual({ is: 'valid' });
-    expect(revalidatePrecondition(precondition, cluster([...app('cart'), ...web, service('cart')])).is).toBe('gone');
+    expect(revalidatePrecondition(precondition, createClusterState(record))).toEqual({ is: 'valid' });
+    expect(
+      revalidatePrecondition(precondition, createClusterState(cluster([...app('cart'), ...web, service('cart')]))).is,
+    ).toBe('gone');
   });
 });
 

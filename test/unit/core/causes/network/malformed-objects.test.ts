@@ -86,9 +86,12 @@ test('malformed network objects produce a valid diagnosis whose findings revalid
         expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
         planFollowUpQueries(createClusterState(record), {});
         for (const { analyzer, version, object: target, cause, facts } of analyses)
-          expect(revalidatePrecondition({ analyzer, version, object: target, cause: cause.id, facts }, record)).toEqual(
-            { is: 'valid' },
-          );
+          expect(
+            revalidatePrecondition(
+              { analyzer, version, object: target, cause: cause.id, facts },
+              createClusterState(record),
+            ),
+          ).toEqual({ is: 'valid' });
       },
     ),
     { numRuns: 60 },

@@ -11,7 +11,7 @@ import { guardrails } from '../../../../support/builders/actions.ts';
 import { at, buildTarget, record, type Shop, shop } from './fixtures.ts';
 
 const readerOf = (state: Partial<Shop>, seconds: number): SymptomReader => ({
-  readState: async () => createClusterState(record(shop(state), seconds)),
+  evaluate: async (_, check) => check(createClusterState(record(shop(state), seconds))),
   readLogs: async () => ({ reason: 'forbidden' }),
 });
 
@@ -31,7 +31,7 @@ async function capture(before: Before): Promise<SymptomRecord> {
   const built = buildPlan({
     analysis: { ...analysis, failureStats: { restarts: 0, longestGapSeconds } },
     action: { id, params, source: 'human', risk: 'low' },
-    cluster: await reader.readState('shop'),
+    cluster: await reader.evaluate('shop', (cluster) => cluster),
     guardrails,
     demo: false,
     chosenBy: 'submitter',

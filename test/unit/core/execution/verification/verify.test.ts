@@ -3,11 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { RecoverySettings } from '../../../../../src/contracts/config/settings.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { Verification } from '../../../../../src/contracts/remediation/remediation.ts';
-import {
-  getCheckInterval,
-  getStabilityWindow,
-  updateVerification,
-} from '../../../../../src/core/execution/verification/verify.ts';
+import { getMinInterval } from '../../../../../src/core/execution/verification/schedule.ts';
+import { getStabilityWindow, updateVerification } from '../../../../../src/core/execution/verification/verify.ts';
 import {
   at,
   buildBaseline,
@@ -412,7 +409,7 @@ describe('stability window and check interval', () => {
   ])('%s', (_, changed, gap, window, interval) => {
     const custom = { ...settings, ...changed };
     expect(getStabilityWindow(custom, gap)).toBe(window);
-    expect(getCheckInterval(custom, buildVerification(gap), ranAt)).toBe(interval);
+    expect(getMinInterval(custom, buildVerification(gap), ranAt)).toBe(interval);
   });
 
   test('the interval is an integer, at least the configured value, and allows at most 200 checks', () => {
@@ -427,7 +424,7 @@ describe('stability window and check interval', () => {
         fc.double({ min: 0, max: 1e12, noNaN: true }),
         (custom, gap) => {
           const window = getStabilityWindow(RecoverySettings.parse(custom), gap);
-          const interval = getCheckInterval(custom, buildVerification(gap), ranAt);
+          const interval = getMinInterval(custom, buildVerification(gap), ranAt);
           expect(window).toBeGreaterThanOrEqual(custom.stabilityWindowSeconds);
           expect(window).toBeLessThanOrEqual(Math.max(custom.stabilityWindowSeconds, 3600));
           expect(Number.isInteger(interval)).toBe(true);

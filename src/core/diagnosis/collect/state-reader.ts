@@ -1,0 +1,144 @@
+import pLimit from 'p-limit';
+import type { Change } from '../../../contracts/changes/change.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
+import {
+  type ClusterStateRecord,
+  type EvidenceQuery,
+  formatQuery,
+  type RecordedQuery,
+} from '../../../contracts/diagnosis/cluster-state.ts';
+import { kinds } from '../../../contracts/kubernetes/core.ts';
+import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
+import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import type { ClusterState, LogQuery } from '../../model/types.ts';
+import type { Cluster, LogPeriod } from '../../ports.ts';
+import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
+import { listUnreadLogs } from '../stored-logs/requests.ts';
+import { mergeChanges } from './changes.ts';
+import { type CheckScope, trackLookups } from './lookups.ts';
+import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
+
+/** What may be read for a check. */
+export interface ReadScope extends CheckScope {
+  /** Whether another namespace may be read too. Without it, none is. */
+  mayFollow?: ((namespace: string) => boolean | Promise<boolean>) | undefined;
+  /** Lists queries to run even if they are outside the scope. */
+  listQueries?(cluster: ClusterState): EvidenceQuery[];
+}
+
+/** Reads of a cluster only what checks look up, and each of those once. All results are redacted. */
+export interface StateReader {
+  /**
+   * Runs a pure function on the cluster state, reads what it looked up in vain, and repeats that until nothing is
+   * missing. So a check needs no list of its evidence, which could be incomplete. A failed read is `unknown`.
+   *
+   * @returns The result of the last run.
+   * @throws MendgateError if the cluster cannot be opened, and whatever the last run throws.
+   */
+  evaluate<T>(scope: ReadScope, check: (cluster: ClusterState) => T): Promise<T>;
+  /** Reads a period of the logs of pods that a check has found. They are not added to the state. */
+  readLogs(queries: readonly LogQuery[], period: LogPeriod): Promise<RecordedQuery[]>;
+  /** Returns everything that checks have read. */
+  getRecord(): ClusterStateRecord;
+}
+
+interface ReaderOptions {
+  source: string;
+  at: Instant;
+  /** Called once, before the first read. */
+  open(): Promise<{ cluster: Cluster; settings: DiagnosisSettings } & Pick<QueryContext, 'signalOptions'>>;
+}
+
+/** The redactor recognizes a secret in a message or a log only after it has seen the objects that hold it. */
+const kindsWithSecrets = ['Pod', 'ConfigMap'] as const;
+
+/** Bounds the work if a configuration names very many namespaces. */
+const maxOtherQueries = 300;
+
+/** Creates a reader for one moment. Later checks need a new one. */
+export function createStateReader({ source, at, open }: ReaderOptions): StateReader {
+  let record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source, at, reads: [] };
+  const changes: Change[] = [];
+  const requested = new Set<string>();
+  const counts = { logs: 0, others: 0 };
+  let opened: ReturnType<typeof openContext> | undefined;
+  const getContext = () => (opened ??= openContext());
+  const getRecord = () => ({ ...record, reads: mergeChanges(record.reads, changes, undefined) });
+
+  async function openContext() {
+    const context = await open();
+    const redactor = createEvidenceRedactor(await context.cluster.getRedactionKey?.());
+    return { ...context, at, redactor, onChange: (change: Change) => void changes.push(change) };
+  }
+
+  async function read(queries: readonly EvidenceQuery[], { namespace }: ReadScope): Promise<void> {
+    const context = await getContext();
+    const { cluster, settings, redactor } = context;
+    for (const query of queries) requested.add(formatQuery(query));
+    const affordable = queries.filter(({ verb }) =>
+      verb === 'logs' ? counts.logs++ < settings.maxFollowUpQueries : counts.others++ < maxOtherQueries,
+    );
+    const options = cluster.hasLocalLogs ? {} : { resolveEquivalent: createLogQueryResolver(record.reads) };
+    const added = await runQueries(context, affordable, options);
+    // An earlier result can repeat a secret that has only now been seen.
+    const earlier = record.reads.map(({ query, result }) => ({ query, result: redactor.repeats(result) }));
+    record = { ...record, reads: [...earlier, ...added] };
+    const lacksLog = added.some(({ query, result }) => query.verb === 'logs' && result.is !== 'text');
+    if (!lacksLog || !hasLogStore(cluster.evidenceSources)) return;
+    const unread = listUnreadLogs(createClusterState(record), namespace === undefined ? {} : { namespace });
+    record = await addStoredLogs(context, record, unread);
+  }
+
+  /** Lists come first, because they often show that no log or metric is needed. */
+  function selectNext(wanted: readonly EvidenceQuery[], { namespace }: ReadScope): EvidenceQuery[] {
+    const secrets = wanted.flatMap((query) =>
+      kindsWithSecrets.map(
+        (kind): EvidenceQuery => ({ verb: 'list', kind, namespace: namespace && (query.namespace ?? namespace) }),
+      ),
+    );
+    const unique = new Map([...secrets, ...wanted].map((query) => [formatQuery(query), query]));
+    const missing = [...unique].flatMap(([key, query]) => (requested.has(key) ? [] : query));
+    const lists = missing.filter(({ verb }) => verb === 'list');
+    return lists.length > 0 ? lists : missing;
+  }
+
+  async function evaluate<T>(scope: ReadScope, check: (cluster: ClusterState) => T): Promise<T> {
+    for (;;) {
+      const lookups = new Map<string, EvidenceQuery>();
+      const state = trackLookups(createClusterState(getRecord()), scope, (query) =>
+        lookups.set(formatQuery(query), query),
+      );
+      const declared = scope.listQueries?.(state) ?? [];
+      // A check may throw because its evidence has not been read yet.
+      const [outcome] = await Promise.allSettled([(async () => check(state))()]);
+      const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope)));
+      const next = selectNext([...declared, ...allowed.flatMap((query) => query ?? [])], scope);
+      if (next.length > 0) await read(next, scope);
+      else if (outcome.status === 'rejected') throw outcome.reason;
+      else return outcome.value;
+    }
+  }
+
+  // Checks take turns, so that none takes a read that is under way for one that has failed.
+  const inTurn = pLimit(1);
+  return {
+    evaluate: (scope, check) => inTurn(() => evaluate(scope, check)),
+    async readLogs(queries, logPeriod) {
+      const logs = queries.map((query) => ({ verb: 'logs', ...query }) as const);
+      return runQueries({ ...(await getContext()), logPeriod }, logs, {});
+    },
+    getRecord,
+  };
+}
+
+/** Returns the query that serves a lookup, or undefined if that is outside the scope. */
+async function limitToScope(query: EvidenceQuery, scope: ReadScope): Promise<EvidenceQuery | undefined> {
+  // A source's changes are slow to read, and rate-limited on AWS.
+  if (query.verb === 'signals' && query.of === 'changes') return undefined;
+  if (query.verb === 'logs') return query;
+  if (scope.namespace === undefined || (query.verb === 'list' && !kinds[query.kind].namespaced))
+    return { ...query, namespace: undefined };
+  const { namespace } = query;
+  return namespace === scope.namespace || (namespace && (await scope.mayFollow?.(namespace))) ? query : undefined;
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { Resource } from '../../../src/contracts/common/resource.ts';
+import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
+import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
+import { isWorkloadKind } from '../../../src/core/model/workloads/kinds.ts';
+import { analyzeRecord, selectFindings } from '../../../src/core/targets/findings.ts';
+import { collectionSettings, incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
+import { loadIncident } from '../../../tools/incidents/replay.ts';
+import { revalidateBothWays } from '../../support/builders/revalidation.ts';
+
+/** Collects everything in the namespace of a recorded incident's first finding, for the narrower reads to be compared with. */
+async function replay(name: string) {
+  const { cluster, incident } = loadIncident(incidentsFolder, name);
+  const options = { cluster, source: name, at: incident.evidence.at, settings: collectionSettings };
+  const namespace = analyzeRecord(await collectClusterState({ ...options, scope: {} })).analyses[0]?.object.namespace;
+  const collect = (alerting?: Resource[]) =>
+    collectClusterState({ ...options, scope: namespace === undefined ? {} : { namespace }, alerting });
+  return { cluster, namespace, collect, state: analyzeRecord(await collect()) };
+}
+
+const explain = (record: ClusterStateRecord, resource: Resource) =>
+  selectFindings(analyzeRecord(record), [resource], () => []).diagnosis.findings.map(
+    ({ cause, object }) => `${cause.id} ${object.name}`,
+  );
+
+test.for(listRecordedIncidents())('%s has the same findings if only the needed evidence is read', async (name) => {
+  const { cluster, namespace, collect, state } = await replay(name);
+  for (const [index, analysis] of state.analyses.entries()) {
+    const { affected = [] } = state.diagnosis.findings[index] ?? {};
+    const { onDemand, collected } = await revalidateBothWays(analysis, {
+      record: state.record,
+      cluster,
+      namespace,
+      affected,
+    });
+    expect(onDemand, analysis.cause.id).toEqual(collected);
+
+    const alerting = affected.findLast(({ kind }) => isWorkloadKind(kind)) ?? analysis.object;
+    expect(explain(await collect([alerting]), alerting)).toEqual(explain(state.record, alerting));
+  }
+});
