@@ -15,7 +15,7 @@ async function replay(name: string) {
   const namespace = analyzeRecord(await collectClusterState({ ...options, scope: {} })).analyses[0]?.object.namespace;
   const collect = (alerting?: Resource[]) =>
     collectClusterState({ ...options, scope: namespace === undefined ? {} : { namespace }, alerting });
-  return { cluster, namespace, collect, state: analyzeRecord(await collect()) };
+  return { cluster, collect, state: analyzeRecord(await collect()) };
 }
 
 const explain = (record: ClusterStateRecord, resource: Resource) =>
@@ -24,15 +24,10 @@ const explain = (record: ClusterStateRecord, resource: Resource) =>
   );
 
 test.for(listRecordedIncidents())('%s has the same findings if only the needed evidence is read', async (name) => {
-  const { cluster, namespace, collect, state } = await replay(name);
+  const { cluster, collect, state } = await replay(name);
   for (const [index, analysis] of state.analyses.entries()) {
     const { affected = [] } = state.diagnosis.findings[index] ?? {};
-    const { onDemand, collected } = await revalidateBothWays(analysis, {
-      record: state.record,
-      cluster,
-      namespace,
-      affected,
-    });
+    const { onDemand, collected } = await revalidateBothWays(analysis, { cluster, at: state.record.at, affected });
     expect(onDemand, analysis.cause.id).toEqual(collected);
 
     const alerting = affected.findLast(({ kind }) => isWorkloadKind(kind)) ?? analysis.object;

@@ -8,7 +8,7 @@ import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, listHealthyPods } from '../../model/workloads/workload-view.ts';
 import { findCandidates } from '../candidates.ts';
 import { findSubject } from '../revalidate.ts';
-import { hasKnownLinks, listRelatedWorkloads } from './related-workloads.ts';
+import { listRelatedWorkloads } from './related-workloads.ts';
 
 /** The part of a cluster that a check is about. */
 export interface CheckScope {
@@ -17,6 +17,13 @@ export interface CheckScope {
   /** Limits logs to these objects and their related workloads. Without it, any workload's may be read. */
   subjects?: readonly Target[] | undefined;
 }
+
+/**
+ * Returns the `subjects` for checking findings. The evidence for a finding on another kind than a workload can be in any
+ * log, such as that of an ingress controller.
+ */
+export const selectSubjects = (found: readonly Target[], others: readonly Target[]): CheckScope['subjects'] =>
+  found.every(({ kind }) => isWorkloadKind(kind)) ? [...found, ...others] : undefined;
 
 /** Replicas usually fail in the same way. */
 const maxPodsPerGroup = 3;
@@ -84,7 +91,7 @@ const findSubjects = (cluster: ClusterState, { subjects = [] }: CheckScope): Kub
 
 const listWorkloads = memoizeByState((cluster, scope: CheckScope): KubeObject[] => {
   const { namespace, subjects } = scope;
-  return subjects?.every(hasKnownLinks)
+  return subjects
     ? listRelatedWorkloads(cluster, findSubjects(cluster, scope))
     : findCandidates(cluster, namespace === undefined ? {} : { namespace }, []).candidates;
 });

@@ -47,7 +47,12 @@ interface ReaderOptions {
   source: string;
   at: Instant;
   /** Called once, before the first read. */
-  open(): Promise<{ cluster: Cluster; settings: DiagnosisSettings } & Pick<QueryContext, 'signalOptions'>>;
+  open(): Promise<
+    { cluster: QueryContext['cluster'] & Pick<Cluster, 'evidenceSources'>; settings: DiagnosisSettings } & Pick<
+      QueryContext,
+      'signalOptions'
+    >
+  >;
 }
 
 /** The redactor recognizes a secret in a message or a log only after it has seen the objects that hold it. */

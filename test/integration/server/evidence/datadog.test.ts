@@ -1,12 +1,15 @@
 // Every pod is ready and the cluster has no metrics of its own, so only Datadog can explain the alert.
+
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds, toMillis } from '../../../../src/contracts/common/time.ts';
+import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
+import { createCheckContext } from '../../../../src/core/execution/verification/registry.ts';
 import type { Ports } from '../../../../src/core/ports.ts';
 import { credential, type Organization, startFakeDatadog } from '../../../support/fakes/fake-datadog.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { administer } from '../../../support/server/tenancy.ts';
-import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 const latencyQuery = 'p90:trace.http.request{env:live} by {service}';
 
@@ -83,4 +86,30 @@ test('a revoked key is an evidence gap with its remedy, and the workload does no
   const { details } = await investigate('revoked-api-key:revoked-application-key');
   expect(details.incident).toMatchObject({ status: 'escalated', diagnosis: { healthy: false } });
   expect(JSON.stringify(details.incident.diagnosis?.evidenceGaps)).toContain('timeseries_query');
+});
+
+test('recovery checks read the metrics once per period, and never use those from before the fix', async () => {
+  const server = await startTestServer();
+  const { url, requests } = await startFakeDatadog(buildOrganization(server.now()));
+  const config = { type: 'datadog', site: 'datadoghq.eu', env: 'live', url };
+  await administer(server, 'PUT', '/evidence-sources/datadog', { config, credential });
+  async function isSent(second: number, fixedAt: number) {
+    const before = requests.length;
+    const proposal = { id: 'p1', tenant, cluster: 'demo', plan } as unknown as Proposal;
+    const { cluster } = createCheckContext(
+      server.ports,
+      proposal,
+      addSeconds(server.now(), second),
+      addSeconds(server.now(), fixedAt),
+    );
+    expect(await cluster.evaluate({ namespace: 'shop' }, (state) => state.signals('metrics', 'shop').is)).toBe('found');
+    return requests.length > before;
+  }
+  const plan = { target: { namespace: 'shop' }, preconditions: [], steps: [], verification: {} };
+  expect([await isSent(0, 0), await isSent(59, 0), await isSent(60, 0), await isSent(70, 65)]).toEqual([
+    true,
+    false,
+    true,
+    true,
+  ]);
 });

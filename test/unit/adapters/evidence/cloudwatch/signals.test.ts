@@ -219,3 +219,12 @@ describe('a metric query', () => {
     await expect(run('(')).rejects.toMatchObject({ code: 'InvalidInput', message: expect.stringContaining('syntax') });
   });
 });
+
+test('a recovery check searches only the pods of its namespace', async () => {
+  const { requests } = await startFakeCloudWatch(defaultHandler);
+  await createCloudWatchClient().read('metrics', { ...signalsQuery, namespace: 'shop', omitNodes: true });
+  const searches = JSON.stringify(requests.map(({ body }) => body))
+    .split('SEARCH(')
+    .slice(1);
+  expect(searches).toEqual(Array(5).fill(expect.stringMatching(/Namespace=\\+"shop/)));
+});

@@ -111,12 +111,7 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
   const revalidate = () =>
     cluster &&
     analyses[0] &&
-    revalidateBothWays(analyses[0], {
-      record,
-      cluster,
-      namespace: scope.namespace,
-      affected: diagnosis.findings[0]?.affected,
-    });
+    revalidateBothWays(analyses[0], { cluster, at: record.at, affected: diagnosis.findings[0]?.affected });
   return {
     causes: diagnosis.findings.map(({ cause }) => cause.id),
     facts: analyses[0]?.facts,

@@ -39,7 +39,7 @@ const requestedLogs = (objects: KubeObject[], scope: Parameters<typeof planFollo
   planFollowUpQueries(
     createClusterState(clusterRecord(objects, { allNamespaces: scope.namespace === undefined })),
     scope,
-    hasLocalLogs,
+    { hasLocalLogs },
   ).flatMap((query) => (query.verb === 'logs' ? [`${query.pod}${query.previous ? ' previous' : ''}`] : []));
 
 const all = [...healthyWorkload('cart'), crash, ...healthyWorkload('mail')];

@@ -23,6 +23,14 @@ describe('memory', () => {
   const assess = (seconds: number, changes: Partial<Parameters<typeof assessMemory>[0]> = {}, limit = 128) =>
     assessMemory({ ...kill, ...changes }, limit * mebibyte, getTiming(seconds));
 
+  test('is not level only because a source repeats its last data point', () => {
+    const samples = [-10, 290, 290, 290].reduce(
+      (all: UsageSamples, time) => addSample(all, 0, time, 70 * mebibyte),
+      [],
+    );
+    expect(assess(400, { samples }).is).toBe('open');
+  });
+
   test('without samples, has not recovered before a steady leak reaches the new limit', () => {
     const leak = fc.record({
       basePercent: fc.integer({ min: 0, max: 94 }),
