@@ -1,12 +1,11 @@
-// Usage: node tools/summarize-tests.ts FILE...
-// Summarizes Vitest JSON reports. Exits with code 1 if a test failed, a report is missing or no tests ran.
-import { readFileSync } from 'node:fs';
-import { relative } from 'node:path';
+// Usage: node tools/summarize-tests.ts DIR
+// Summarizes a run of .ci/run, and exits with code 1 if anything failed. DIR has the file `stages`, with lines of
+// "NAME EXIT_CODE SECONDS", and a Vitest report NAME.json for each stage that ran tests.
+import { existsSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 
 interface Report {
   readonly numPassedTests: number;
-  readonly numFailedTests: number;
-  readonly numPendingTests: number;
   readonly testResults: readonly File[];
 }
 interface File {
@@ -23,47 +22,45 @@ interface Test {
   readonly failureMessages?: readonly string[] | null;
 }
 
-/** Combined results of several test suites. */
+/** The results of one stage. */
 export interface TestSummary {
   readonly passed: number;
-  readonly failed: number;
-  readonly skipped: number;
   /** One line per failure, with its error message. */
   readonly failures: readonly string[];
   /** One line per test that passed only on retry. */
   readonly flaky: readonly string[];
 }
 
+/** A finished stage. */
+interface Stage {
+  readonly name: string;
+  readonly code: number;
+  /** Vitest's JSON report, if the stage wrote one. */
+  readonly report?: string | undefined;
+}
+
 /**
- * Combines JSON reports. A missing, invalid or empty report counts as one failure, as does a file that failed to load
- * or in a hook.
+ * Counts the tests of a stage. Each of these is one failure: an invalid or empty report, a file that failed to load or
+ * in a hook, and an exit code that no other failure explains.
  */
-export function summarizeReports(reports: readonly (string | undefined)[]): TestSummary {
-  const summary = { passed: 0, failed: 0, skipped: 0, failures: [] as string[], flaky: [] as string[] };
-  for (const text of reports) {
-    const report = parseReport(text);
-    if (report === undefined || report.numPassedTests + report.numFailedTests === 0) {
-      summary.failed++;
-      summary.failures.push('a suite produced no results; check its output');
-      continue;
+export function summarizeStage({ name, code, report: text }: Stage): TestSummary {
+  const report = parseReport(text);
+  const summary = { passed: report?.numPassedTests ?? 0, failures: [] as string[], flaky: [] as string[] };
+  for (const file of report?.testResults ?? []) {
+    const path = relative(process.cwd(), file.name);
+    if (file.status === 'failed' && !file.assertionResults.some(({ status }) => status === 'failed')) {
+      summary.failures.push(`${path}: ${summarizeError(file.message || 'a hook failed')}`);
     }
-    summary.passed += report.numPassedTests;
-    summary.skipped += report.numPendingTests;
-    summary.failed += report.numFailedTests;
-    for (const file of report.testResults) {
-      const path = relative(process.cwd(), file.name);
-      if (file.status === 'failed' && !file.assertionResults.some(({ status }) => status === 'failed')) {
-        summary.failed++;
-        summary.failures.push(`${path}: ${summarizeError(file.message || 'a hook failed')}`);
-      }
-      for (const { fullName, status, failureMessages } of file.assertionResults) {
-        const reason = failureMessages?.[0];
-        if (status === 'failed') summary.failures.push(`${path} > ${fullName}: ${summarizeError(reason)}`);
-        if (status === 'passed' && reason !== undefined)
-          summary.flaky.push(`${path} > ${fullName}: ${summarizeError(reason)}`);
-      }
+    for (const { fullName, status, failureMessages } of file.assertionResults) {
+      const reason = failureMessages?.[0];
+      if (status === 'failed') summary.failures.push(`${path} > ${fullName}: ${summarizeError(reason)}`);
+      if (status === 'passed' && reason !== undefined)
+        summary.flaky.push(`${path} > ${fullName}: ${summarizeError(reason)}`);
     }
   }
+  if (summary.failures.length > 0) return summary;
+  if (code !== 0) summary.failures.push(`stage ${name} exited with code ${code}`);
+  else if (text !== undefined && summary.passed === 0) summary.failures.push(`stage ${name} ran no tests`);
   return summary;
 }
 
@@ -80,20 +77,21 @@ function parseReport(text: string | undefined): Report | undefined {
   }
 }
 
-function readReport(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    console.error(`no report at ${path}`);
-    return undefined;
-  }
-}
-
 if (import.meta.main) {
-  const { passed, failed, skipped, failures, flaky } = summarizeReports(process.argv.slice(2).map(readReport));
-  for (const line of flaky) console.log(`flaky (passed on retry): ${line}`);
+  const directory = process.argv[2] ?? '.';
+  const summaries: TestSummary[] = [];
+  for (const line of readFileSync(join(directory, 'stages'), 'utf8').trim().split('\n')) {
+    const [name = '', code, seconds = ''] = line.split(' ');
+    const path = join(directory, `${name}.json`);
+    const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+    const summary = summarizeStage({ name, code: Number(code), report });
+    const tests = report === undefined ? '' : `  tests: ${summary.passed}`;
+    console.log(`${name.padEnd(18)}${seconds.padStart(5)} s${summary.failures.length > 0 ? '  FAILED' : tests}`);
+    summaries.push(summary);
+  }
+  const failures = summaries.flatMap((summary) => summary.failures);
+  for (const line of summaries.flatMap(({ flaky }) => flaky)) console.log(`flaky (passed on retry): ${line}`);
   for (const line of failures) console.log(`failed: ${line}`);
-  if (skipped > 0) console.log(`${skipped} skipped`);
-  console.log(`${passed} passed, ${failed} failed`);
-  if (failed > 0 || passed === 0) process.exitCode = 1;
+  console.log(`${summaries.reduce((sum, { passed }) => sum + passed, 0)} passed, ${failures.length} failed`);
+  if (failures.length > 0) process.exitCode = 1;
 }

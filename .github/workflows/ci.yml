@@ -4,23 +4,30 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * *"
   workflow_call:
+    inputs:
+      stages:
+        description: The arguments of .ci/run
+        type: string
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    # .ci/run installs Debian packages as root. It skips test:node, because the runner has cgroup v2.
+    # .ci/run installs Debian packages as root. It skips the stages node and faults, because the runner has cgroup v2.
     container:
       image: node:24-trixie
-      options: --init --shm-size=1g
+      # LocalStack runs in its own network namespace, which an unprivileged container cannot create.
+      options: --privileged --init --shm-size=1g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -41,7 +48,9 @@ jobs:
           key: tools-${{ hashFiles('tools/**') }}
           restore-keys: tools-
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run "$STAGES"
+        env:
+          STAGES: ${{ github.event_name == 'schedule' && 'full' || inputs.stages }}
 
   image:
     runs-on: ubuntu-24.04

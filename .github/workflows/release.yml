@@ -56,6 +56,8 @@ jobs:
   test:
     needs: build
     uses: ./.github/workflows/ci.yml
+    with:
+      stages: full
 
   publish:
     if: github.event_name == 'push'

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { summarizeReports } from '../../tools/summarize-tests.ts';
+import { summarizeStage } from '../../tools/summarize-tests.ts';
 
-const report = (passed: number, failed: number, files: readonly object[] = []): string =>
-  JSON.stringify({ numPassedTests: passed, numFailedTests: failed, numPendingTests: 1, testResults: files });
+const report = (passed: number, files: readonly object[] = []): string =>
+  JSON.stringify({ numPassedTests: passed, testResults: files });
 const file = (status: string, assertionResults: readonly object[], message = ''): object => ({
   name: join(process.cwd(), 'test', 'a.test.ts'),
   status,
@@ -12,19 +12,18 @@ const file = (status: string, assertionResults: readonly object[], message = '')
 });
 
 test.each([
-  ['two suites', [report(3, 0), report(4, 1)], { passed: 7, failed: 1, skipped: 2 }],
-  ['a missing report', [report(3, 0), undefined], { passed: 3, failed: 1, skipped: 1 }],
-  ['a truncated report', [report(3, 0).slice(0, 20)], { passed: 0, failed: 1, skipped: 0 }],
-  ['an unrecognized report', ['{}'], { passed: 0, failed: 1, skipped: 0 }],
-  ['an empty run', [report(0, 0)], { passed: 0, failed: 1, skipped: 0 }],
-  [
-    'a file that failed before its first test',
-    [report(3, 0, [file('failed', [])])],
-    { passed: 3, failed: 1, skipped: 1 },
-  ],
-  ['a failed hook', [report(3, 0, [file('failed', [{ status: 'skipped' }])])], { passed: 3, failed: 1 }],
-])('%s', (_, reports, sum) => {
-  expect(summarizeReports(reports)).toMatchObject(sum);
+  ['passed tests', 0, report(3), 3, 0],
+  ['a failed test', 1, report(3, [file('failed', [{ status: 'failed' }])]), 3, 1],
+  ['a stage without tests', 0, undefined, 0, 0],
+  ['a failed stage without tests', 1, undefined, 0, 1],
+  ['an error outside the tests', 1, report(3), 3, 1],
+  ['a truncated report', 0, report(3).slice(0, 20), 0, 1],
+  ['an unrecognized report', 0, '{}', 0, 1],
+  ['an empty run', 0, report(0), 0, 1],
+  ['a failed hook', 1, report(3, [file('failed', [{ status: 'skipped' }])]), 3, 1],
+])('counts %s', (_, code, report, passed, failed) => {
+  const summary = summarizeStage({ name: 'a', code, report });
+  expect([summary.passed, summary.failures.length]).toEqual([passed, failed]);
 });
 
 test('lists failed and flaky tests with their errors', () => {
@@ -34,10 +33,8 @@ test('lists failed and flaky tests with their errors', () => {
     { fullName: 'two', status: 'passed', failureMessages: [reason] },
     { fullName: 'three', status: 'passed', failureMessages: [] },
   ];
-  const { failures, flaky } = summarizeReports([
-    report(2, 1, [file('failed', tests)]),
-    report(1, 0, [file('failed', [], reason)]),
-  ]);
+  const files = [file('failed', tests), file('failed', [], reason)];
+  const { failures, flaky } = summarizeStage({ name: 'a', code: 1, report: report(2, files) });
   expect(failures).toEqual([
     'test/a.test.ts > one: AssertionError: expected 1 to be 2',
     'test/a.test.ts: AssertionError: expected 1 to be 2',

@@ -23,3 +23,5 @@ export function ensureLocalStack(): { python: string; java: string; jars: string
   });
   return { python, java: join(prefix, 'lib', 'jvm', 'bin', 'java'), jars };
 }
+
+if (import.meta.main) ensureLocalStack();

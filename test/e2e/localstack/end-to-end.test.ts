@@ -110,7 +110,7 @@ async function readRemediation(incident: string): Promise<HistoryEvent[]> {
   throw new Error(`Incident ${incident} has no remediation workflow`);
 }
 
-if (unavailable !== undefined) test('the demo on LocalStack', ({ skip }) => skip(unavailable));
+if (unavailable !== undefined) test('the demo on LocalStack', { tags: ['smoke'] }, ({ skip }) => skip(unavailable));
 else {
   beforeAll(async () => {
     demo = await startDemo(['--no-alerts', '--scenario', 'memory', 'revision']);
@@ -123,39 +123,41 @@ else {
       return () => browser.close();
     });
 
-    test.for([
-      { source: 'datadog', namespace: 'shop', createAlert: createDatadogMonitor },
-      { source: 'cloudwatch', namespace: 'shop-revision', createAlert: createCloudWatchAlarm },
-    ])('an alert from $source recovers after an approval through the email link', async (row, { expect }) => {
-      const { source, namespace, createAlert } = row;
-      const setFiring = await createAlert(namespace);
-      await setFiring(true);
-      const incident = await waitForIncident(namespace, ['waiting']);
-      expect(incident).toMatchObject({ source, status: 'waiting' });
+    for (const { source, namespace, createAlert, tags } of [
+      { source: 'datadog', namespace: 'shop', createAlert: createDatadogMonitor, tags: [] },
+      { source: 'cloudwatch', namespace: 'shop-revision', createAlert: createCloudWatchAlarm, tags: ['smoke'] },
+    ])
+      test(`an alert from ${source} recovers after an approval through the email link`, { tags }, async ({
+        expect,
+      }) => {
+        const setFiring = await createAlert(namespace);
+        await setFiring(true);
+        const incident = await waitForIncident(namespace, ['waiting']);
+        expect(incident).toMatchObject({ source, status: 'waiting' });
 
-      const page = await openApprovalLink(incident.id);
-      await page.getByRole('button', { name: 'Sign in' }).click();
-      await page.getByRole('button', { name: 'Approve' }).click();
-      await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
-      await waitForIncident(namespace, ['running']);
-      const frames: string[] = [];
-      page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => frames.push(String(payload))));
-      await page.goto(`${demo.url}/incidents/${incident.id}`);
-      await pollUntil('the event stream', async () => frames.length > 0, waitOptions);
-      await setFiring(false);
-      const { status, reason } = await waitForIncident(namespace, ['recovered']);
-      expect(status, reason).toBe('recovered');
+        const page = await openApprovalLink(incident.id);
+        await page.getByRole('button', { name: 'Sign in' }).click();
+        await page.getByRole('button', { name: 'Approve' }).click();
+        await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
+        await waitForIncident(namespace, ['running']);
+        const frames: string[] = [];
+        page.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => frames.push(String(payload))));
+        await page.goto(`${demo.url}/incidents/${incident.id}`);
+        await pollUntil('the event stream', async () => frames.length > 0, waitOptions);
+        await setFiring(false);
+        const { status, reason } = await waitForIncident(namespace, ['recovered']);
+        expect(status, reason).toBe('recovered');
 
-      const history = await readRemediation(incident.id);
-      const callbacks = history.filter((event) => event.taskSucceededEventDetails?.resource?.endsWith('TaskToken'));
-      expect(callbacks).not.toEqual([]);
-      expect(history.map((event) => event.stateExitedEventDetails?.name)).toContain('Execute plan');
-      await pollUntil(
-        'an event in the console',
-        async () => frames.some((text) => text.includes(incident.id)),
-        waitOptions,
-      );
-    });
+        const history = await readRemediation(incident.id);
+        const callbacks = history.filter((event) => event.taskSucceededEventDetails?.resource?.endsWith('TaskToken'));
+        expect(callbacks).not.toEqual([]);
+        expect(history.map((event) => event.stateExitedEventDetails?.name)).toContain('Execute plan');
+        await pollUntil(
+          'an event in the console',
+          async () => frames.some((text) => text.includes(incident.id)),
+          waitOptions,
+        );
+      });
 
     test('the API rejects a request without a valid JWT', async ({ expect }) => {
       const response = await fetch(`${demo.url}/api/v1/incidents`, { headers: { authorization: 'Bearer a.b.c' } });

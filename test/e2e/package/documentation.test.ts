@@ -60,7 +60,7 @@ async function follow(path: string, user: ReturnType<typeof createUser>, placeho
   return outputs;
 }
 
-test('the quick start leads from the alert to a verified fix', async () => {
+test('the quick start leads from the alert to a verified fix', { tags: ['smoke'] }, async () => {
   const outputs = await follow('docs/quick-start.md', createUser());
   expect(outputs.get('incidents watch')).toMatch(/incident_closed: recovered/);
   expect(outputs.get('audit verify')).toContain('OK');

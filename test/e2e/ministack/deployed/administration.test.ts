@@ -1,3 +1,4 @@
+// @module-tag smoke
 // Calls routes that no other deployed test does, so that their wiring runs and check-permissions.ts sees their requests.
 import { beforeAll, expect, inject, test } from 'vitest';
 import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';

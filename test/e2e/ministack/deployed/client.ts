@@ -104,6 +104,14 @@ export function createDeploymentClient({ endpoint, outputs, issuer, controlPlane
       const { messages } = (await response.json()) as { messages: Record<string, SentEmail[]> };
       return (messages[account] ?? []).filter(({ To }) => To.includes(`${subject}@example.com`));
     },
+    /** Returns a user's approval email, and its link split into the page URL and the signed fragment. */
+    async waitForApprovalEmail(subject: string, incident: string) {
+      const isRequest = ({ BodyText }: SentEmail) => BodyText.includes('/decide#') && BodyText.includes(incident);
+      const find = async () => (await this.listEmails(subject)).find(isRequest);
+      const email: SentEmail = await pollUntil('the approval email', find, { timeoutMs: 120_000 });
+      const [, page = '', text = ''] = /(https:\/\/\S+)#(\S+)/.exec(email.BodyText) ?? [];
+      return { email, link: { page, text } };
+    },
     async findIncident(namespace: string, token: string): Promise<Incident | undefined> {
       const { items } = await get<ListResponse<Incident>>('/api/v1/incidents?limit=100', token);
       return items.find((item) => item.namespace === namespace);
@@ -131,6 +139,21 @@ export function createDeploymentClient({ endpoint, outputs, issuer, controlPlane
         { timeoutMs: within, intervalMs },
       );
     },
+  };
+}
+
+/** Builds the EventBridge event of a CloudWatch alarm on one metric. */
+export function buildAlarmStateChange(alarmName: string, metric: object, value: string) {
+  const time = new Date().toISOString();
+  return {
+    id: `${alarmName}-${value}`,
+    time,
+    source: 'aws.cloudwatch',
+    'detail-type': 'CloudWatch Alarm State Change',
+    account,
+    region,
+    resources: [`arn:aws:cloudwatch:${region}:${account}:alarm:${alarmName}`],
+    detail: { alarmName, state: { value, timestamp: time }, configuration: { metrics: [{ metricStat: { metric } }] } },
   };
 }
 

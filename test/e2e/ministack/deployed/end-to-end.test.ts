@@ -1,14 +1,15 @@
+// @module-tag smoke
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import type { AuditLogPage } from '../../../../src/contracts/api/incidents.ts';
-import { createWorkloadClient, pollUntil, readAudit } from '../../../../tools/k8s/kube.ts';
+import { createWorkloadClient, readAudit } from '../../../../tools/k8s/kube.ts';
 import { containerName, faults } from '../../../support/cluster/faults.ts';
 import { buildAlertPayload, deployWithFault, filterPersistedWrites } from '../../../support/cluster/helpers.ts';
 import { runCli } from '../../../support/process/server-process.ts';
 import { readText } from '../../../support/source-files.ts';
-import { createDeploymentClient, type SentEmail } from './client.ts';
+import { createDeploymentClient } from './client.ts';
 import { emailFrom, recordTiming } from './deploy.ts';
 import { listTransitions } from './transitions.ts';
 
@@ -21,12 +22,6 @@ beforeAll(async () => {
   approver = await deployment.createUser('e2e-approver', 'approver');
   otherApprover = await deployment.createUser('e2e-other', 'approver');
 });
-
-/** Splits an email's approval link into the page URL and the signed fragment. */
-function extractLink({ BodyText }: SentEmail): { page: string; text: string } {
-  const [, page = '', text = ''] = /(https:\/\/\S+)#(\S+)/.exec(BodyText) ?? [];
-  return { page, text };
-}
 
 describe('end to end on the deployed stack', () => {
   const namespace = 'shop-e2e';
@@ -42,16 +37,8 @@ describe('end to end on the deployed stack', () => {
     // The Kubernetes audit log must show no writes before approval.
     expect(filterPersistedWrites(readAudit(deployment.controlPlane.dir), namespace)).toEqual([]);
 
-    const email = await pollUntil(
-      'the approval email',
-      async () =>
-        (await deployment.listEmails('e2e-approver')).find(({ Subject }) => Subject.includes('approval required')),
-      {
-        timeoutMs: 120_000,
-      },
-    );
+    const { email, link } = await deployment.waitForApprovalEmail('e2e-approver', approvalRequest.incident);
     expect(email.Source).toContain(emailFrom);
-    const link = extractLink(email);
     expect(link.page).toBe(`${deployment.outputs.Url}/decide`);
     // Email scanners follow links, so opening one must not record a decision.
     for (let attempt = 0; attempt < 3; attempt++) {

@@ -16,7 +16,7 @@ import {
   filterPersistedWrites,
   waitForSymptom,
 } from '../../../support/cluster/helpers.ts';
-import { createDeploymentClient } from './client.ts';
+import { buildAlarmStateChange, createDeploymentClient } from './client.ts';
 
 const deployment = createDeploymentClient(inject('deployed'));
 const { admin, config } = deployment;
@@ -66,18 +66,8 @@ async function exposeService(namespace: string, service: string) {
 }
 
 function sendAlarm(alarmName: string, dimensions: object, value: string) {
-  const time = new Date().toISOString();
   const metric = { namespace: 'AWS/ApplicationELB', name: 'HTTPCode_Target_5XX_Count', dimensions };
-  const event = {
-    id: `${alarmName}-${value}`,
-    time,
-    source: 'aws.cloudwatch',
-    'detail-type': 'CloudWatch Alarm State Change',
-    account,
-    region,
-    resources: [`arn:aws:cloudwatch:${region}:${account}:alarm:${alarmName}`],
-    detail: { alarmName, state: { value, timestamp: time }, configuration: { metrics: [{ metricStat: { metric } }] } },
-  };
+  const event = buildAlarmStateChange(alarmName, metric, value);
   const sqs = new SQS({ ...config, useQueueUrlAsEndpoint: false });
   return sqs.sendMessage({ QueueUrl: deployment.outputs.AlertsQueueUrl, MessageBody: JSON.stringify(event) });
 }

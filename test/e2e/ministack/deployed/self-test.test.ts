@@ -49,7 +49,7 @@ async function runCommand(...args: string[]): Promise<{ code: number; stdout: st
   return { code: 0, ...result };
 }
 
-test('the command passes every hop, and its only write to the cluster is a dry run', async () => {
+test('the command passes every hop, and its only write to the cluster is a dry run', { tags: ['smoke'] }, async () => {
   const seen = readAudit(info.controlPlane.dir).length;
   const { code, stdout, stderr } = await runCommand('--namespace', `prod=${namespace}`, '--email', 'ops@example.com');
   expect(stdout.match(/^[^:\n]+/gm), stdout + stderr).toEqual(
