@@ -1,4 +1,4 @@
-// Builds the applications' layers for `npm run test:faults`, whose tests run in a network without package registries.
+// Builds the applications' layers for `.ci/run faults`, whose tests run in a network without package registries.
 import { findUnsupportedReason } from '../node/node.ts';
 import { ensureLayers } from './applications/images.ts';
 

@@ -3,7 +3,7 @@ import { writeFastConfig } from '../../support/process/fast-config.ts';
 import { createSeededRandom } from '../../support/random.ts';
 import { type DemoResult, runDemo } from './run-demo.ts';
 
-/** `npm run test:crash` uses 50 kills and `test:integration` uses 5. Set CRASH_SEED for different timings. */
+/** Set CRASH_KILLS for more kills, and CRASH_SEED for different timings. */
 const kills = Number(process.env.CRASH_KILLS ?? 5);
 const seed = Number(process.env.CRASH_SEED ?? 1);
 const concurrency = 5;

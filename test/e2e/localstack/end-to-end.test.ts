@@ -1,4 +1,4 @@
-// Run by `npm run test:localstack`, which starts LocalStack. See tools/localstack/run.ts.
+// Run by `.ci/run localstack`, which starts LocalStack. See tools/localstack/run.ts.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -20,7 +20,7 @@ import { type Demo, fetchJson, startDemo } from './demo.ts';
 
 const unavailable = process.env.LOCALSTACK_LOGS
   ? undefined
-  : (process.env.LOCALSTACK_UNAVAILABLE ?? 'LocalStack is started by `npm run test:localstack`');
+  : (process.env.LOCALSTACK_UNAVAILABLE ?? 'LocalStack is started by `.ci/run localstack`');
 const aws = getClientConfig({ endpoint: 'http://127.0.0.1:4566' });
 /** The timeout only detects hangs. */
 const waitOptions = { timeoutMs: 600_000, intervalMs: 5000 };

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 
 const kubeconfig = process.env.MENDGATE_TEST_KUBECONFIG;
-if (!kubeconfig) throw new Error('These tests never use the current context. Run them with `npm run test:node`.');
+if (!kubeconfig) throw new Error('These tests never use the current context. Run them with `.ci/run node`.');
 
 /** The node's directory, or undefined on a cluster that the user named. */
 export const nodeDirectory = process.env.MENDGATE_TEST_NODE;
