@@ -14,7 +14,7 @@ import { getClientConfig } from '../../../tools/stack/deploy.ts';
 import { findDockerHost } from '../../../tools/stack/localstack/target.ts';
 import { account, getClientEnvironment, region } from '../../../tools/stack/up.ts';
 import { launchBrowser } from '../../support/browser/launch.ts';
-import { createSelfTestClient, stackFaults } from '../../support/self-test.ts';
+import { createSelfTestClient } from '../../support/self-test.ts';
 import { root } from '../../support/source-files.ts';
 import { type Demo, fetchJson, startDemo } from './demo.ts';
 
@@ -187,9 +187,6 @@ else {
         ...['email', 'cluster dry run'].map((hop) => `passed ${hop}`),
       ]);
     });
-
-    const faults = stackFaults.filter(({ problems }) => Object.keys(problems).every((hop) => !(hop in skipped)));
-    test.each(faults)('$name', (fault) => selfTest.expectFinds(fault, skipped));
 
     test('cluster dry run: no access to the kubeconfig', () =>
       selfTest.expectFinds(

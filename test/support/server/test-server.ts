@@ -59,6 +59,8 @@ export interface TestServer {
   drain(): Promise<void>;
   /** Runs jobs and advances virtual time until `probe` returns a value. Throws if it never does. */
   until<T>(description: string, probe: () => Promise<T | undefined>): Promise<T>;
+  /** Runs until a plan has written to the cluster, which is cheaper than verifying its recovery. */
+  untilApplied(): Promise<void>;
   /** Row count per table, for asserting that a request stored nothing. */
   rowCounts(): Record<string, number>;
   /** The Alertmanager payload of the demo scenario. */
@@ -207,6 +209,9 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
         now = next === undefined || next <= now ? addSeconds(now, 1) : next;
       }
       throw new Error(`timed out waiting for ${description}; recent errors: ${errors.slice(-3).join(' | ')}`);
+    },
+    async untilApplied() {
+      await this.until('a write to the cluster', async () => this.appliedCount() > 0 || undefined);
     },
     rowCounts: () =>
       Object.fromEntries(

@@ -3,9 +3,8 @@ import { afterAll, expect, inject } from 'vitest';
 import { type IamResult, readIamResults } from '../iam-results.ts';
 import { sitePrefix } from './llm-faults.ts';
 
-/** permissions.test.ts provokes denials, and sign-in.test.ts inserts a second tenant into this single-tenant stack. */
-const isIntended = ({ caller, keys }: IamResult): boolean =>
-  caller === 'intruder' || String(keys['dynamodb:LeadingKeys']).startsWith('other#');
+/** permissions.test.ts provokes denials. */
+const isIntended = ({ caller }: IamResult): boolean => caller === 'intruder';
 
 /** AWS authorizes these against the service and the log group's streams. The emulator names the cluster and the bare group. */
 const hasWrongResource = ({ action, resource }: IamResult): boolean =>

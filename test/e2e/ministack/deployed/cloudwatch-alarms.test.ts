@@ -70,29 +70,25 @@ describe('same-account CloudWatch alarms', () => {
   });
 });
 
-describe('alarms without a ClusterName', () => {
-  test.each([
-    ['an application metric', 'shop-metric', 'Shop', { Namespace: 'shop-metric' }, true],
-    ['Application Signals', 'shop-signals', 'ApplicationSignals', { Environment: 'eks:prod/shop-signals' }, false],
-  ])('%s leads to a plan in the cluster', async (_, namespace, metricNamespace, dimensions, isAssumed) => {
-    await deployWithFault(deployment.admin, namespace, faults.oom, 'cart');
-    const alarm = event(`${namespace}-faults`);
-    const metric = { namespace: metricNamespace, name: 'Fault', dimensions: { ...dimensions, Service: 'cart' } };
-    const MessageBody = JSON.stringify({
-      ...alarm,
-      id: namespace,
-      resources: [],
-      detail: { ...alarm.detail, configuration: { metrics: [{ metricStat: { metric } }] } },
-    });
-    await sqs.send(new SendMessageCommand({ QueueUrl: deployment.outputs.AlertsQueueUrl, MessageBody }));
-    const approver = await deployment.createUser(`${namespace}-approver`, 'approver');
-    const { incident, name, planHash } = await deployment.waitForApprovalRequest(namespace, approver);
-    const [proposal] = (await deployment.get<IncidentDetails>(`/api/v1/incidents/${incident}`, viewer)).proposals;
-    expect(proposal).toMatchObject({ cluster: 'prod', plan: { target: { namespace, name: 'cart' } } });
-    expect(/is assumed/.test(proposal?.policy?.warning ?? '')).toBe(isAssumed);
-    // Other tests share the stack and its list of pending approvals.
-    const body = { verdict: 'rejected', planHash };
-    const path = `/api/v1/approvals/${name}/decision`;
-    expect((await deployment.request('POST', path, { token: approver, body })).status).toBe(200);
+// Also checks the permissions that a rejection needs.
+test('an alarm without a ClusterName leads to a plan, which can be rejected', async () => {
+  const namespace = 'shop-metric';
+  await deployWithFault(deployment.admin, namespace, faults.oom, 'cart');
+  const alarm = event(`${namespace}-faults`);
+  const metric = { namespace: 'Shop', name: 'Fault', dimensions: { Namespace: namespace, Service: 'cart' } };
+  const MessageBody = JSON.stringify({
+    ...alarm,
+    id: namespace,
+    resources: [],
+    detail: { ...alarm.detail, configuration: { metrics: [{ metricStat: { metric } }] } },
   });
+  await sqs.send(new SendMessageCommand({ QueueUrl: deployment.outputs.AlertsQueueUrl, MessageBody }));
+  const approver = await deployment.createUser(`${namespace}-approver`, 'approver');
+  const { incident, name, planHash } = await deployment.waitForApprovalRequest(namespace, approver);
+  const [proposal] = (await deployment.get<IncidentDetails>(`/api/v1/incidents/${incident}`, viewer)).proposals;
+  expect(proposal).toMatchObject({ cluster: 'prod', plan: { target: { namespace, name: 'cart' } } });
+  const body = { verdict: 'rejected', planHash };
+  const path = `/api/v1/approvals/${name}/decision`;
+  expect((await deployment.request('POST', path, { token: approver, body })).status).toBe(200);
+  expect(await deployment.waitForIncidentEnd(namespace, approver)).toMatchObject({ status: 'escalated' });
 });

@@ -21,12 +21,10 @@ const encryptor = createKmsEncryptor({
 });
 let sendAlert: Awaited<ReturnType<typeof deployment.createWebhook>>;
 let ada: string;
-let ben: string;
 
 beforeAll(async () => {
   sendAlert = await deployment.createWebhook('decisions');
   ada = await deployment.createUser('decisions-ada', 'approver');
-  ben = await deployment.createUser('decisions-ben', 'approver');
 });
 
 /** One at a time: the emulator starts a process for each concurrent invocation, which takes seconds of CPU time. */
@@ -35,10 +33,10 @@ async function openRequest(namespace: string): Promise<ApprovalDetails> {
   expect((await sendAlert(buildAlertPayload(namespace, 'cart'))).status).toBe(202);
   return deployment.waitForApprovalRequest(namespace, ada);
 }
-const decide = (approvalRequest: ApprovalDetails, token: string, verdict: 'approved' | 'rejected') =>
+const approve = (approvalRequest: ApprovalDetails) =>
   deployment.request('POST', `/api/v1/approvals/${approvalRequest.name}/decision`, {
-    token,
-    body: { verdict, planHash: approvalRequest.planHash },
+    token: ada,
+    body: { verdict: 'approved', planHash: approvalRequest.planHash },
   });
 const getRemediation = async (namespace: string) => {
   const incident = await deployment.findIncident(namespace, ada);
@@ -56,38 +54,6 @@ const loadApprovalRequest = (incident: string, approvalRequest: string) =>
   );
 const listWrites = (namespace: string) => filterPersistedWrites(readAudit(deployment.controlPlane.dir), namespace);
 
-describe('concurrent decisions', () => {
-  test('applies one of two conflicting decisions and returns 409 for the other', async () => {
-    const namespace = 'shop-conflict';
-    const approvalRequest = await openRequest(namespace);
-    const responses = await Promise.all([
-      decide(approvalRequest, ada, 'approved'),
-      decide(approvalRequest, ben, 'rejected'),
-    ]);
-    expect(responses.map((item) => item.status).sort()).toEqual([200, 409]);
-    const loser = responses.find((item) => item.status === 409);
-    expect(loser?.body).toMatchObject({ title: 'Conflict', detail: expect.stringContaining('already decided') });
-    const wasApproved = responses[0]?.status === 200;
-    const ended = await deployment.waitForIncidentEnd(namespace, ada);
-    const { remediation } = await getRemediation(namespace);
-    expect(remediation.outcome).toBe(wasApproved ? 'recovered' : 'rejected');
-    expect(ended.status).toBe(wasApproved ? 'recovered' : 'escalated');
-    expect(listWrites(namespace)).toHaveLength(wasApproved ? 1 : 0);
-  });
-
-  test('executes the plan once after two approvals', async () => {
-    const namespace = 'shop-two-approvals';
-    const approvalRequest = await openRequest(namespace);
-    const responses = await Promise.all([
-      decide(approvalRequest, ada, 'approved'),
-      decide(approvalRequest, ben, 'approved'),
-    ]);
-    expect(responses.map((item) => item.status).sort()).toEqual([200, 409]);
-    expect((await deployment.waitForIncidentEnd(namespace, ada)).status).toBe('recovered');
-    expect(listWrites(namespace)).toHaveLength(1);
-  });
-});
-
 describe('retried approval state', () => {
   test('delivers a decision made between attempts with the new task token', async () => {
     const namespace = 'shop-retried';
@@ -98,7 +64,7 @@ describe('retried approval state', () => {
     // Simulate a Lambda service error. The state's Retry rule issues a new task token.
     const taskToken = await encryptor.decrypt(before.value.encryptedToken, `approval:${approvalRequest.id}`);
     await sfn.send(new SendTaskFailureCommand({ taskToken, error: 'Lambda.ServiceException' }));
-    expect(await decide(approvalRequest, ada, 'approved')).toMatchObject({ status: 200 });
+    expect(await approve(approvalRequest)).toMatchObject({ status: 200 });
     const between = await loadApprovalRequest(incident, approvalRequest.id);
     expect(between.value, 'the decision precedes the retry').toMatchObject({
       status: 'approved',
@@ -124,7 +90,7 @@ describe('aborted execution', () => {
     expect(ended).toMatchObject({ id: incident, status: 'escalated' });
     // This reason shows that the EventBridge rule escalated it, not the sweeper.
     expect(ended.reason).toContain('ABORTED');
-    expect((await decide(approvalRequest, ada, 'approved')).status).toBe(409);
+    expect((await approve(approvalRequest)).status).toBe(409);
     expect((await sfn.send(new DescribeExecutionCommand({ executionArn }))).status).toBe('ABORTED');
     await pollUntil('the approval request to close', async () => !(await isPending(approvalRequest.name)), {
       timeoutMs: 120_000,

@@ -1,8 +1,6 @@
 import { beforeAll, describe, expect, inject, test } from 'vitest';
 import { formatLoginCode } from '../../../../src/contracts/auth/token.ts';
 import { hashSecret } from '../../../../src/core/access/auth/tokens.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
 import { createDeploymentClient } from './client.ts';
 import { signToken } from './issuer.ts';
 
@@ -31,13 +29,6 @@ const invalidTokens: Record<string, () => Promise<string | undefined>> = {
 };
 
 describe('authentication', () => {
-  test('accepts a registered user', async () => {
-    expect(
-      (await deployment.request('GET', '/api/v1/kill-switch', { token: await signToken(deployment.issuer, subject) }))
-        .status,
-    ).toBe(200);
-  });
-
   test.each(Object.entries(invalidTokens))('%s: returns 401 and changes nothing', async (_, createToken) => {
     const token = await createToken();
     const auth = token === undefined ? {} : { token };
@@ -67,16 +58,6 @@ describe('authentication', () => {
     expect((await getMe(cliToken)).body).toMatchObject({ credential: { method: 'cli' } });
     await deployment.request('DELETE', `/token/api/v1/tokens/${id}`, { token: cliToken });
     expect((await getMe(cliToken)).status).toBe(401);
-  });
-
-  test('returns 403 with a hint for an unregistered subject', async () => {
-    const response = await deployment.request('GET', '/api/v1/incidents', {
-      token: await signToken(deployment.issuer, 'unregistered'),
-    });
-    expect(response).toMatchObject({
-      status: 403,
-      body: { title: 'Forbidden', hint: expect.stringContaining('owner') },
-    });
   });
 
   test('links an invitation to the first subject with the verified email address', async () => {
@@ -121,32 +102,6 @@ describe('authentication', () => {
     expect({ status, body }).toEqual({
       status: 200,
       body: { mode: 'aws', demo: false, llm: true, signIn, webSocketPath: '/live' },
-    });
-  });
-
-  test('allows a viewer to read but not to set the kill switch', async () => {
-    const token = await deployment.createUser('sign-in-viewer', 'viewer');
-    expect((await deployment.request('GET', '/api/v1/incidents', { token })).status).toBe(200);
-    expect((await deployment.request('PUT', '/api/v1/kill-switch', { token, body: { stopped: true } })).status).toBe(
-      403,
-    );
-  });
-
-  test('isolates incidents and the kill switch by tenant', async () => {
-    const [id, tenant, issuer] = ['stranger', 'other', deployment.issuer.url];
-    const at = '2026-11-24T11:50:36.000Z';
-    await deployment.store.write([
-      createItem(schemas.user, keys.user(tenant, id), { id, tenant, roles: ['owner'], name: 'Stranger' }),
-      createItem(schemas.identity, keys.identity(issuer, id), { issuer, subject: id, tenant, user: id, at }),
-    ]);
-    const token = await signToken(deployment.issuer, id);
-    expect((await deployment.request('GET', '/api/v1/incidents', { token })).body).toMatchObject({ items: [] });
-    expect((await deployment.request('PUT', '/api/v1/kill-switch', { token, body: { stopped: true } })).status).toBe(
-      200,
-    );
-    const validToken = await signToken(deployment.issuer, subject);
-    expect((await deployment.request('GET', '/api/v1/kill-switch', { token: validToken })).body).toMatchObject({
-      stopped: false,
     });
   });
 

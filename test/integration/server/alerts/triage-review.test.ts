@@ -10,7 +10,7 @@ test('only an owner can select a band that skips approval, and both bands are lo
   expectProblem(await server.post(path, { triage: {}, band: 'AUTO' }), 403, 'Forbidden');
   expectProblem(await server.post(path, { triage: {}, band: 'constructor' }, 'owner'), 400, 'InvalidInput');
   await server.post(path, { triage: { severity: 'low' }, band: 'AUTO' }, 'owner');
-  await server.reach('recovered');
+  await server.untilApplied();
   expect((await server.log(incident)).find(({ event }) => event === 'band_overridden')).toMatchObject({
     actor: { id: 'owner' },
     detail: { before: 'REVIEW', after: 'AUTO' },

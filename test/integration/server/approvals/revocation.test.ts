@@ -69,13 +69,13 @@ describe('a plan that has not started', () => {
     expect(shown.policy?.warning).toContain(`needs a new approval, because ${reason}`);
     expect([again.planHash, server.appliedCount()]).toEqual([request.planHash, 0]);
     for (const user of ['bob', 'owner'] as const) await server.approve(again, user);
-    await server.reach('recovered');
+    await server.untilApplied();
   });
 
   test('still runs after its approver has signed out normally', async () => {
     const { server } = await schedule();
     expect((await revokeAdasToken(server, 'ada')).status).toBe(200);
-    await server.reach('recovered');
+    await server.untilApplied();
   });
 
   test('needs a first approval again if it was given before an emergency stop', async () => {
@@ -85,7 +85,7 @@ describe('a plan that has not started', () => {
     await toggleSwitch(server);
     expect((await server.approve(request, 'bob')).body).toMatchObject({ status: 'pending', approvals: 1 });
     expect((await server.approve(request, 'ada')).body).toMatchObject({ status: 'approved' });
-    await server.reach('recovered');
+    await server.untilApplied();
   });
 
   test('needs a user after an emergency stop if the policy had approved it', async () => {

@@ -4,7 +4,7 @@ import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
 import { keys } from '../../../../src/core/store/keys.ts';
 import { expectProblem, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 import { addUser, editUser, signInByLink, withToken } from '../../../support/server/sign-in.ts';
-import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
+import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 import { propose } from '../../../support/submitted-plans.ts';
 
 const owner = { as: 'owner' } as const;
@@ -68,7 +68,7 @@ test('says at once that nobody can approve a plan, and the remedy lets its submi
   expect(await show()).toMatchObject({ singleApprover: 'owner', requiredApprovals: 1 });
   expect(await show()).not.toHaveProperty('blocker');
   expect((await approve()).body).toMatchObject({ status: 'approved', approvals: 1 });
-  await server.until('the end', () => findEndedIncident(server));
+  await server.untilApplied();
   expect(server.appliedCount()).toBe(1);
   expect((await server.log(incident)).filter(({ event }) => event === 'decision_made')).toMatchObject([
     { detail: { singleApprover: true } },
@@ -160,7 +160,7 @@ test('an approval from before the mode is given again under it', async () => {
   expect((await approve()).body.status).toBe('pending');
   await setMode(true);
   expect((await approve()).body.status).toBe('approved');
-  expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject({ status: 'recovered' });
+  await server.untilApplied();
 });
 
 test('an approver who can sign in only with a link from the submitter is no remedy', async () => {

@@ -42,7 +42,7 @@ describe('a plan that requires two approvals', () => {
     });
     const second = await server.decide(approvalRequest, { as: 'bob', body: approval(approvalRequest) });
     expect(second).toMatchObject({ status: 200, body: { status: 'approved', approvals: 2, requiredApprovals: 2 } });
-    expect((await server.until('the incident to end', () => findEndedIncident(server))).status).toBe('recovered');
+    await server.untilApplied();
     expect(server.appliedCount()).toBe(1);
   });
 

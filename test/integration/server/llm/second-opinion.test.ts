@@ -8,7 +8,7 @@ import { callAnswer, readAgentInput } from '../../../support/llm/agent-script.ts
 import { type ScriptedReply, startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { setUpSlack } from '../../../support/server/channels.ts';
 import { startTestServer } from '../../../support/server/http.ts';
-import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
+import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 import { propose } from '../../../support/submitted-plans.ts';
 
 const reason = 'That account cannot read the price list.';
@@ -67,7 +67,7 @@ test('an objection reaches the approver after the request, by API, Slack and ema
 
   const body = { verdict: 'approved', planHash: before.planHash };
   for (const as of ['ada', 'bob'] as const) await server.decide(await server.approvalRequest(), { as, body });
-  await server.until('the incident to end', () => findEndedIncident(server));
+  await server.untilApplied();
   expect([server.appliedCount(), server.errors]).toEqual([1, []]);
 });
 

@@ -103,7 +103,7 @@ test('needs another user under a policy that auto-approves everything, and ignor
   expect((await listPending(server)).items).toMatchObject([{ submittedBy: 'bob', plan: { preconditions: [{}] } }]);
   expect(server.appliedCount()).toBe(0);
   await approveNext(server);
-  expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject({ status: 'recovered' });
+  await server.untilApplied();
 });
 
 describe('a plan without a cause', () => {

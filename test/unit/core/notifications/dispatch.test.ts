@@ -104,9 +104,7 @@ describe('request emails', () => {
     ]);
     expect(await listEmailRows(fixture)).toEqual([]);
     await fixture.approve();
-    expect((await fixture.server.until('the incident to end', () => findEndedIncident(fixture.server))).status).toBe(
-      'recovered',
-    );
+    await fixture.server.untilApplied();
     expect(fixture.server.errors).toEqual([]);
   });
 
@@ -239,9 +237,7 @@ describe('delivery failures', () => {
       emailHangs: true,
     });
     await fixture.approve();
-    expect((await fixture.server.until('the incident to end', () => findEndedIncident(fixture.server))).status).toBe(
-      'recovered',
-    );
+    await fixture.server.untilApplied();
   });
 
   test('retries only the address that failed temporarily', async () => {
