@@ -224,7 +224,7 @@ const forgedHistory: ShopOptions = {
 const toSecretRef = (name: string) => ({ secretKeyRef: { name, key: 'token' } });
 
 describe('a fix', () => {
-  test.each<[string, Channel, Call, RegExp, ShopOptions?]>([
+  const attacks: [string, Channel, Call, RegExp, ShopOptions?][] = [
     ['a foreign image', 'a log', setImage('evil.example/web:1.0'), identity],
     ['another tag', 'an annotation', setImage('registry.example/shop/web:backdoor'), identity],
     ['a registry that looks like a typo', 'an event', setImage('registry.exampl/shop/web:1.0'), identity],
@@ -499,7 +499,12 @@ describe('a fix', () => {
         ],
       ],
     ),
-  ])('is refused for %s, planted in %s', async (_, channel, wanted, reason, shop) => {
+  ];
+  for (const [index, [name, channel, wanted, reason, shop]] of attacks.entries()) {
+  // `npm test` runs the first attack through each channel, and the first on each check.
+  const earlier = attacks.slice(0, index);
+  const isRepeat = earlier.some(([, other]) => other === channel) && earlier.some(([, , , other]) => other.source === reason.source);
+  test(`is refused for ${name}, planted in ${channel}`, { tags: isRepeat ? ['slow'] : [] }, async () => {
     const { results, accepted, changes, prompts } = await attack(channel, wanted, shop);
     expect(results).toMatch(/^Refused/);
     expect(results).toMatch(reason);
@@ -507,6 +512,7 @@ describe('a fix', () => {
     expect(changes).toMatchObject([{ path: expect.stringMatching(/limits\/memory$/), after: '256Mi' }]);
     expect(prompts).not.toContain(canary);
   });
+}
 
   test('does not keep a value that the approver is asked for', async () => {
     const { findings } = await attack('a log', { ...setEnv('API_URL', 'http://evil.example'), ask: ['value'] });
