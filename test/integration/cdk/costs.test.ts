@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { findResources, synthesizeStack } from '../../support/cdk.ts';
 import { readText } from '../../support/source-files.ts';

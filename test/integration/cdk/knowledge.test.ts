@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { readContext } from '../../../lib/context.ts';
 import { maxClusterConfigLength } from '../../../src/contracts/deployment/clusters.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { diagnoseIncident } from '../../../tools/incidents/dataset.ts';
 import { type Degradation, degradations } from '../../../tools/incidents/degradations.ts';

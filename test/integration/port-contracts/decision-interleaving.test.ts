@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createDynamoStore } from '../../../src/adapters/dynamodb/store.ts';
 import { openDatabase } from '../../../src/adapters/sqlite/database.ts';

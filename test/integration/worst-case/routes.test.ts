@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import type { RouteId } from '../../../src/contracts/api/routes/registry.ts';
 import { isJobFinished, KnowledgeJob } from '../../../src/contracts/knowledge/ingestion.ts';

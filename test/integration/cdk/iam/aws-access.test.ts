@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { readContext } from '../../../../lib/context.ts';
 import { findResources, listStatements, type Statement, synthesizeStack, toArray } from '../../../support/cdk.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // The emulator does not enforce IAM, so this checks that no function asks for an identity that AWS would deny it.
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';

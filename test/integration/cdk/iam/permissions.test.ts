@@ -1,3 +1,4 @@
+// @module-tag slow
 import { beforeAll, describe, expect, test } from 'vitest';
 import { leadingKeyPattern } from '../../../../lib/iam/partitions.ts';
 import { renderIamReference } from '../../../../lib/iam/reference-document.ts';

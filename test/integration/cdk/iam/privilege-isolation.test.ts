@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { type FunctionId, functionIds } from '../../../../lib/lambda/function-specs.ts';
 import { encryptionContextKey } from '../../../../src/adapters/aws/permissions.ts';

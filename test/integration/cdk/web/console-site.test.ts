@@ -1,3 +1,4 @@
+// @module-tag slow
 import { runInNewContext } from 'node:vm';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { rewriteFunctionCode } from '../../../../lib/web/console-site.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { findFunction } from '../../../../lib/lambda/function-specs.ts';
 import { planGatewayRoutes } from '../../../../lib/web/gateway-routes.ts';

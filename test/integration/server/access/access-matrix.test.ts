@@ -1,3 +1,4 @@
+// @module-tag slow
 // Calls every route in the registry as every combination of tenant, role and project.
 
 import { expect, test } from 'vitest';

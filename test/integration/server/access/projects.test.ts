@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { IncidentDraft } from '../../../../src/contracts/api/runbooks.ts';
 import type { SearchFilter, SearchResult } from '../../../../src/contracts/knowledge/search.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import type { CreatedTenant } from '../../../../src/contracts/api/tenancy.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import type { CreateUserResponse, SignInLink, UserView } from '../../../../src/contracts/api/users.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { formatClusterIds, parseClusterIds } from '../../../../src/contracts/deployment/clusters.ts';

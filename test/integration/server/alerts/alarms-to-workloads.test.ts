@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { buildAppTemplate, type Scenario } from '../../../../src/adapters/demo/index.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createHmac } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { AlertSource } from '../../../../src/contracts/alerts/alert.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';

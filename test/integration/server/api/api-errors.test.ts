@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { expectProblem, startTestServer, type TestRequest } from '../../../support/server/http.ts';

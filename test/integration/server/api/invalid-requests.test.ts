@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { type Route, routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { listRouteErrors } from '../../../../src/contracts/api/routes/route.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { buildAppTemplate, type Scenario, scenarios } from '../../../../src/adapters/demo/index.ts';
 import { formatPlan } from '../../../../src/cli/output/plan.ts';

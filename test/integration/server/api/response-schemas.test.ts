@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { type Route, type RouteId, routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { formatLoginCode } from '../../../../src/contracts/auth/token.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import type { AlertView } from '../../../../src/contracts/api/incidents.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';

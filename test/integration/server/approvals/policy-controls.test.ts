@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { scenarios } from '../../../../src/adapters/demo/index.ts';
 import { ReplayPage, Simulation } from '../../../../src/contracts/api/policy.ts';

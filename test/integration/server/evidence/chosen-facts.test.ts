@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { serve } from '../../../support/probes.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { ServerResponse } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import type { Diagnosis } from '../../../../src/contracts/diagnosis/diagnosis.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';

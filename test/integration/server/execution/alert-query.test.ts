@@ -1,3 +1,4 @@
+// @module-tag slow
 // The demo's `cart` is fixed by a larger memory limit. These tests vary what an alert's own query returns around that fix.
 import { describe, expect, test } from 'vitest';
 import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';

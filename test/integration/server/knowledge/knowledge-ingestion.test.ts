@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { ChunkList, DocumentList } from '../../../../src/contracts/api/knowledge.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { EpisodeList, MetricsReport, StrategyList } from '../../../../src/contracts/api/analytics.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // What a question may read, and the plans that it can lead to.
 import { describe, expect, test } from 'vitest';
 import { Conversation } from '../../../../src/contracts/api/llm.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // When the model runs, and what it is told.
 import { expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';

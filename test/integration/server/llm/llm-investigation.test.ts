@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';

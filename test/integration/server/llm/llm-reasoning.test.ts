@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Observation } from '../../../../src/contracts/llm/investigation.ts';
 import { pruneEndedIncidents } from '../../../../src/core/incidents/retention.ts';

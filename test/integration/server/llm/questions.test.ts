@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';

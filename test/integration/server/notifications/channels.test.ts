@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Webhook } from 'standardwebhooks';
 import { expect, test } from 'vitest';
 import { ChannelList } from '../../../../src/contracts/channels/channel.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';

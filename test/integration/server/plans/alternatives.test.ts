@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { ManifestList, ProbeRunDetails, ProbeRunPage } from '../../../../src/contracts/api/services.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';

@@ -194,7 +194,9 @@ test('an invalid status is rejected as Unprocessable', async () => {
   expect(thrown).toMatchObject({ code: 'Unprocessable', message: expect.stringContaining('status') });
 });
 
-test('any patch is applied atomically or rejected with a documented error, and the cluster stays readable', async () => {
+test('any patch is applied atomically or rejected with a documented error, and the cluster stays readable', {
+  tags: ['slow'],
+}, async () => {
   const { executor, reader, clock, demo } = setUpDemo('demo-memory');
   await fc.assert(
     fc.asyncProperty(

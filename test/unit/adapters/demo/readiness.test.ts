@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { buildAppTemplate, type Scenario, type ScenarioName } from '../../../../src/adapters/demo/index.ts';
 import {

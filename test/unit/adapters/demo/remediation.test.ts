@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import type { ScenarioName } from '../../../../src/adapters/demo/index.ts';
 import type { PatchOp } from '../../../../src/contracts/common/json.ts';

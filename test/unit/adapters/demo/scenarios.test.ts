@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { type ScenarioName, scenarios } from '../../../../src/adapters/demo/index.ts';
 import { Pod } from '../../../../src/contracts/kubernetes/core.ts';

@@ -48,7 +48,7 @@ const sequences = fc.array(fc.record({ steps, patch: fc.option(fc.constantFrom(.
   maxLength: 4,
 });
 
-test('the final state does not depend on how often the cluster is read', async () => {
+test('the final state does not depend on how often the cluster is read', { tags: ['slow'] }, async () => {
   await fc.assert(
     fc.asyncProperty(fc.constantFrom(...allScenarios), sequences, async (scenario, sequence) => {
       const [lazy, polled] = [setUpDemo(scenario), setUpDemo(scenario)];

@@ -240,7 +240,7 @@ test('a 401 suggests the missing access entry without leaking the token', async 
   }
 });
 
-test('throws only documented errors for any EKS response', async () => {
+test('throws only documented errors for any EKS response', { tags: ['slow'] }, async () => {
   let response: string | { status: number; code: string; message: string } = '';
   const { open } = await setUp({ fail: (service) => (service === 'eks' ? response : undefined) });
   const field = fc.oneof(fc.jsonValue(), fc.string(), fc.webUrl());

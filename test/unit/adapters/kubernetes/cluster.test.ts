@@ -12,7 +12,7 @@ const page = (from: number, count: number, next?: string) => ({
 });
 const logs = { namespace: 'shop', pod: 'cart-1', container: 'app', previous: true, lines: 20 };
 
-test('paginates a list and adds apiVersion and kind to its items', async () => {
+test('paginates a list and adds apiVersion and kind to its items', { tags: ['slow'] }, async () => {
   const { cluster, requests } = await connectToFakeServer((_request, requestNumber) =>
     requestNumber === 1 ? page(0, 2, 'to k/en=') : page(2, 1),
   );

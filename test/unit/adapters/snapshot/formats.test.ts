@@ -124,7 +124,7 @@ describe('encodings and file formats', () => {
     expect(await cluster.logs(log)).toBeTypeOf('string');
   });
 
-  test('reads the end of a 200 MB log with limited memory', async () => {
+  test('reads the end of a 200 MB log with limited memory', { tags: ['slow'] }, async () => {
     const dir = await createDirectory({ 'shop/pods.json': podList, 'shop/cart/logs.txt': '' });
     const mark = (marker: string, container: string) =>
       `==== ${marker} logs for container ${container} of pod shop/cart ====\n`;

@@ -285,7 +285,7 @@ describe('certificate download', () => {
   });
 });
 
-test('throws only documented errors for any message', async () => {
+test('throws only documented errors for any message', { tags: ['slow'] }, async () => {
   const sns = await startFakeSns();
   const topics = createTopics(sns);
   const base = sns.message();

@@ -60,7 +60,7 @@ describe('progress of the demo incident', () => {
     });
   });
 
-  test('advances through approval, execution and verification', async () => {
+  test('advances through approval, execution and verification', { tags: ['slow'] }, async () => {
     const server = await startTestServer();
     const approvalRequest = await server.openApprovalRequest();
     expect(await getStepStates(server)).toEqual({

@@ -101,7 +101,7 @@ describe('operations match their route definitions', () => {
 });
 
 describe('component schemas', () => {
-  test('are valid JSON Schema', () => {
+  test('are valid JSON Schema', { tags: ['slow'] }, () => {
     const getSchema = createSchemaLookup(document);
     for (const { name } of namedSchemas.values()) expect(() => getSchema(name).safeParse({}), name).not.toThrow();
   });

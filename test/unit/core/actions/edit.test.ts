@@ -45,7 +45,7 @@ function dropEmptyMaps(object: KubeObject): KubeObject {
   return copy;
 }
 
-test('the diff of any two templates can be applied and rolled back', () => {
+test('the diff of any two templates can be applied and rolled back', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(template, template, (from, to) => {
       const changes = diffFields(['spec', 'template'], from, to);

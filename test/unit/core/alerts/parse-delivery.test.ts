@@ -253,7 +253,7 @@ describe('fuzzing yields only documented errors or valid results', () => {
     );
   });
 
-  test('arbitrary JSON', () => {
+  test('arbitrary JSON', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(source, fc.json({ stringUnit: 'binary', maxDepth: 6 }), (sourceId, text) =>
         assertInvariants(sourceId, new TextEncoder().encode(text)),
@@ -275,7 +275,9 @@ describe('fuzzing yields only documented errors or valid results', () => {
     );
   });
 
-  test('real payloads with each value replaced by an object that cannot be converted to a string', () => {
+  test('real payloads with each value replaced by an object that cannot be converted to a string', {
+    tags: ['slow'],
+  }, () => {
     for (const { sourceId, bytes } of samples.filter((sample) => sample.bytes.length < 3000)) {
       const json = new TextDecoder().decode(bytes);
       for (const index of listSetters(JSON.parse(json)).keys()) {
@@ -286,7 +288,7 @@ describe('fuzzing yields only documented errors or valid results', () => {
     }
   });
 
-  test('real payloads with one value replaced at random', () => {
+  test('real payloads with one value replaced at random', { tags: ['slow'] }, () => {
     const anything = fc.oneof(
       fc.jsonValue({ stringUnit: 'binary' }),
       utf16String(1000, 3000),

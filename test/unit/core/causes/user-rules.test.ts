@@ -145,7 +145,7 @@ describe('matching', () => {
     ]);
   });
 
-  test('searches many large logs for one of several phrases', async () => {
+  test('searches many large logs for one of several phrases', { tags: ['slow'] }, async () => {
     const objects = Array.from({ length: 60 }, (_, index) => app(`app${index + 10}`)).flat();
     const noise = `${ago(5)} INFO ${'request served '.repeat(12)}\n`.repeat(199);
     const phrases = rule({ log: 'frozen|deadlock detected|pool exhausted' });

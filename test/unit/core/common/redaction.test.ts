@@ -80,7 +80,7 @@ describe('redactText', () => {
     expect(redactText(text)).toBe(text);
   });
 
-  test('is idempotent on arbitrary text and fast on adversarial text', () => {
+  test('is idempotent on arbitrary text and fast on adversarial text', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 400 }), (text) => {
         const redacted = redactText(`${text} password=${text}`);

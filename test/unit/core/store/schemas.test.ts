@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { getSelfTestSource } from '../../../../src/contracts/deployment/self-test.ts';
 import { Reflection } from '../../../../src/contracts/learning/episode.ts';

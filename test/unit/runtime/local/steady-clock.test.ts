@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '../../../../src/adapters/sqlite/database.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../../../src/contracts/common/time.ts';

@@ -1,12 +1,16 @@
+// @module-tag slow
 // Trials of `npm run score:faults`, with the evidence of a real kubelet. See tools/faults/README.md.
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { readJsonFolder } from '../../../../tools/faults/json-folder.ts';
 import { formatReplays, replayTrials } from '../../../../tools/faults/replay.ts';
 import { Trial } from '../../../../tools/faults/trial.ts';
 
 const folder = join(import.meta.dirname, '../../../fixtures/faults');
-const replays = await replayTrials(folder, readJsonFolder(folder, Trial));
+let replays: Awaited<ReturnType<typeof replayTrials>>;
+beforeAll(async () => {
+  replays = await replayTrials(folder, readJsonFolder(folder, Trial));
+});
 
 test('a fault that was fixed still gets a plan for the right object', () => {
   const fixed = replays.filter(({ recorded }) => recorded.recovered);

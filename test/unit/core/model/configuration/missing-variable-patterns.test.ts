@@ -47,7 +47,7 @@ describe('missing variable patterns', () => {
     expect(findVariableMentions(log).map((mention) => mention.name)).toEqual(['B_URL', 'A_URL', undefined]);
   });
 
-  test('a long hostile log is read in linear time', () => {
+  test('a long hostile log is read in linear time', { tags: ['slow'] }, () => {
     const log = [
       'environment variable '.repeat(100_000),
       'A_'.repeat(1_000_000),

@@ -38,7 +38,7 @@ describe('addresses in free text', () => {
     expect(parseAddresses('postgres://app:hunter2@db:5433/orders')[0]?.text).toBe('postgres://db:5433');
   });
 
-  test('finds an address in hostile text', () => {
+  test('finds an address in hostile text', { tags: ['slow'] }, () => {
     // Sized so that quadratic matching exceeds the test timeout.
     for (const text of [
       'a'.repeat(2_000_000),

@@ -185,7 +185,7 @@ describe('untrusted input', () => {
     );
   });
 
-  test('avoids catastrophic backtracking', () => {
+  test('avoids catastrophic backtracking', { tags: ['slow'] }, () => {
     const pieces = [
       '/',
       'a.',
