@@ -156,11 +156,10 @@ export async function checkServerOptions(options: StartOptions): Promise<Pick<Se
  */
 export async function startServer(options: StartOptions): Promise<ServerHandle> {
   disableWebAssemblyOptimization();
-  limitHeapGrowth();
   const { config, defaulted, aws, createMailer, sso, url, network, metricsToken, searchModels } =
     await resolveOptions(options);
   const directory = openDataDirectory(options.data);
-  const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
+  const cleanups: (() => void | Promise<void>)[] = [() => directory.close(), limitHeapGrowth()];
   try {
     const database = openDatabase(directory.databasePath, undefined, {
       checkContent: (existing) => assertCompatible(scanItems(existing, currentVersions), directory.path),
