@@ -7,8 +7,7 @@ import { build, type Metafile } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { functionIds } from '../../../lib/lambda/function-specs.ts';
 import { functionBundleOptions, listFunctionEntryPoints } from '../../../tools/bundle-functions.ts';
-import { buildLicenseNotices } from '../../../tools/license-notices.ts';
-import { root } from '../../support/source-files.ts';
+import { describeThirdParties } from '../../../tools/third-party.ts';
 
 const entryPoints = listFunctionEntryPoints();
 
@@ -50,6 +49,6 @@ describe('Lambda bundles', () => {
       /^src\/adapters\/filesystem\/(?!default-config\.ts)/,
     ];
     expect(inputs.filter((path) => excluded.some((pattern) => pattern.test(path)))).toEqual([]);
-    expect(buildLicenseNotices(root, inputs)).toContain('@aws-sdk/client-dynamodb ');
+    expect(describeThirdParties(inputs)['THIRD-PARTY-LICENSES.txt']).toContain('@aws-sdk/client-dynamodb ');
   });
 });
