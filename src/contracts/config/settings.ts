@@ -64,6 +64,7 @@ nameSchema({ WorkflowSettings }, 'Workflow timeouts, limits and maintenance wind
 export const RecoverySettings = z.strictObject({
   stabilityWindowSeconds: z.number().min(1).max(21600),
   gapFactor: z.number().min(1).max(100),
+  /** The shortest time between two checks. */
   checkIntervalSeconds: z.int().min(1).max(3600),
   /** How long to wait for recovery after the last progress. */
   deadlineSeconds: z.number().min(1).max(86400),
