@@ -29,7 +29,7 @@ export const ChangeView = z.strictObject({
 export type ChangeView = z.infer<typeof ChangeView>;
 nameSchema({ ChangeView }, 'A change with its fields before and after. Secrets are redacted and long values are cut.');
 
-/** The answer to "What changed?". Nothing changed only if `items` and `gaps` are empty and `omitted` is 0. */
+/** The answer to "What changed?". Even without gaps, it has only the kinds of change that are recorded. */
 export const ChangeReport = z.strictObject({
   /** The end of the period that was read. */
   until: Instant,
@@ -158,7 +158,7 @@ function describeChange(change: ChangeView): string {
   return `${formatResource(object)}: ${what} (${[formatChangeTime(change), ...listChangeFacts(change)].join(', ')})`;
 }
 
-/** Says that nothing changed. Use it only for a report without changes and gaps. */
+/** Says that nothing was found. Use it only for a report without changes and gaps. */
 export const noChangesMessage = 'No changes were recorded.';
 
 /** Summarizes a report in at most four lines. */

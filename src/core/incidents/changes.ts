@@ -1,11 +1,14 @@
-import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
+import type { AwsEvent, AwsEvidence, AwsResourceEvidence } from '../../contracts/aws/evidence.ts';
+import { awsKinds } from '../../contracts/aws/resources.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
+import { formatUtcMinute, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findOwningProject, type Project } from '../../contracts/tenancy/project.ts';
 import { listProjects } from '../access/tenancy/projects.ts';
+import { getRange } from '../diagnosis/aws/collect.ts';
 import { limitChanges } from '../history/visibility.ts';
 import { formatObjectRef } from '../model/finding.ts';
 import type { Store, Write } from '../ports.ts';
@@ -15,6 +18,8 @@ import { deleteItem, schemas, upsertItem } from '../store/schemas.ts';
 
 /** The report is read with the incident and for each notification. */
 const limits = { items: 50, length: 40_000 };
+/** A resource's timestamp and a CloudTrail event that are this close are one change. */
+const sameChangeSeconds = 60;
 
 type Found = { changes: Change[]; gaps: string[] };
 
@@ -44,7 +49,7 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
   const { aws, reads } = record;
   const found = [
     ...(hasCluster(record) ? [findClusterChanges(reads)] : []),
-    ...(aws && (!hasCluster(record) || aws.resources.length > 0) ? [findAwsChanges(aws)] : []),
+    ...(aws && (!hasCluster(record) || aws.resources.length > 0) ? [findAwsChanges(aws, record.at)] : []),
   ];
   const [changes, gaps] = [found.flatMap((item) => item.changes), found.flatMap((item) => item.gaps)];
   const toRef = ({ kind, ...metadata }: Change['object']) => formatObjectRef({ kind, metadata });
@@ -88,13 +93,31 @@ function findClusterChanges(reads: readonly RecordedQuery[]): Found {
   };
 }
 
-function findAwsChanges({ resources, gaps }: AwsEvidence): Found {
+/** CloudTrail is late and is searched only by a resource's own name, so the result always has a gap. */
+function findAwsChanges({ resources, gaps }: AwsEvidence, at: Instant): Found {
   if (resources.length === 0) return { changes: [], gaps: ['the resource could not be read'] };
+  const { from, to } = getRange('changes', at);
+  const failures = gaps.filter(({ source }) => source.startsWith('changes of '));
+  const limit = `the search of CloudTrail covers ${formatUtcMinute(from)} to ${formatUtcMinute(to)} and leaves out related resources, such as roles. Its events arrive minutes late`;
   return {
-    changes: resources.flatMap(({ ref, changes }) => changes.map((event) => ({ ...event, object: ref }))),
-    gaps: [
-      ...gaps.filter(({ source }) => source.startsWith('changes of ')).map((gap) => `${gap.source}: ${gap.reason}`),
-      ...(resources.length > 1 ? ['CloudTrail is not searched for changes to related resources'] : []),
-    ],
+    changes: resources.flatMap((resource) => {
+      const { ref, changes } = resource;
+      const unreported = listOwnChanges(resource).filter(
+        (own) =>
+          own.at >= from && !changes.some((event) => Math.abs(secondsBetween(event.at, own.at)) < sameChangeSeconds),
+      );
+      return [...changes, ...unreported].map((event) => ({ ...event, object: ref }));
+    }),
+    gaps: [...failures.map(({ source, reason }) => `${source}: ${reason}`), limit],
   };
+}
+
+/** Lists the changes that a resource's own timestamps show. */
+function listOwnChanges({ state }: AwsResourceEvidence): AwsEvent[] {
+  if (state.kind === awsKinds.function && state.modifiedAt)
+    return [{ at: state.modifiedAt, message: 'its code or configuration was updated' }];
+  if (state.kind !== awsKinds.service) return [];
+  return state.deployments.flatMap(({ createdAt, taskDefinition }) =>
+    createdAt ? { at: createdAt, message: `a deployment of ${taskDefinition} started` } : [],
+  );
 }

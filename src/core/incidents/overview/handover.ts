@@ -1,5 +1,5 @@
 import { awsKinds } from '../../../contracts/aws/resources.ts';
-import { summarizeChanges } from '../../../contracts/changes/report.ts';
+import { type ChangeReport, summarizeChanges } from '../../../contracts/changes/report.ts';
 import {
   formatResource,
   isApplicationResource,
@@ -7,6 +7,7 @@ import {
   type Resource,
 } from '../../../contracts/common/resource.ts';
 import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import { parseEvidenceSource } from '../../../contracts/diagnosis/evidence.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
@@ -91,30 +92,40 @@ export function describeFindings({
   const { diagnosis, health, notExamined } = incident;
   const subject = findSubject(incident);
   const gaps = notExamined ? [] : (diagnosis?.evidenceGaps ?? []).filter((gap) => !isUnexplained(gap));
-  const isUnchanged = changes?.items.length === 0 && changes.omitted === 0 && changes.gaps.length === 0;
   const ruledOut: string[] = [];
+  // A diagnosis stays on the incident when another alert fires, and when a later investigation fails.
+  const isCurrent = changes !== undefined && changes.until >= (incident.lastAlertAt ?? '');
   // With any gap, a rule may have lacked the evidence that it needs.
-  if (subject && diagnosis?.findings.length === 0 && !diagnosis.starting?.length && gaps.length === 0 && !notExamined) {
+  const isComplete = isCurrent && gaps.length === 0 && !notExamined && !diagnosis?.starting?.length;
+  if (subject && isComplete && diagnosis?.findings.length === 0) {
     const name = formatResource(subject);
     const hasPods = isApplicationResource(subject) && subject.kind !== 'Service';
     if (health === 'healthy' && hasPods) ruledOut.push(`Failing pods: none were found for ${name}.`);
     ruledOut.push(`The causes that Mendgate has rules for: none matched ${name} when it was examined.`);
   }
-  if (isUnchanged) ruledOut.push('A recent change: none was recorded.');
-  const items = changes?.items.map((item) =>
-    canQuote ? item : { ...item, message: 'changed', fields: item.fields.map(({ name }) => ({ name })) },
-  );
   return {
-    changes: changes && items?.length ? summarizeChanges({ ...changes, items, gaps: [] }) : [],
+    changes: changes ? describeChanges(changes, canQuote) : [],
     ruledOut,
     notChecked: [
       ...gaps
         .slice(0, maxGaps)
         .map(({ source, reason }) => truncateText(reason.startsWith(source) ? reason : `${source}: ${reason}`, 300)),
       ...(gaps.length > maxGaps ? [`${gaps.length - maxGaps} more evidence gaps.`] : []),
-      ...(changes?.gaps.slice(0, 1).map((gap) => `Changes may be missing: ${gap}`) ?? []),
+      ...(changes?.gaps.slice(0, maxGaps).map((gap) => `Changes may be missing: ${gap}`) ?? []),
     ],
   };
+}
+
+/** No source has every kind of change, so a change is never ruled out. A gap says itself what was searched. */
+function describeChanges(report: ChangeReport, canQuote: boolean): string[] {
+  const items = report.items.map((item) =>
+    canQuote ? item : { ...item, message: 'changed', fields: item.fields.map(({ name }) => ({ name })) },
+  );
+  if (items.length > 0) return summarizeChanges({ ...report, items, gaps: [] });
+  if (report.gaps.length > 0) return [];
+  return [
+    `The cluster's history has none in the day up to ${formatUtcMinute(report.until)}. It leaves out Secrets, some other kinds and changes outside the cluster.`,
+  ];
 }
 
 const awsCommands: Readonly<Record<string, string>> = {

@@ -1,6 +1,7 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
 import { getDetails, submitAlert } from '../../../support/server/reasoning.ts';
@@ -103,4 +104,20 @@ test('does not claim to verify a fix that has been rolled back', async () => {
     return overview.done[0]?.includes('did not help') ? overview : undefined;
   });
   expect(overview).toMatchObject({ state: 'investigating', label: 'Fix did not help' });
+});
+
+test('rules out no change, and nothing from before the last alert', async () => {
+  const server = await startLifecycleServer({ scenario: 'demo-healthy' });
+  const escalate = async (alertname: string) => {
+    await server.fire({ ...cart, alertname });
+    return IncidentDetails.parse(await server.get(`incidents/${(await server.reach('escalated')).id}`)).overview;
+  };
+  expect((await escalate('First')).ruledOut).toEqual([
+    expect.stringContaining('pods'),
+    expect.stringContaining('rules'),
+  ]);
+  const { objects } = server.ports;
+  objects.get = () => Promise.reject(new MendgateError('Forbidden', 'denied', 'Allow the read.'));
+  expect((await escalate('Second')).ruledOut).toEqual([]);
+  server.errors.length = 0;
 });
