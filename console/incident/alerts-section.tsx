@@ -33,7 +33,7 @@ export function AlertsSection({ details: { incident, alerts } }: { details: Inci
   return (
     <Section title={`Alerts (${incident.alerts})`}>
       <SpaceBetween size="xs">
-        {shown.map(({ id, alert, receivedAt, resolvedAt, count }) => (
+        {shown.map(({ id, alert, receivedAt, resolvedAt, noData, count }) => (
           <ExpandableSection
             key={id}
             headerText={toDisplayLine(alert.title, 160)}
@@ -43,6 +43,11 @@ export function AlertsSection({ details: { incident, alerts } }: { details: Inci
               {resolvedAt !== undefined && (
                 <StatusIndicator type="success">
                   resolved at the source <Time at={resolvedAt} />
+                </StatusIndicator>
+              )}
+              {noData !== undefined && (
+                <StatusIndicator type="stopped">
+                  stopped firing for lack of data <Time at={noData.since} />
                 </StatusIndicator>
               )}
               {alert.description !== undefined && <TextBlock text={alert.description} label="Alert description" />}

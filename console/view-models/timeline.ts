@@ -16,6 +16,7 @@ export interface TimelineEntry {
 /** Event titles. Events not listed here get a title derived from their name. */
 const titles: Readonly<Partial<Record<EventName, string>>> = {
   alert_correlated: 'Alert added',
+  alert_stopped: 'Alert stopped firing for lack of data',
   alert_resolved: 'Alert resolved at the source',
   incident_merged: 'Incidents merged',
   alert_refired: 'Alert fired again',
@@ -154,6 +155,7 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
       return detail.verdict === 'recovered' ? 'success' : detail.verdict === 'not_recovered' ? 'error' : 'info';
     case 'incident_closed':
     case 'execution_finished':
+    case 'alert_stopped':
     case 'alert_resolved':
       return 'success';
     case 'incident_escalated':

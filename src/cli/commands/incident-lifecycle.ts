@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
@@ -74,12 +75,7 @@ export const lifecycleCommands = [
     print: ({ items }) =>
       printTable(
         ['ALERT', 'STATUS', 'RESOURCE', 'TITLE'],
-        items.map(({ id, alert, resolvedAt }) => [
-          id,
-          resolvedAt ? 'resolved' : 'firing',
-          alert.resource?.name ?? '-',
-          alert.title,
-        ]),
+        items.map(({ id, alert, ...record }) => [id, getAlertState(record), alert.resource?.name ?? '-', alert.title]),
       ),
   }),
   defineCommand({

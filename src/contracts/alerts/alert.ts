@@ -54,7 +54,7 @@ export const Alert = z.strictObject({
   /** The source's ID for the alert (fingerprint or ARN). It stays the same when the alert fires again. */
   senderId: z.string().min(1).max(2048),
   status: z.enum(['firing', 'resolved']),
-  /** Qualifies a firing alert. Neither condition means that the problem is over. */
+  /** Neither condition means that the problem is over. `no-data` is `firing` only if the source alerts on it. */
   condition: z.enum(['acknowledged', 'no-data']).optional(),
   /** Set if the source reports an occurrence, such as a search result, and does not resolve it on recovery. */
   oneShot: z.literal(true).optional(),

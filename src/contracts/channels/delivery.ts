@@ -25,6 +25,8 @@ export const ChannelJob = z.strictObject({
   tenant: z.string(),
   incident: z.string(),
   notification: Notification.optional(),
+  /** The subscribers of this event receive the notification too. */
+  alsoFor: ChannelEvent.optional(),
   /** Channels that receive the notification regardless of their routing. */
   channels: z.array(z.string()).optional(),
 });

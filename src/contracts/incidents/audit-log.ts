@@ -8,6 +8,7 @@ export const EventName = z.enum([
   'incident_opened',
   'alert_correlated',
   'alert_resolved',
+  'alert_stopped',
   'alert_refired',
   'alerts_moved',
   'incident_merged',

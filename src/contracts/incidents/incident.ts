@@ -144,6 +144,11 @@ export const AlertRecord = z.strictObject({
   raw: z.string(),
   contentType: z.string(),
   resolvedAt: Instant.optional(),
+  /**
+   * Set while the alert has stopped firing for lack of data. It then shows neither the problem nor its end. `firedAt`
+   * is when it last fired, by the source's clock.
+   */
+  noData: z.strictObject({ since: Instant, firedAt: Instant.optional() }).optional(),
 });
 export type AlertRecord = z.infer<typeof AlertRecord>;
 
@@ -178,3 +183,9 @@ export const FindingRecord = z.strictObject({
 });
 export type FindingRecord = z.infer<typeof FindingRecord>;
 nameSchema({ FindingRecord }, 'A stored finding and its analysis.');
+
+/** Returns the present state of a stored alert. */
+export function getAlertState({ resolvedAt, noData }: Pick<AlertRecord, 'resolvedAt' | 'noData'>) {
+  if (resolvedAt !== undefined) return 'resolved';
+  return noData === undefined ? 'firing' : 'no data';
+}

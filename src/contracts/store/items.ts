@@ -90,6 +90,8 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     incident: z.string(),
     at: Instant,
     event: IncidentEmailEvent,
+    /** The subscribers of this event get it too. `event` alone selects the wording. */
+    alsoFor: IncidentEmailEvent.exclude(['assigned']).optional(),
     /** The address of a pull request in a connected repository. The email links to it instead of the incident. */
     pullRequest: z.string().optional(),
     message: z.string(),

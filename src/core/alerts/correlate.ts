@@ -133,18 +133,43 @@ function classifyAlert({ delivery, now }: IngestContext, state: AlertState): Ing
   const known = state.fingerprint?.value;
   const record = state.record?.value;
   if (known?.deliveries.includes(state.idempotencyKey)) return 'repeated';
+  if (isLateResolution(state)) return 'resolved';
   // The queue is unordered. An older notification must not undo a newer one.
   if (known !== undefined && (delivery.receivedAt < known.receivedAt || isReplayed(state.alert, known)))
     return 'repeated';
+  if (hasLostData(state)) return record?.noData || record?.resolvedAt ? 'counted' : 'stopped';
   if (state.alert.status === 'resolved') {
     if (record === undefined) return 'ignored';
     return record.resolvedAt === undefined ? 'resolved' : 'repeated';
   }
   if (known === undefined || record === undefined) return 'joined';
-  if (hasWorsened(state.alert, record.alert)) return 'refired';
+  if (hasWorsened(state.alert, record.alert) || isNewFiring(state)) return 'refired';
   // Some senders never resolve an alert, so their recurrence looks like a duplicate.
   if (state.recoveredAt !== undefined && delivery.receivedAt >= state.recoveredAt) return 'refired';
   return record.resolvedAt !== undefined || known.until <= now ? 'refired' : 'counted';
+}
+
+/** Whether a known alert reports missing data. If the source alerts on that, it is a new problem after the last ended. */
+function hasLostData({ alert, record, recoveredAt }: AlertState): boolean {
+  if (alert.condition !== 'no-data' || record === undefined) return false;
+  if (alert.status === 'resolved') return true;
+  return record.value.alert.condition !== 'no-data' && (record.value.resolvedAt ?? recoveredAt) === undefined;
+}
+
+/** Whether the alert resolved and then lost its data, and the two notifications arrived in the other order. */
+function isLateResolution({ alert: { status, condition, changedAt = '' }, record }: AlertState): boolean {
+  const firedAt = record?.value.noData?.firedAt;
+  return status === 'resolved' && condition === undefined && firedAt !== undefined && changedAt > firedAt;
+}
+
+/**
+ * Whether a firing alert had stopped since its last notification. CloudWatch reports only changes of state, so a later
+ * entry into ALARM shows that even if the state in between was never delivered.
+ */
+export function isNewFiring({ alert, record, fingerprint }: AlertState): boolean {
+  if (record?.value.noData) return alert.condition === undefined;
+  const last = fingerprint?.value.changedAt;
+  return alert.source === 'cloudwatch' && last !== undefined && (alert.startedAt ?? last) > last;
 }
 
 /** Many sources keep an alert's ID when it goes from warning to critical, or from no data to a breach. */
@@ -169,9 +194,11 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
     writes.push(createItem(schemas.alert, keys.alert(tenant, incident, id), created));
   } else if (result !== 'counted') {
     const resolvedAt = result === 'resolved' ? context.now : undefined;
+    const firedAt = change.fingerprint?.value.changedAt;
+    const noData = result === 'stopped' ? { since: context.now, firedAt } : undefined;
     const isWorse = result === 'refired' && hasWorsened(alert, record.value.alert);
     const latest = isWorse ? { alert, contentType, raw: await context.storePayload() } : {};
-    writes.push(updateItem(schemas.alert, record, { ...record.value, ...latest, resolvedAt }));
+    writes.push(updateItem(schemas.alert, record, { ...record.value, ...latest, resolvedAt, noData }));
   }
   return writes;
 }
@@ -188,7 +215,7 @@ function buildFingerprint({ delivery, now, workflow }: IngestContext, change: Al
     // A time far in the future would make every later notification look like a replay.
     changedAt: alert.changedAt !== undefined && alert.changedAt <= addSeconds(now, 300) ? alert.changedAt : undefined,
     until: known === undefined || result === 'refired' ? addSeconds(now, workflow.dedupeSeconds) : known.until,
-    count: (known?.count ?? 0) + (result === 'resolved' ? 0 : 1),
+    count: (known?.count ?? 0) + (alert.status === 'resolved' ? 0 : 1),
     deliveries: [...(fingerprint?.value.deliveries ?? []), change.idempotencyKey].slice(-64),
   };
 }

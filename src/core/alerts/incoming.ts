@@ -82,8 +82,17 @@ export const hasFiringAlerts = ({ alerts, resolvedAlerts = 0 }: Incident): boole
 export const hasOutage = (incident: Incident): boolean =>
   hasFiringAlerts(incident) || incident.recurredAt !== undefined;
 
-/** The possible results of ingesting an alert. */
-export const IngestResult = ['opened', 'joined', 'refired', 'counted', 'repeated', 'resolved', 'ignored'] as const;
+/** The possible results of ingesting an alert. `stopped` means that it no longer fires, for lack of data. */
+export const IngestResult = [
+  'opened',
+  'joined',
+  'refired',
+  'counted',
+  'repeated',
+  'resolved',
+  'stopped',
+  'ignored',
+] as const;
 export type IngestResult = (typeof IngestResult)[number];
 
 /** Whether new alerts can still join the incident. This includes escalated incidents. */

@@ -12,8 +12,10 @@ type EscalationPorts = Pick<Ports, 'store' | 'workflows'>;
 /** Whether the incident has no running workflow execution and none queued to start. */
 async function isAbandoned(
   { store, workflows }: EscalationPorts,
-  { tenant, id: incident, investigation }: Incident,
+  { tenant, id: incident, investigation, status, review }: Incident,
 ): Promise<boolean> {
+  // No workflow runs during a triage review.
+  if (status === 'waiting' && review !== undefined) return false;
   const pk = incidentPartition(tenant, incident);
   // Only a `start` row creates an execution. A callback needs one that is already running.
   const rows = await loadItems(store, schemas.outbox, pk, prefixes.outbox);

@@ -13,6 +13,7 @@ import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { queueAnnouncement } from '../store/outbox.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { buildEscalation } from './escalation.ts';
 import {
   buildClosing,
   buildEntry,
@@ -101,11 +102,10 @@ async function assign(
 /** Hands the incident to users. An investigation would close it again at once if its alerts have resolved. */
 function reopen(stored: Stored<Incident>, origin: Origin): Transition {
   const reason = `reopened by ${origin.actor.id}`;
-  const cleared = { closedAt: undefined, closedAs: undefined, acknowledged: undefined };
-  return {
-    writes: [buildUpdate(stored, { ...cleared, status: 'escalated', reason }, origin)],
-    log: [buildEntry(origin, 'incident_reopened', stored.value.id, { reason })],
-  };
+  return combine(
+    { log: [buildEntry(origin, 'incident_reopened', stored.value.id, { reason })] },
+    buildEscalation(withChanges(stored, { acknowledged: undefined }), { reason }, origin),
+  );
 }
 
 async function investigate(store: Store, stored: Stored<Incident>, origin: Origin): Promise<Transition> {

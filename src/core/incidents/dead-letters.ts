@@ -1,4 +1,3 @@
-import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { CorrelationKey, DeadLetter } from '../../contracts/store/items.ts';
 import { deriveIncidentId, type IngestResult, type QueuedDelivery } from '../alerts/incoming.ts';
 import { redactText } from '../common/redaction.ts';
@@ -6,9 +5,10 @@ import type { Ports } from '../ports.ts';
 import { buildSystemEntry, commitWithDynamicScope } from '../store/commit.ts';
 import { sha256Hex } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
 import { loadItem } from '../store/read.ts';
 import { createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { buildEscalation } from './escalation.ts';
+import { combine, fromStep } from './transitions.ts';
 
 /**
  * Stores an authenticated but rejected delivery as a dead letter and adds it to one escalated incident per webhook.
@@ -61,11 +61,9 @@ export async function recordDeadLetter(
         },
       };
     }
-    const nextIncident: Incident = {
+    const opened = {
       id: incident,
       tenant,
-      status: 'escalated',
-      reason: `a delivery was rejected: ${reason}`,
       title: `Unreadable alerts from webhook ${webhook}`,
       source,
       webhook,
@@ -79,18 +77,11 @@ export async function recordDeadLetter(
     const newCorrelation: CorrelationKey = { hash, tenant, key, incident, until: now };
     const writes = [
       deadLetterWrite,
-      createItem(schemas.incident, keys.incident(tenant, incident), nextIncident),
-      queueAnnouncement(nextIncident, 0, {
-        at: now,
-        event: 'escalated',
-        audience: 'approvers',
-      }),
       upsertItem(schemas.correlationKey, keys.correlationKey(tenant, hash), correlation, newCorrelation),
     ];
-    const log = [
-      buildSystemEntry('open-incident', now, 'incident_opened', delivery.id, detail),
-      buildSystemEntry('open-incident', now, 'incident_escalated', delivery.id, detail),
-    ];
-    return { scope: place, change: { output: 'opened', writes, log } };
+    const log = [buildSystemEntry('open-incident', now, 'incident_opened', delivery.id, detail)];
+    const origin = fromStep('open-incident', now);
+    const escalation = buildEscalation(opened, { reason: `a delivery was rejected: ${reason}` }, origin);
+    return { scope: place, change: { output: 'opened', ...combine({ writes, log }, escalation) } };
   });
 }

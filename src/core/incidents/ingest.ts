@@ -8,6 +8,7 @@ import {
   type AlertChange,
   buildAlertWrites,
   buildCorrelationWrite,
+  isNewFiring,
   type RoutedAlerts,
   routeAlerts,
 } from '../alerts/correlate.ts';
@@ -29,6 +30,7 @@ import { deriveId } from '../store/hash.ts';
 import { keys } from '../store/keys.ts';
 import { queueReconciliation } from '../store/outbox.ts';
 import { createItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { forgetEscalationReason } from './escalation.ts';
 import { raiseSeverity } from './merge.ts';
 import { queueInvestigation } from './transitions.ts';
 
@@ -125,6 +127,7 @@ async function buildIncidentUpdate(
   const next: Incident = {
     ...(hasNewAlerts ? markDirty(stored.value) : stored.value),
     ...(hasNewAlerts && { lastAlertAt: now }),
+    ...(refired.some(isNewFiring) && !stored.value.flapping && forgetEscalationReason(stored.value)),
     ...(user !== undefined && { hasUserAlerts: true }),
     ...markGuessedAlerts(changes),
     triage: updateSeverity(stored.value, changes),
@@ -196,6 +199,7 @@ const loggedResults = [
   ['joined', 'alert_correlated'],
   ['refired', 'alert_refired'],
   ['resolved', 'alert_resolved'],
+  ['stopped', 'alert_stopped'],
 ] as const;
 
 /** Builds one entry per kind of change, so that an alert storm does not flood the timeline and the event stream. */

@@ -14,7 +14,6 @@ import {
   buildEnding,
   buildNextInvestigation,
   combine,
-  type Ending,
   fromStep,
   loadRemediations,
   type Transition,
@@ -40,16 +39,11 @@ export async function buildOutcome(
       ({ id, outcome, openedAt }) =>
         id === ended.id || incident.remediations.includes(id) || (outcome === 'refused' && openedAt === ended.openedAt),
     );
-  const end: Ending | undefined = deriveFinalStatus(
-    remediations,
-    hasOutage(incident),
-    await listRoutineChanges(store, remediations),
-  );
-  const isRollback = ended.outcome === 'rolled_back';
+  const end = deriveFinalStatus(remediations, hasOutage(incident), await listRoutineChanges(store, remediations));
   const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
   const origin = fromStep('close-remediation', now);
   const continuation = [reconciliation];
-  if (isRollback)
+  if (ended.outcome === 'rolled_back')
     continuation.push(
       queueAnnouncement(incident, ended.id, {
         at: now,
@@ -73,11 +67,8 @@ export async function buildOutcome(
     return combine({ writes: continuation }, await buildNextInvestigation(store, stored, restart, origin));
   }
   const writes = [buildFollowUpRow('index', incident, now), buildFollowUpRow('summarize', incident, now)];
-  if (end.status === 'escalated') {
-    writes.push(reconciliation);
-    if (ended.outcome !== 'refused') end.announceAs = isRollback ? 'rolled_back' : 'escalated';
-  }
-  return combine({ writes }, await buildEnding(store, stored, end, origin));
+  if (end.status === 'escalated') writes.push(reconciliation);
+  return combine({ writes }, await buildEnding(store, stored, { ...end, outcome: ended.outcome }, origin));
 }
 
 /** Lists the submitted plans that passed their checks and had no symptom to end. */

@@ -1,7 +1,6 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
 import { pruneSilences } from '../alerts/silences.ts';
 import {
   findSuppression,
@@ -12,10 +11,10 @@ import {
 } from '../alerts/suppression.ts';
 import type { Ports, Store } from '../ports.ts';
 import { commit } from '../store/commit.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
+import { indexes } from '../store/keys.ts';
 import { iterateList, loadItem } from '../store/read.ts';
-import { createItem, deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { buildEscalation } from './escalation.ts';
 import { ingestAlerts } from './ingest.ts';
 import { buildClosing, buildEntry, combine, fromStep, requireIncident, type Transition } from './transitions.ts';
 
@@ -105,11 +104,9 @@ function buildMissing(stored: Stored<SuppressedAlert>, id: string, now: Instant)
   const { tenant, alert, webhook, lastSeenAt } = stored.value;
   const title = `Heartbeat ${alert.title} has stopped`;
   const reason = `no heartbeat from webhook ${webhook} since ${lastSeenAt}; check the monitoring system, because alerts may be lost`;
-  const incident: Incident = {
+  const incident = {
     id,
     tenant,
-    status: 'escalated',
-    reason,
     title,
     source: alert.source,
     webhook,
@@ -119,18 +116,11 @@ function buildMissing(stored: Stored<SuppressedAlert>, id: string, now: Instant)
     alerts: 0,
     dirty: false,
     remediations: [],
-    notified: { reason, severity: 'high' },
   };
   const origin = fromStep('sweep', now);
-  return {
-    writes: [
-      updateItem(schemas.suppressedAlert, stored, { ...stored.value, incident: id }),
-      createItem(schemas.incident, keys.incident(tenant, id), incident),
-      queueAnnouncement(incident, id, { at: now, event: 'escalated', audience: 'approvers' }),
-    ],
-    log: [
-      buildEntry(origin, 'incident_opened', id, { title }),
-      buildEntry(origin, 'incident_escalated', id, { reason }),
-    ],
+  const opening = {
+    writes: [updateItem(schemas.suppressedAlert, stored, { ...stored.value, incident: id })],
+    log: [buildEntry(origin, 'incident_opened', id, { title })],
   };
+  return combine(opening, buildEscalation(incident, { reason, severity: 'high' }, origin));
 }

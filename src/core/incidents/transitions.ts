@@ -1,4 +1,4 @@
-import { isMoreSevere } from '../../contracts/alerts/alert.ts';
+import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
@@ -12,8 +12,9 @@ import type { Store, Write } from '../ports.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { queueAnnouncement } from '../store/outbox.ts';
-import { loadItem, loadItems, requireItem } from '../store/read.ts';
+import { listItems, loadItem, loadItems, requireItem } from '../store/read.ts';
 import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { buildEscalation, type Escalation } from './escalation.ts';
 import { buildFollowUpRow } from './history.ts';
 import type { StepInput } from './workflow-state.ts';
 
@@ -121,14 +122,8 @@ export async function buildCancellation(
 }
 
 /** How automatic work on an incident ends. */
-export interface Ending extends Pick<Incident, 'reason' | 'closedAs'> {
+export interface Ending extends Escalation, Pick<Incident, 'closedAs'> {
   status: 'recovered' | 'escalated' | 'closed';
-  /** Notifies even if users already know of an escalation for the same reason. */
-  announceAs?: 'escalated' | 'rolled_back';
-  /** What the notification says besides the incident's overview. */
-  note?: string | undefined;
-  /** Notifies nobody. */
-  isSilent?: boolean;
 }
 
 /** Sets the final status of an incident that has no remediation in progress, and notifies users. */
@@ -138,40 +133,46 @@ export async function buildEnding(
   ending: Ending,
   origin: Origin,
 ): Promise<Transition> {
-  const { status, reason, closedAs, announceAs, note, isSilent } = ending;
+  const { status, reason, closedAs } = ending;
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
-  const isEscalation = status === 'escalated';
-  const escalation = { reason, severity: triage?.severity ?? 'medium' };
+  const active = await loadItem(store, schemas.active, keys.active(tenant, id));
+  const writes = active ? [deleteItem(active)] : [];
+  if (status === 'escalated') {
+    // A workflow can fail before the triage, and channels are selected by severity.
+    const severity = triage ? undefined : await loadAlertSeverity(store, stored.value);
+    return combine(buildEscalation(stored, { severity, ...ending }, origin), { writes });
+  }
   const next: Incident = {
     ...stored.value,
     status,
     reason,
     closedAs,
-    ...(!isEscalation && { review: undefined }),
+    review: undefined,
     updatedAt: at,
-    ...(isEscalation
-      ? { notified: isSilent ? notified : escalation }
-      : { notified: undefined, closedAt: at, dirty: false, flapping: undefined }),
+    notified: undefined,
+    closedAt: at,
+    dirty: false,
+    flapping: undefined,
   };
-  const writes = [updateItem(schemas.incident, stored, next)];
-  const active = await loadItem(store, schemas.active, keys.active(tenant, id));
-  if (active) writes.push(deleteItem(active));
+  writes.push(updateItem(schemas.incident, stored, next));
   if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueManualFixCheck(next, stored.rev));
-  if (!isSilent && (!isEscalation || announceAs !== undefined || isNewEscalation(notified, escalation)))
-    writes.push(
-      queueAnnouncement(next, stored.rev, {
-        at,
-        event: announceAs ?? status,
-        message: note,
-        audience: isEscalation || notified ? 'approvers' : 'participants',
-        ...(actor.kind === 'user' && { except: actor.id }),
-      }),
-    );
-  return {
-    writes,
-    log: [buildEntry(origin, isEscalation ? 'incident_escalated' : 'incident_closed', id, { status, reason })],
-  };
+  writes.push(
+    queueAnnouncement(next, stored.rev, {
+      at,
+      event: status,
+      audience: notified ? 'approvers' : 'participants',
+      ...(actor.kind === 'user' && { except: actor.id }),
+    }),
+  );
+  return { writes, log: [buildEntry(origin, 'incident_closed', id, { status, reason })] };
+}
+
+/** Returns the highest severity of an incident's alerts, and at least `medium`. */
+async function loadAlertSeverity(store: Store, { tenant, id }: Incident): Promise<Severity> {
+  return (await listItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert))
+    .flatMap(({ value }) => value.alert.severity ?? [])
+    .reduce((highest, severity) => (isMoreSevere(severity, highest) ? severity : highest), 'medium');
 }
 
 /** An incident that closes after an escalation was probably fixed by a human. The remediation workflow finds out how. */
@@ -188,13 +189,6 @@ function queueManualFixCheck({ tenant, id: incident, updatedAt: at }: Incident, 
     name: id,
     input,
   });
-}
-
-/** Counts and durations in a reason change from one investigation to the next, so numbers are not compared. */
-function isNewEscalation(previous: Incident['notified'], next: NonNullable<Incident['notified']>): boolean {
-  if (previous === undefined) return true;
-  if (isMoreSevere(next.severity, previous.severity)) return true;
-  return previous.reason.replace(/\d+/g, '') !== next.reason.replace(/\d+/g, '');
 }
 
 /** Withdraws pending plans and closes the incident. Throws like `buildCancellation`. */

@@ -38,14 +38,15 @@ const quietSeconds = 86_400;
 
 /**
  * Limits notifications about alarms that nobody selected for Mendgate and that it could not examine: one a day for each
- * reason. Returns undefined for any other incident. Commit `writes` with the escalation.
+ * reason. Returns undefined for a critical or any other incident. Commit `writes` with the escalation.
  */
 export async function limitNotifications(
   { store, inventory }: Pick<Ports, 'store' | 'inventory'>,
-  { id, tenant, webhook, notExamined }: Incident,
+  { id, tenant, webhook, notExamined, triage }: Incident,
   now: Instant,
 ): Promise<{ isSilent: boolean; note: string; writes: Write[] } | undefined> {
   if (!inventory.forwardsAllAlarms || webhook !== cloudWatchWebhookId || notExamined === undefined) return undefined;
+  if (triage?.severity === 'critical') return undefined;
   const hash = hashJson(['not examined', notExamined]);
   const key = keys.correlationKey(tenant, hash);
   const stored = await loadItem(store, schemas.correlationKey, key);

@@ -3,6 +3,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
+import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
 import { redactJson, redactText } from '../common/redaction.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
@@ -45,8 +46,8 @@ export function listSources(
   const location = [cluster, namespace, workload].filter(Boolean).join('/');
   const records: Source[] = [
     { from: 'incident', message: `${title} in ${location}, opened ${openedAt}, now ${status}: ${quote(reason)}` },
-    ...details.alerts.slice(0, maxRecords).map(({ alert, resolvedAt }) => ({
-      from: `alert ${alert.title} (${resolvedAt === undefined ? 'firing' : 'resolved'})`,
+    ...details.alerts.slice(0, maxRecords).map(({ alert, ...record }) => ({
+      from: `alert ${alert.title} (${getAlertState(record)})`,
       message: `${alert.description ?? ''}\n${JSON.stringify(redactJson(alert.labels))}`.trim(),
     })),
     ...(sendLogs ? findings : findings.map(omitLogEvidence))

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
@@ -75,7 +75,8 @@ async function prepareDiagnosis(
     ...found,
     diagnosis: await reviseDiagnosis({ store, settings }, located, found.diagnosis, now),
   };
-  const next = applyDiagnosis({ ...located, notExamined: state.record.notExamined }, selected, now);
+  const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
+  const next = applyDiagnosis({ ...located, notExamined: state.record.notExamined }, selected, isFiring, now);
   const { correlationWindowSeconds } = (await settings.read(tenant, 'workflow')).value;
   const { owner = null, writes } = await findRootCauseOwner(store, next, alerts, now, correlationWindowSeconds);
   const { health, diagnosis } = next;
@@ -99,17 +100,23 @@ async function prepareDiagnosis(
   };
 }
 
-function applyDiagnosis(incident: Incident, { diagnosis, unrelated }: IncidentFindings, now: string) {
+function applyDiagnosis(
+  incident: Incident,
+  { diagnosis, unrelated }: IncidentFindings,
+  isFiring: boolean,
+  now: string,
+) {
   const health: HealthStatus = diagnosis.findings.length > 0 ? 'unhealthy' : diagnosis.healthy ? 'healthy' : 'unknown';
   // A gap with observations is about a resource that was examined.
   const [gap] = diagnosis.evidenceGaps;
   const prefix = incident.notExamined ? 'nothing was examined' : 'could not collect evidence';
   const gapReason = gap?.observations ? gap.reason : `${prefix}: ${gap?.reason ?? 'unknown'}`;
   const starting = diagnosis.starting?.find(({ unavailable }) => unavailable);
+  const alertState = isFiring ? 'the alert is still firing, but ' : 'the alert has no data, and ';
   const reason = {
     unhealthy: diagnosis.findings[0]?.cause.title ?? 'a problem was found',
     healthy: hasFiringAlerts(incident)
-      ? `${incident.source === 'manual' ? '' : 'the alert is still firing, but '}no cause was found`
+      ? `${incident.source === 'manual' ? '' : alertState}no cause was found`
       : 'no problems were found and the alert has resolved',
     unknown: starting ? `too early to tell: ${starting.message}` : gapReason,
   }[health];

@@ -6,6 +6,7 @@ import { pruneHistory } from '../history/retention.ts';
 import { escalateIfAbandoned } from '../incidents/abandoned.ts';
 import { pruneEndedIncidents } from '../incidents/retention.ts';
 import { sweepSuppressedAlerts } from '../incidents/suppressed-alerts.ts';
+import { reportOverdueWaits } from '../incidents/waits.ts';
 import { queueOverdueDeliveries } from '../notifications/channels/routing.ts';
 import type { Store } from '../ports.ts';
 import { queueDueProbes } from '../probes/services/schedule.ts';
@@ -24,7 +25,8 @@ const transientEmailErrors: ReadonlySet<string> = new Set(['Unavailable', 'Throt
 /**
  * Runs periodic maintenance: redelivers leftover outbox rows, escalates incidents with no running workflow, deletes
  * expired tickets and idempotency keys, checks suppressed alerts, anchors audit logs daily and applies retention.
- * It also queues the service probes that are due. A caller that sets `skipEmails` calls `retryEmails` itself.
+ * It also reports overdue waits for a human, and queues the service probes that are due.
+ * A caller that sets `skipEmails` calls `retryEmails` itself.
  */
 export const sweep = defineStep({
   id: 'sweep',
@@ -67,7 +69,9 @@ export const sweep = defineStep({
       const reason = 'the workflow ended without a result; investigate manually';
       escalated += await attempt(async () => {
         const { incident, since } = parseItem(schemas.active, item).value;
-        return since <= before && escalateIfAbandoned(ports, { tenant, incident, now, reason, by: 'sweep' });
+        if (since > before) return false;
+        await attempt(() => reportOverdueWaits(store, { tenant, incident, now }).then(() => true));
+        return escalateIfAbandoned(ports, { tenant, incident, now, reason, by: 'sweep' });
       });
     }
     await attempt(() => sweepSuppressedAlerts(ports, tenant, now).then(() => true));

@@ -6,10 +6,10 @@ import { requireInvestigatedIncident, withChanges } from '../incidents/transitio
 import { StepInput } from '../incidents/workflow-state.ts';
 import type { Store, Write } from '../ports.ts';
 import { buildSystemEntry, commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { incidentPartition, prefixes } from '../store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { loadItems } from '../store/read.ts';
+import { type Stored, schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Determines the incident's severity and category, and whether it is actionable. A user's correction takes precedence. */
@@ -69,10 +69,8 @@ async function requestReview(
 ): Promise<Write[]> {
   const review = timeoutSeconds === 0 ? {} : { expiresAt: addSeconds(input.now, timeoutSeconds) };
   const reason = 'waiting for a user to review the triage';
-  const active = await loadItem(store, schemas.active, keys.active(input.tenant, input.incident));
   return [
     updateItem(schemas.incident, stored, { ...stored.value, status: 'waiting', reason, review }),
-    ...(active ? [deleteItem(active)] : []),
     queueAnnouncement(stored.value, stored.rev, {
       at: input.now,
       event: 'review',

@@ -62,7 +62,6 @@ const createCloudWatchAlarm: CreateAlert = async (namespace) => {
       EvaluationPeriods: 1,
       Threshold: 3,
       ComparisonOperator: 'GreaterThanThreshold',
-      TreatMissingData: 'ignore',
     }),
   );
   return (isFiring) =>

@@ -127,6 +127,20 @@ const mutants: Mutant[] = [
     simulation: { scenario: 'demo-memory', decision: 'none', crashes: 8 },
   },
   {
+    name: 'nobody is paged if the last fix was rolled back',
+    file: 'src/core/incidents/escalation.ts',
+    from: 'alsoFor: outcome',
+    to: 'event: outcome',
+    simulation: { ...successfulFix, scenario: 'demo-leak', crashes: 0, paging: {} },
+  },
+  {
+    name: 'nobody is paged for an unanswered critical request',
+    file: 'src/core/incidents/waits.ts',
+    from: "alsoFor: 'escalated',",
+    to: '',
+    simulation: { ...successfulFix, decision: 'rejected', crashes: 0, paging: {} },
+  },
+  {
     name: 'a failed email is not retried',
     file: 'src/core/notifications/dispatch.ts',
     from: '  throw result;',

@@ -6,6 +6,7 @@ import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
 import type { User } from '../../../src/contracts/auth/user.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween, toInstant, toMillis } from '../../../src/contracts/common/time.ts';
+import type { DefaultConfig } from '../../../src/contracts/config/settings.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { buildWebhookHeaders } from '../../../src/core/access/auth/webhooks.ts';
@@ -16,7 +17,7 @@ import type { ApiRequest, ApiResponse } from '../../../src/core/routes/handler.t
 import { routeGroups } from '../../../src/core/routes/registry.ts';
 import { verifyChain } from '../../../src/core/store/audit-chain.ts';
 import { deriveId } from '../../../src/core/store/hash.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../../../src/core/store/keys.ts';
+import { incidentPartition, indexes, keys, prefixes, threadPartition } from '../../../src/core/store/keys.ts';
 import { loadItems } from '../../../src/core/store/read.ts';
 import { createItem, parseItem, schemas } from '../../../src/core/store/schemas.ts';
 import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../../src/runtime/local/bootstrap.ts';
@@ -27,6 +28,7 @@ import { allowPreparation } from '../../support/server/plans.ts';
 import { type CrashInjector, createCrashInjector } from './crash-injector.ts';
 import { createDisturbances, type DisturbanceKind } from './disturbances.ts';
 import { formatWrite, type LastStep, listExpectedWrites, withMultiStepPlan } from './multi-step.ts';
+import { createPager } from './pager.ts';
 import { createSubscriber } from './subscriber.ts';
 import { checkTeamLog, pickTeamCall, team, teamWorkflow } from './team.ts';
 
@@ -39,6 +41,8 @@ export interface SimulationResult {
   status: string | undefined;
   appliedWrites: number;
   events: string[];
+  /** With `paging`, the statuses, outcomes and kinds of overdue wait that occurred. */
+  reached: string[];
   disturbances: DisturbanceKind[];
 }
 export interface SimulationOptions {
@@ -54,11 +58,22 @@ export interface SimulationOptions {
   disturbances?: readonly DisturbanceKind[];
   /** The probability that sending an email fails. */
   emailFailureRate?: number;
+  /** Adds subscribers of `escalated`. Users then act only when they are overdue, and any ending is correct. */
+  paging?: {
+    recovery?: Partial<DefaultConfig['recovery']>;
+    triage?: Partial<DefaultConfig['triage']>;
+    policy?: Partial<DefaultConfig['policy']>;
+    isKillSwitchOn?: boolean;
+    /** The workload breaks again after the first escalation. */
+    relapses?: boolean;
+    wrapPorts?: (ports: Ports) => Ports;
+  };
   defaultConfig: string;
 }
 
 /** Retries are simulated with the plan of one step, which keeps the runs short. */
-const getMaxAttempts = ({ lastStep }: SimulationOptions): number => (lastStep === undefined ? 2 : 1);
+const getMaxAttempts = ({ lastStep, paging }: SimulationOptions): number =>
+  (lastStep ?? paging) === undefined ? 2 : 1;
 const getAttempts = (config: SimulationOptions): number =>
   config.scenario === 'demo-leak' ? getMaxAttempts(config) : 1;
 
@@ -100,6 +115,11 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     defaultConfig.workflow = { ...defaultConfig.workflow, ...teamWorkflow };
     defaultConfig.recovery.checkIntervalSeconds = 120;
   }
+  if (config.paging) {
+    defaultConfig.recovery = { ...defaultConfig.recovery, checkIntervalSeconds: 60, ...config.paging.recovery };
+    defaultConfig.policy = { ...defaultConfig.policy, ...config.paging.policy };
+    defaultConfig.triage = { ...defaultConfig.triage, ...config.paging.triage };
+  }
   const tokens: string[] = [];
   const violations = new Set<string>();
   const errors: string[] = [];
@@ -133,6 +153,11 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   // Fewer losses than the workflow has retries.
   let losses = 3;
   const isLost = () => random.chance(0.15) && losses-- > 0;
+  const pager = config.paging && (await createPager(store));
+  const varyPorts = (ports: Ports): Ports => {
+    if (pager) return pager.wrapPorts(config.paging?.wrapPorts?.(ports) ?? ports);
+    return config.lastStep === undefined ? ports : withMultiStepPlan(ports, config.lastStep, isLost);
+  };
   const startServer = (): { server: ServerComponents; injector: CrashInjector } => {
     const injector = createCrashInjector();
     const server = composeServer({
@@ -178,8 +203,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
         return token;
       },
       random: random.next,
-      wrapPorts: (ports) =>
-        injector.wrapPorts(config.lastStep === undefined ? ports : withMultiStepPlan(ports, config.lastStep, isLost)),
+      wrapPorts: (ports) => injector.wrapPorts(varyPorts(ports)),
       onLogEntry: () => undefined,
       onError: (what, thrown) => void errors.push(`${what}: ${thrown instanceof Error ? thrown.message : thrown}`),
     });
@@ -217,6 +241,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const submitDecision = async () => {
     const [approvalRequest] = await listPendingApprovals(store, defaultTenant);
     if (approvalRequest === undefined || config.decision === 'none') return;
+    if (pager && !pager.isOverdue(approvalRequest.kind)) return;
     // Asked whether the last step took effect, the approver checks the cluster.
     const isMissing =
       approvalRequest.kind === 'confirmation' && !listAppliedWrites(demo).some(({ ref }) => ref.kind === 'Deployment');
@@ -263,6 +288,9 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     () => checkInvariants(store, demo, violations),
   );
 
+  if (config.paging?.isKillSwitchOn)
+    await callRoute('put-kill-switch', { ...toJsonRequest({ stopped: true }), user: idleApprover });
+  let relapses = config.paging?.relapses;
   let posts = 1 + random.below(3);
   let resolvesAt: string | undefined;
   let resolved = config.fixedExternally !== true;
@@ -271,6 +299,12 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   for (; choices < maxChoices; choices++) {
     if (disturbances === undefined) await subscriber.ensureConnected();
     const incident = await getCurrentIncident();
+    if (incident) await pager?.observe(incident, now);
+    if (pager?.isOverdue('manual_step')) await fixExternally(demo);
+    if (relapses && incident?.status === 'escalated') {
+      demo.seed(config.scenario);
+      relapses = false;
+    }
     isRequested ||= incident?.status === 'waiting';
     if (isRequested && !(incident && isEnded(incident))) await disturbances?.disturb();
     if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
@@ -309,10 +343,11 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       // A verification can poll for 20 minutes, and a fix that was not verified is checked for six more hours. Neither
       // needs to be simulated poll by poll.
       const longWaitSeconds = incident?.status === 'escalated' ? 1800 : choices > usualChoices ? 120 : 0;
-      const minSeconds = disturbances ? longWaitSeconds : 0;
+      const minSeconds = disturbances || (pager && incident?.status === 'escalated') ? longWaitSeconds : 0;
       const seconds = Math.max(minSeconds, wake === undefined ? 0 : secondsBetween(clock.now(), wake));
       // The server's clock can run slower than the true one.
-      if (wake === undefined || seconds <= 0 || disturbances) now = addSeconds(now, Math.max(1, seconds));
+      if (wake === undefined || seconds <= 0 || disturbances || minSeconds > 0)
+        now = addSeconds(now, Math.max(1, seconds));
       else now = toInstant(toMillis(wake));
       continue;
     }
@@ -328,6 +363,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const end = await getOnlyIncident(store, violations);
   if (end !== undefined && disturbances === undefined)
     for (const message of subscriber.findViolations(await loadAuditLog(store, end.id))) violations.add(message);
+  for (const message of (end && pager?.findViolations(end)) ?? []) violations.add(message);
   const appliedWrites = listAppliedWrites(demo).length;
   const events = end ? [...new Set((await loadAuditLog(store, end.id)).map(({ event }) => event))] : [];
   // Hundreds of seeds run in one process.
@@ -341,6 +377,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     status: end?.status,
     appliedWrites,
     events,
+    reached: [...(pager?.reached ?? [])],
     disturbances: disturbances?.injected ?? [],
   };
 }
@@ -401,6 +438,13 @@ async function isIdle(server: ServerComponents, store: Store, incident: Incident
   // A canceled plan's workflow is still waiting for its start time.
   for (const id of incident.remediations)
     if ((await server.ports.workflows.status('remediation', id)) === 'running') return false;
+  const threads = await loadItems(
+    store,
+    schemas.channelThread,
+    threadPartition(defaultTenant, incident.id),
+    prefixes.channelThread,
+  );
+  if (threads.some(({ value }) => value.dueAt !== undefined)) return false;
   return rows.length === 0 && server.worker.due().every((unit) => unit.name === 'sweep');
 }
 
@@ -444,10 +488,11 @@ async function checkAtEnd(
   const closed = listSubjects('remediation_closed');
   // An unverified fix that fails later restarts the investigation, which leads to another remediation.
   const maxClosed = Math.min(new Set(closed).size, 1 + listSubjects('investigation_restarted').length);
-  if (closed.length < 1 || closed.length > maxClosed) violations.add(`remediations were closed ${closed.length} times`);
+  if ((closed.length < 1 && !config.paging) || closed.length > maxClosed)
+    violations.add(`remediations were closed ${closed.length} times`);
   if (listSubjects('remediation_opened').some((id) => !closed.includes(id)))
     violations.add('a remediation was never closed');
-  if (config.disturbances) return;
+  if (config.disturbances || config.paging) return;
   const writes = listAppliedWrites(demo).map(formatWrite).join();
   if (config.decision === 'team') for (const message of checkTeamLog(log).violations) violations.add(message);
   const expected = getExpectedResult(config, log);

@@ -44,7 +44,7 @@ export async function observeRecovery(
     );
     const found = await checkSymptoms(context, previous, { incident, monitors, settings, stableSince });
     const symptoms = { ...found, statuses: [...queries.map(({ status }) => status), ...found.statuses] };
-    const firing = monitors.find(({ resolvedAt }) => resolvedAt === undefined);
+    const firing = monitors.find(({ resolvedAt, noData }) => resolvedAt === undefined && noData === undefined);
     return {
       check,
       settings,
@@ -64,7 +64,9 @@ export async function observeRecovery(
 
 /** Whether an alert of the plan's incident has yet to resolve. */
 export const hasUnresolvedAlert = async (store: Store, proposal: Proposal): Promise<boolean> =>
-  (await loadAlerts(store, proposal)).some(({ alert, resolvedAt }) => sendsResolveEvent(alert) && !resolvedAt);
+  (await loadAlerts(store, proposal)).some(
+    ({ alert, resolvedAt, noData }) => sendsResolveEvent(alert) && !resolvedAt && !noData,
+  );
 
 async function findOtherFix({ ports, proposal }: CheckContext): Promise<Observation['otherFix']> {
   const pk = incidentPartition(proposal.tenant, proposal.incident);

@@ -62,7 +62,8 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   const others = titles.length > maxAlertTitles ? ` and ${titles.length - maxAlertTitles} more` : '';
   const names = `${titles.length === 1 ? 'Alert' : 'Alerts'} ${titles.slice(0, maxAlertTitles).join(', ')}${others}`;
   // Some sources never report the end of an alert, so one that has not resolved need not be firing.
-  const status = firing.length > 0 ? 'fired' : 'fired and resolved';
+  const unresolved = firing.every(({ noData }) => noData) ? 'fired and then had no data' : 'fired';
+  const status = firing.length > 0 ? unresolved : 'fired and resolved';
   const description = canQuote ? shown.map(getSenderDescription).find(Boolean)?.split('\n')[0] : undefined;
   return addPeriod(`${names} ${status}${description ? `: ${excerpt(description)}` : ''}`);
 }

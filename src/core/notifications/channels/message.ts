@@ -17,6 +17,7 @@ import { loadApprovalDetails } from '../../approvals/views.ts';
 import { redactText } from '../../common/redaction.ts';
 import { loadIncidentChanges } from '../../incidents/changes.ts';
 import { loadOverview } from '../../incidents/details.ts';
+import { loadWaits, type Wait } from '../../incidents/waits.ts';
 import type { Ports, Store } from '../../ports.ts';
 import { loadQuestion, toQuestion } from '../../questions/store.ts';
 import { incidentPartition, keys, prefixes } from '../../store/keys.ts';
@@ -28,6 +29,7 @@ import { changesLabel, maxLongLength, sanitize, sanitizeLong } from '../email.ts
 export interface IncidentSnapshot {
   incident: Incident;
   requests: ApprovalRequest[];
+  waits: Wait[];
 }
 /** Values by label, as one line or several. Empty values are not shown. */
 type Facts = Record<string, string | readonly string[] | undefined>;
@@ -45,10 +47,10 @@ const requestHeadings: Record<ApprovalRequest['status'], string> = {
   withdrawn: 'Withdrawn',
 };
 
-/** Returns what channels are selected by. An incident without triage counts as medium. */
-export const getRoutingFacts = ({ project, triage }: Incident) => ({
+/** Returns what channels are selected by. An incident without triage has the severity of its escalation, or medium. */
+export const getRoutingFacts = ({ project, triage, notified }: Incident) => ({
   project: project ?? null,
-  severity: triage?.severity ?? 'medium',
+  severity: triage?.severity ?? notified?.severity ?? 'medium',
 });
 
 /** Whether a channel is meant for the incidents of a project. */
@@ -61,17 +63,11 @@ export async function loadSnapshot(
   { tenant, incident }: { tenant: string; incident: string },
 ): Promise<IncidentSnapshot> {
   const stored = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
-  const requests = await loadItems(
-    store,
-    schemas.approvalRequest,
-    incidentPartition(tenant, incident),
-    prefixes.approvalRequest,
-  );
-  return { incident: stored.value, requests: requests.map(({ value }) => value) };
+  return { incident: stored.value, ...(await loadWaits(store, stored.value)) };
 }
 
 /** Returns the part of an incident's state that channels receive. */
-export function summarizeIncident({ incident, requests }: IncidentSnapshot): NonNullable<ChannelMessage['incident']> {
+export function summarizeIncident({ incident, waits }: IncidentSnapshot): NonNullable<ChannelMessage['incident']> {
   const location = [formatLocation(incident), incident.namespace, incident.workload];
   return {
     id: incident.id,
@@ -79,7 +75,7 @@ export function summarizeIncident({ incident, requests }: IncidentSnapshot): Non
     location: sanitize(location.filter(Boolean).join('/')),
     status: incident.status,
     isAcknowledged: incident.acknowledged !== undefined,
-    needsDecision: incident.review !== undefined || requests.some(isOpen),
+    needsDecision: waits.length > 0,
     ...(incident.mergedInto !== undefined && { mergedInto: incident.mergedInto }),
   };
 }

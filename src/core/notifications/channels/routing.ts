@@ -25,20 +25,22 @@ const followUpEvents: readonly Notification['event'][] = [
   'closed',
 ];
 /** The audit events after which a message that was sent may be out of date. */
-const stateChanges = /^(approval|alternative|decision|question|plan|triage|investigation|remediation|incident)_/;
+const stateChanges =
+  /^(approval|alternative|decision|question|plan|triage|investigation|remediation|operation|incident)_/;
 
 /** Returns the job's notification as a channel should receive it, or undefined if it should not. */
 export function routeNotification(
-  { notification, channels = [] }: ChannelJob,
+  { notification, alsoFor, channels = [] }: ChannelJob,
   { name, spec }: Channel,
   { incident, hasThread }: { incident: Incident; hasThread: boolean },
 ): Notification | undefined {
   if (notification === undefined || channels.includes(name)) return notification;
   const { severity } = getRoutingFacts(incident);
-  const isSubscribed = spec.events.some((event) => event === notification.event);
+  const isAbout = (event: Notification['event']) => event === notification.event || event === alsoFor;
+  const isSubscribed = spec.events.some(isAbout);
   const isInProject = isInChannelProjects({ spec }, incident.project);
   if (isSubscribed && isInProject && !isMoreSevere(spec.minSeverity, severity)) return notification;
-  return hasThread && followUpEvents.includes(notification.event) ? { ...notification, isFollowUp: true } : undefined;
+  return hasThread && followUpEvents.some(isAbout) ? { ...notification, isFollowUp: true } : undefined;
 }
 
 const hasItems = async (store: Store, pk: string) => (await store.query({ pk, limit: 1 })).items.length > 0;
@@ -56,10 +58,11 @@ function toJob(row: NotificationRow): ChannelJob | undefined {
       notification: { id, at, event: 'approval_requested', approvalRequest: row.approvalRequest },
     };
   if (row.event === 'assigned') return undefined;
-  const { event, message, pullRequest, approvalRequest, channels } = row;
+  const { event, alsoFor, message, pullRequest, approvalRequest, channels } = row;
   return {
     tenant,
     incident,
+    alsoFor,
     channels,
     notification: { id, at, event, text: sanitize(message), pullRequest, approvalRequest },
   };

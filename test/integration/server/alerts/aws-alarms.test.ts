@@ -136,6 +136,58 @@ test.each([
   expect(server.calls.filter(({ operation }) => operation !== 'GetCallerIdentity')).toEqual([]);
 });
 
+test.for([
+  ['2026-03-01T07:59:00.000+0000', [expect.stringContaining('was updated')]],
+  ['2026-01-01T00:00:00.000+0000', []],
+])('an empty CloudTrail rules out no change to a function modified at %s', async ([LastModified, changes]) => {
+  const Configuration = {
+    FunctionArn: `arn:aws:lambda:${region}:${account}:function:orders`,
+    Timeout: 3,
+    MemorySize: 128,
+    LastModified,
+  };
+  const server = await start({
+    alarm: { namespace: 'AWS/Lambda', name: 'Errors', dimensions: { FunctionName: 'orders' } },
+    metric: () => 7,
+    operations: { 'GET /functions/orders/configuration': () => Configuration, LookupEvents: () => ({ Events: [] }) },
+  });
+  const { body } = await server.send('GET', `/api/v1/incidents/${(await server.finish()).id}`, { as: 'ada' });
+  expect(body.overview).toMatchObject({
+    changes,
+    ruledOut: expect.not.arrayContaining([expect.stringContaining('change')]),
+    notChecked: expect.arrayContaining([expect.stringMatching(/CloudTrail covers .* to .*08:01 UTC/)]),
+  });
+});
+
+test.for([
+  ['rules', 'recovered', /^All checks passed/],
+  ['the LLM', 'escalated', /^Applied, not verified: the resource is steady/],
+] as const)('after an alarm has lost its data, a fix by %s ends %s', async ([origin, status, reason]) => {
+  const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
+  const actions = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
+  const model = await startScriptedServer(
+    scriptAgent([{ tool: 'stored_logs' }], (input) =>
+      answerWith(buildFinding(input, { object, actions }, 'ERROR: disk full in pg_wal')),
+    ),
+  );
+  onTestFinished(model.close);
+  const open = async () => [
+    buildLogStore([{ text: 'ERROR: disk full in pg_wal', namespace: undefined, pod: undefined }]),
+  ];
+  const database = createDatabase(origin === 'rules' ? 'FreeStorageSpace' : 'CPUUtilization');
+  const alarm = { Namespace: 'Shop', MetricName: 'Errors', Statistic: 'Sum', Period: 60, StateValue: 'ALARM' };
+  database.operations.DescribeAlarms = () => ({
+    MetricAlarms: [{ ...alarm, ComparisonOperator: 'GreaterThanThreshold', Threshold: 5 }],
+  });
+  const metric: Scenario['metric'] = (name, ...rest) =>
+    name === 'Errors' && database.instance.AllocatedStorage > 90 ? undefined : database.metric(name, ...rest);
+  const overrides = origin === 'rules' ? {} : { llm: createLocalLlm(model.env), evidence: { open } };
+  const server = await start({ ...database, metric }, { overrides });
+  await server.approve();
+  await server.sendAlarm('INSUFFICIENT_DATA');
+  expect(await server.finish()).toMatchObject({ status, reason: expect.stringMatching(reason) });
+});
+
 test('an action that is not enabled is offered as a command', async () => {
   const { diagnosis } = await (await start(createDatabase(), { actions: ['ecs.scale'] })).finish();
   expect(diagnosis?.findings[0]?.actions).toContainEqual(

@@ -77,5 +77,5 @@ test('counts a heartbeat, escalates once when it stops and closes when it resume
   await server.pass(60);
   await server.resolve(watchdog);
   await server.pass(300);
-  expect(server.announced()).toEqual(['Escalated', 'Closed', 'Escalated']);
+  expect(server.announced()).toEqual(['Escalated, needs a human', 'Closed', 'Escalated, needs a human']);
 });

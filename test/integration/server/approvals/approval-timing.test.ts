@@ -130,6 +130,8 @@ describe('an unanswered request', () => {
     expect(events.filter((event) => /^approval_(rem|e)/.test(event))).toEqual([
       'approval_reminded',
       'approval_escalated',
+      // The incident is critical.
+      'approval_reminded',
       'approval_expired',
     ]);
     expect(server.appliedCount()).toBe(0);

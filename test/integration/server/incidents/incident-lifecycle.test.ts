@@ -24,7 +24,7 @@ test('investigates new alerts of an escalated incident, notifies only of news an
     expect((await server.incident()).status).toBe('escalated');
     await server.resolve(alert);
   }
-  expect(server.announced()).toEqual(['Escalated', 'Escalated', 'Closed']);
+  expect(server.announced()).toEqual(['Escalated, needs a human', 'Escalated, needs a human', 'Closed']);
 });
 
 test('withdraws the approval request when the alert resolves, and plans again when it fires again', async () => {
@@ -178,7 +178,7 @@ test('waits for a triage review if required, and escalates on timeout', async ()
   });
   await server.fire(cart);
   const { id } = await server.reach('escalated');
-  expect(server.announced()).toEqual(['Triage review required', 'Escalated']);
+  expect(server.announced()).toEqual(['Triage review required', 'Escalated, needs a human']);
   expect(server.appliedCount()).toBe(0);
   await server.correct(id, {});
   await server.reach('running');

@@ -69,6 +69,8 @@ test('an escalation chain reaches its channels, and pages follow the incident', 
     await server.drain();
   }
   expect(listPages(receiver)).toEqual([
+    // After five minutes, and again at the channel's level of the chain.
+    'trigger decision',
     'trigger decision',
     'resolve decision',
     'trigger incident',
@@ -76,6 +78,38 @@ test('an escalation chain reaches its channels, and pages follow the incident', 
     'resolve incident',
   ]);
   expect(server.errors).toEqual([]);
+});
+
+test('pages for an unanswered request, for the last failed fix and for a reopened incident', async () => {
+  const server = await startTestServer({
+    scenario: 'demo-leak',
+    usersWithEmail: ['ada'],
+    config: (config) => ({ ...config, workflow: { ...config.workflow, maxAttempts: 1 } }),
+  });
+  const receiver = await startReceiver();
+  await addChannel(server, 'pd', 'routing-key', { type: 'pagerduty', url: `${receiver.url}/pd`, minSeverity: 'high' });
+  await addChannel(server, 'undone', secret, { type: 'webhook', url: receiver.url, events: ['rolled_back'] });
+  const request = await server.openApprovalRequest();
+  for (const pages of [0, 1, 1]) {
+    server.advance(200);
+    await server.drain();
+    expect(listPages(receiver)).toHaveLength(pages);
+  }
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  const { id } = await server.until('the escalation', () => findEndedIncident(server));
+  expect(server.mailbox.at(-1)?.subject).toContain('needs a human');
+  expect(receiver.bodies('/')).toHaveLength(1);
+  for (const command of ['close', 'reopen']) {
+    await server.send('POST', `/api/v1/incidents/${id}/commands`, { ...owner, body: { command } });
+    await server.drain();
+  }
+  expect(listPages(receiver)).toEqual([
+    'trigger decision',
+    'resolve decision',
+    'trigger incident',
+    'resolve incident',
+    'trigger incident',
+  ]);
 });
 
 test('a channel that is down blocks nothing, is shown, and catches up in order with a rotated secret', async () => {

@@ -76,7 +76,7 @@ test('an outage of three services opens one incident, which notifies once and cl
   await pass(2);
   expect(await server.incident()).toMatchObject({ status: 'closed', closedAs: 'resolved' });
   expect(server.mailbox).toHaveLength(2);
-  expect(slack.received.map(({ body }) => body.text?.split(':')[0])).toEqual(['Escalated', 'Closed']);
+  expect(slack.received.map(({ body }) => body.text?.split(':')[0])).toEqual(['Escalated, needs a human', 'Closed']);
 });
 
 test('a stopped container gets a plan, which is approved, run and verified', async () => {

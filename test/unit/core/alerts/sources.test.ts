@@ -141,7 +141,7 @@ const cases: Record<Source, Record<string, Expected>> = {
     database: {
       alerts: [{ service: 'orders-prod', severity: 'critical', environment: 'production', namespace: undefined }],
     },
-    'insufficient-data': { alerts: [], ignored: [/INSUFFICIENT_DATA/] },
+    'insufficient-data': { alerts: [{ status: 'resolved', condition: 'no-data' }] },
     'configuration-change': { alerts: [], ignored: [/its state did not change/] },
     'sns-alarm': {
       alerts: [
@@ -167,7 +167,7 @@ const cases: Record<Source, Record<string, Expected>> = {
     },
     // SNS messages have no timestamp for the previous state.
     'sns-ok': { alerts: [{ status: 'resolved', startedAt: undefined, ...cart }] },
-    'sns-insufficient-data': { alerts: [], ignored: [/INSUFFICIENT_DATA/] },
+    'sns-insufficient-data': { alerts: [{ status: 'resolved', condition: 'no-data' }] },
     'sns-composite': {
       alerts: [
         {

@@ -92,10 +92,6 @@ function parseEvent(payload: unknown, fallbackId: string): ParsedDelivery {
   const change = StateChange.safeParse(payload);
   if (!change.success) throw toValidationError(change.error, hint);
   const { detail } = change.data;
-  if (detail.state.value === 'INSUFFICIENT_DATA') {
-    const reason = 'INSUFFICIENT_DATA: the alarm is neither firing nor resolved';
-    return { deliveryId, alerts: [], ignored: [{ item: normalizeLine(detail.alarmName, 256), reason }] };
-  }
   const { alert, dropped } = toAlert(event, detail);
   const note = {
     item: 'detail.configuration',
@@ -130,9 +126,8 @@ function toAlert(event: Envelope, detail: StateChange): { alert: Alert; dropped:
   });
   const texts = [configuration?.description ?? '', state.reason ?? ''].filter((text) => text.trim() !== '');
   const description = normalizeText(texts.join('\n'), alertLimits.description);
-  // The timestamp of an OK state is the end of the alarm. The start is in the previous state.
-  const alarmState =
-    state.value === 'ALARM' ? state : detail.previousState?.value === 'ALARM' ? detail.previousState : undefined;
+  // The previous state has the start of an alarm that ends, and of a composite alarm whose suppression changes.
+  const alarmState = [detail.previousState, state].find((item) => item?.value === 'ALARM');
   const startedAt = parseAlertTime(alarmState?.timestamp);
   const arn = event.resources?.find((resource) => resource.includes(':alarm:'));
   const syntheticId = `${event.account ?? ''}:${event.region ?? ''}:alarm:${detail.alarmName}`;
@@ -155,6 +150,7 @@ function toAlert(event: Envelope, detail: StateChange): { alert: Alert; dropped:
       source: 'cloudwatch',
       senderId: normalizeLine(arn ?? syntheticId, alertLimits.senderId),
       status: state.value === 'ALARM' ? 'firing' : 'resolved',
+      ...(state.value === 'INSUFFICIENT_DATA' && { condition: 'no-data' as const }),
       title,
       ...(description !== '' && { description }),
       alarm,

@@ -58,6 +58,8 @@ export async function checkAlertQueries(
   if (records.length === 0 || secondsBetween(timing.stableSince, now) < timing.quietSeconds) return [];
   const queries = (await loadAlertQueries(ports.store, incident)).flatMap((query) => {
     const record = records.find(({ fingerprint }) => fingerprint === query.alert);
+    // CloudWatch has reported that the metric has no data, which is normal for a count of errors.
+    if (record?.noData && record.alert.alarm) return [];
     // Alertmanager resolves the alerts of a Prometheus that is down. An alarm's state does not depend on who can read it.
     const isNeeded = query.result ? query.result.violation !== undefined : record?.alert.alarm === undefined;
     return record && isNeeded ? { query, record } : [];

@@ -69,14 +69,17 @@ export async function checkSymptoms(
   scope: SymptomScope,
 ): Promise<SymptomCheck> {
   const { incident } = scope;
-  // An alert that has been resolved since before the problem returned does not show it.
-  const current = scope.monitors.filter(({ resolvedAt }) => !resolvedAt || resolvedAt > (incident.recurredAt ?? ''));
+  // An alert that has been resolved since before the problem returned does not show it, nor does one without data.
+  const current = scope.monitors.filter(({ resolvedAt, noData }) =>
+    resolvedAt ? resolvedAt > (incident.recurredAt ?? '') : !noData,
+  );
   // If nothing waits for a firing alert, it cannot confirm an LLM's fix.
   const isIgnored = scope.settings.alertResolveSeconds === 0 && current.some(({ resolvedAt }) => !resolvedAt);
   const monitors = isIgnored && context.proposal.plan.origin === 'llm' ? [] : current;
   const check = await checkRecorded(context, verification, { ...scope, monitors });
   if (check.isPending) return check;
-  const statuses = [...check.statuses, ...assessFlapping(incident, monitors, context.now)];
+  const stopped = scope.monitors.filter(({ noData }) => noData);
+  const statuses = [...check.statuses, ...assessFlapping(incident, [...monitors, ...stopped], context.now)];
   if (statuses.length > 0 || monitors.length > 0) return { ...check, statuses };
   const { submission, plan } = context.proposal;
   if (check.record === undefined && plan.verification.type === 'aws' && plan.origin === 'llm')
@@ -97,7 +100,9 @@ function assessFlapping(
 ): SymptomStatus[] {
   if (!flapping) return [];
   const cycleSeconds = Math.max(0, ...refiredAt.map((at, index) => secondsBetween(refiredAt[index - 1] ?? at, at)));
-  const recent = monitors.find(({ resolvedAt }) => resolvedAt && secondsBetween(resolvedAt, now) < cycleSeconds);
+  const recent = monitors.find(
+    ({ noData, resolvedAt = noData?.since }) => resolvedAt && secondsBetween(resolvedAt, now) < cycleSeconds,
+  );
   if (recent === undefined) return [];
   return [
     toOpen(

@@ -1,0 +1,76 @@
+import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
+import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
+import type { Write } from '../ports.ts';
+import { keys } from '../store/keys.ts';
+import { queueAnnouncement } from '../store/outbox.ts';
+import { type Stored, schemas, upsertItem } from '../store/schemas.ts';
+
+/** Why an incident needs a human. */
+export interface Escalation {
+  reason: string;
+  /** How the last plan ended, if that is the reason. */
+  outcome?: RemediationOutcome;
+  /** Used if the incident has no triage. The default is `medium`. */
+  severity?: Severity | undefined;
+  /** What the notification says besides the incident's overview. */
+  note?: string | undefined;
+  /** Notifies nobody, because another incident has reported the same problem. */
+  isSilent?: boolean;
+}
+
+type NewIncident = Omit<Incident, 'status' | 'reason'>;
+type Notified = NonNullable<Incident['notified']>;
+
+/**
+ * Writes a stored or new incident as `escalated`, together with the notification and the audit entry. Nothing else
+ * sets that status. Channels get every escalation. Email leaves out one that only repeats the last.
+ */
+export function buildEscalation(
+  target: Stored<Incident> | NewIncident,
+  { reason, outcome, severity = 'medium', note, isSilent }: Escalation,
+  { at, actor }: Pick<AuditEntryDraft, 'at' | 'actor'>,
+): { writes: Write[]; log: AuditEntryDraft[] } {
+  const [stored, incident] = 'value' in target ? [target, target.value] : [undefined, target];
+  const { tenant, id, triage } = incident;
+  const status = 'escalated';
+  const notified = { reason, severity: triage?.severity ?? severity };
+  const next: Incident = {
+    ...incident,
+    status,
+    reason,
+    updatedAt: at,
+    closedAt: undefined,
+    closedAs: undefined,
+    ...(!isSilent && { notified }),
+  };
+  const hadPlan = outcome !== undefined && outcome !== 'refused';
+  const announcement = queueAnnouncement(next, stored?.rev ?? 0, {
+    at,
+    event: status,
+    message: note,
+    audience: 'approvers',
+    ...(outcome === 'rolled_back' && { alsoFor: outcome, message: 'The last fix was rolled back.' }),
+    ...(!hadPlan && isRepeat(incident.notified, notified) && { users: [] }),
+    ...(actor.kind === 'user' && { except: actor.id }),
+  });
+  return {
+    writes: [
+      upsertItem(schemas.incident, keys.incident(tenant, id), stored, next),
+      ...(isSilent ? [] : [announcement]),
+    ],
+    log: [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
+  };
+}
+
+/** Counts and durations in a reason change from one investigation to the next, so numbers are not compared. */
+function isRepeat(previous: Notified | undefined, next: Notified): boolean {
+  if (previous === undefined || isMoreSevere(next.severity, previous.severity)) return false;
+  return previous.reason.replace(/\d+/g, '') === next.reason.replace(/\d+/g, '');
+}
+
+/** Returns the field that makes the next escalation count as new, whatever its reason. */
+export const forgetEscalationReason = ({ notified }: Incident): Pick<Incident, 'notified'> => ({
+  notified: notified && { ...notified, reason: '' },
+});

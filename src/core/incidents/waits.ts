@@ -1,0 +1,85 @@
+import { formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { ApprovalRequest, OperationRecord } from '../../contracts/remediation/remediation.ts';
+import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
+import { isOpen } from '../approvals/requests.ts';
+import type { Store } from '../ports.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../store/keys.ts';
+import { type Announcement, queueAnnouncement } from '../store/outbox.ts';
+import { loadItem, loadItems } from '../store/read.ts';
+import { schemas } from '../store/schemas.ts';
+
+/** How long a critical incident may wait for a human before the subscribers of `escalated` are told. */
+const maxUnansweredSeconds = 300;
+
+/** Something that an incident cannot continue without, and that only a human can do. */
+export interface Wait {
+  /** A `plan_approval` includes inputs and questions, and a `confirmation` includes checkpoints. */
+  kind: ApprovalRequest['kind'] | 'triage_review' | 'manual_step';
+  id: string;
+  since: Instant;
+  /** What to do, in the imperative. */
+  task: string;
+  about?: Pick<Announcement, 'approvalRequest' | 'pullRequest'>;
+}
+
+/** Loads an incident's approval requests, and derives everything that it waits for from its records. */
+export async function loadWaits(store: Store, incident: Incident) {
+  const pk = incidentPartition(incident.tenant, incident.id);
+  const stored = await loadItems(store, schemas.approvalRequest, pk, prefixes.approvalRequest);
+  const requests = stored.map(({ value }) => value);
+  const operations =
+    incident.status === 'running' ? await loadItems(store, schemas.operation, pk, prefixes.operation) : [];
+  const waits: Wait[] = [
+    ...listReviews(incident),
+    ...requests.filter(isOpen).map(toRequestWait),
+    ...operations.flatMap(({ value }) => listManualSteps(value)),
+  ];
+  return { requests, waits };
+}
+
+function listReviews({ review, investigation, openedAt }: Incident): Wait[] {
+  if (review === undefined) return [];
+  const { number = 1, startedAt: since = openedAt } = investigation ?? {};
+  return [{ kind: 'triage_review', id: `review ${number}`, since, task: 'review the triage' }];
+}
+
+const toRequestWait = ({ kind, id, code, openedAt }: ApprovalRequest): Wait => ({
+  kind,
+  id,
+  since: openedAt,
+  task: `answer request ${code}`,
+  about: { approvalRequest: id },
+});
+
+/** A notice stays in the output after its stage has ended, as when a merged pull request waits for a sync. */
+function listManualSteps({ id, outcome, output, message, startedAt }: OperationRecord): Wait[] {
+  if (outcome !== 'pending' || output.notice === undefined || output.notice !== output.stage) return [];
+  const about = { pullRequest: getPullRequestUrl(output) };
+  return [{ kind: 'manual_step', id: `${id} ${output.notice}`, since: startedAt, task: message, about }];
+}
+
+/**
+ * Reminds the channels, including the subscribers of `escalated`, once of each overdue wait of a critical incident. It
+ * goes on. The severity is read each time, because a later alert can raise it.
+ */
+export async function reportOverdueWaits(
+  store: Store,
+  { tenant, incident, now }: { tenant: string; incident: string; now: Instant },
+): Promise<void> {
+  const stored = await loadItem(store, schemas.incident, keys.incident(tenant, incident));
+  if (stored?.value.triage?.severity !== 'critical') return;
+  for (const { kind, id, since, task, about } of (await loadWaits(store, stored.value)).waits) {
+    const seconds = secondsBetween(since, now);
+    if (seconds < maxUnansweredSeconds) continue;
+    const message = `This critical incident has waited for a human for ${formatDuration(seconds)}: ${task}`;
+    const content = { at: now, event: 'reminder', alsoFor: 'escalated', audience: 'approvers', message } as const;
+    await commit(store, { tenant, incident, receipt: `overdue#${id}` }, async () => ({
+      output: null,
+      // Approvers already have an email about it.
+      writes: [queueAnnouncement(stored.value, `overdue ${id}`, { ...content, ...about, users: [] })],
+      log: [buildSystemEntry('sweep', now, 'approval_reminded', id, { kind, message })],
+    }));
+  }
+}

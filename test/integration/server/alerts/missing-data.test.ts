@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { startLifecycleServer } from '../../../support/server/lifecycle.ts';
+import { findEndedIncident, webhookSecret } from '../../../support/server/test-server.ts';
+
+const noData = 'INSUFFICIENT_DATA';
+const transitions: Record<string, string> = { ALARM: 'Triggered', [noData]: 'No Data' };
+
+async function start(namespace: string, source = 'cloudwatch') {
+  const server = await startLifecycleServer({
+    config: (config) => ({
+      ...config,
+      recovery: { ...config.recovery, alertResolveSeconds: 60, checkIntervalSeconds: 60 },
+    }),
+  });
+  const dimensions = { ClusterName: 'demo', Namespace: namespace, PodName: 'cart' };
+  const metric = { namespace: 'ContainerInsights', name: 'pod_number_of_container_restarts', dimensions };
+  /** Sends `STATE SECOND` or `STATE SECOND PREVIOUS`. The second is by the sender's clock. */
+  async function send(event: string) {
+    const [value = '', second, previous] = event.split(' ');
+    const timestamp = `2026-03-01T08:00:0${second}Z`;
+    server.advance(1);
+    const alarm = {
+      id: server.now(),
+      source: 'aws.cloudwatch',
+      'detail-type': 'CloudWatch Alarm State Change',
+      detail: {
+        alarmName: 'restarts',
+        state: { value, timestamp },
+        previousState: { value: previous },
+        configuration: { metrics: [{ metricStat: { metric } }] },
+      },
+    };
+    const monitor = { alert_id: '1', title: 'restarts', alert_transition: transitions[value], date: timestamp };
+    const { status } = await server.send('POST', `/webhooks/${source}/${source}`, {
+      headers: { 'x-mendgate-key': webhookSecret, authorization: `Bearer ${webhookSecret}` },
+      body: source === 'datadog' ? monitor : alarm,
+    });
+    expect(status).toBe(202);
+    await server.drain();
+  }
+  return { server, send, finish: () => server.until('the end', () => findEndedIncident(server)) };
+}
+
+test('an alarm without data neither withdraws a plan nor holds up its recovery', async () => {
+  const { server, send, finish } = await start('shop');
+  await send('ALARM 1');
+  await server.reach('waiting');
+  await send(`${noData} 2`);
+  const request = await server.approvalRequest();
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  expect((await finish()).status).toBe('recovered');
+});
+
+test.for([
+  { name: 'missing data', events: [`${noData} 3`] },
+  { name: 'a second outage', events: [`${noData} 3`, 'ALARM 4'], emails: 2 },
+  { name: 'a second outage in Datadog', source: 'datadog', events: [`${noData} 3`, 'ALARM 4'], emails: 2 },
+  { name: 'a second outage whose first end is late', events: ['ALARM 4', `${noData} 3`, 'ALARM 4'], emails: 2 },
+  { name: 'repeated and older events', events: ['ALARM 2', `${noData} 3`, 'ALARM 2', 'OK 1'] },
+  { name: 'a composite alarm that stays in ALARM', events: ['ALARM 3 ALARM'] },
+  { name: 'data that returns', events: [`${noData} 3`, 'OK 4'], status: 'closed' },
+  { name: 'a late OK', events: [`${noData} 4`, 'OK 3'], status: 'closed' },
+])('an escalated incident after $name', async ({ source, events, emails = 1, status = 'escalated' }) => {
+  const { server, send, finish } = await start('payments', source);
+  for (const event of ['ALARM 2', ...events]) {
+    await send(event);
+    await finish();
+  }
+  expect((await server.incident()).status).toBe(status);
+  expect(server.announced().filter((subject) => subject?.startsWith('Escalated'))).toHaveLength(emails);
+});

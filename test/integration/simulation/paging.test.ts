@@ -1,0 +1,106 @@
+// @module-tag slow
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { MendgateError } from '../../../src/contracts/common/errors.ts';
+import type { IncidentStatus } from '../../../src/contracts/incidents/incident.ts';
+import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
+import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
+import type { Wait } from '../../../src/core/incidents/waits.ts';
+import type { Ports } from '../../../src/core/ports.ts';
+import { withExecutor, withSteps } from '../../support/server/plans.ts';
+import { type SimulationOptions, simulate } from './simulate.ts';
+
+const defaultConfig = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
+const deny = () => Promise.reject(new MendgateError('Unprocessable', 'denied', 'Injected by the simulation.'));
+
+const editSteps = (edit: (step: PlanStep) => PlanStep) => (ports: Ports) =>
+  withSteps(ports, async (steps) => steps.map(edit));
+const denyFix = (ports: Ports) => withExecutor(ports, () => ({ patch: deny }));
+const denyRollback = (ports: Ports) =>
+  withExecutor(ports, (cluster) => ({
+    patch: async (ref, ...args) =>
+      JSON.stringify(await cluster.get(ref)).includes('"manager":"mendgate-') ? deny() : cluster.patch(ref, ...args),
+  }));
+const failTriage = (ports: Ports): Ports => ({
+  ...ports,
+  settings: {
+    ...ports.settings,
+    read: (tenant, name) => (name === 'triage' ? deny() : ports.settings.read(tenant, name)),
+  },
+});
+
+function toCommit(step: PlanStep): PlanStep {
+  if (step.type !== 'kubernetes.patch') return step;
+  const { title, effect, idempotent, ref } = step;
+  const container = { key: 'name', value: 'cart', index: 0 };
+  const path = ['spec', 'template', 'spec', 'containers', container, 'resources', 'limits', 'memory'];
+  const changes = step.changes
+    .filter((change) => change.path.endsWith('limits/memory'))
+    .map(({ before, after }) => ({ path, before, after }));
+  return {
+    type: 'git.change',
+    title,
+    effect,
+    idempotent,
+    ref,
+    manager: 'Flux',
+    equivalent: step,
+    changes,
+    timeoutSeconds: 3600,
+  };
+}
+
+const band = { can_auto_apply: true, requires_approval: false, notification_required: false, rollback_required: true };
+const automatic = {
+  bands: { AUTO: band },
+  conditions: [],
+  order: [],
+  defaultBand: 'AUTO',
+  resolution_requires_approval: false,
+};
+
+type Way = Partial<SimulationOptions>;
+const fixed: Way = {};
+const fixedExternally: Way = { decision: 'none', fixedExternally: true };
+
+/** A new status, outcome or kind of wait does not compile until it is listed. */
+const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
+  open: fixed,
+  pending: fixed,
+  waiting: fixed,
+  plan_approval: fixed,
+  running: fixed,
+  recovered: fixed,
+  closed: fixedExternally,
+  withdrawn: fixedExternally,
+  escalated: { paging: { wrapPorts: failTriage } },
+  rejected: { decision: 'rejected' },
+  expired: { decision: 'none' },
+  rolled_back: { scenario: 'demo-leak' },
+  refused: { paging: { wrapPorts: denyFix } },
+  failed: { scenario: 'demo-leak', paging: { wrapPorts: denyRollback } },
+  unverified: { paging: { recovery: { alertResolveSeconds: 1 } } },
+  recurred: { paging: { recovery: { alertResolveSeconds: 1 }, relapses: true } },
+  stopped: { paging: { policy: automatic, isKillSwitchOn: true } },
+  triage_review: { paging: { triage: { review: { required: true, timeoutSeconds: 900 } } } },
+  confirmation: {
+    scenario: 'demo-leak',
+    paging: { wrapPorts: editSteps((step) => ({ ...step, confirmRollback: true })) },
+  },
+  manual_step: { paging: { wrapPorts: editSteps(toCommit) } },
+};
+const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way, entries]) => ({
+  way,
+  names: entries.map(([name]) => name),
+}));
+
+test.for(cases)('a human is told once when one is needed: $names', { timeout: 300_000 }, async ({ way, names }) => {
+  const usual = { scenario: 'demo-memory', decision: 'approved', crashes: 3, paging: {}, defaultConfig } as const;
+  const missing = new Set(names);
+  for (let seed = 1; seed <= Number(process.env.SEEDS ?? 10) / 10 || (missing.size > 0 && seed <= 3); seed++) {
+    const { violations, reached } = await simulate(seed, { ...usual, ...way });
+    expect(violations, `seed ${seed}`).toEqual([]);
+    for (const name of reached) missing.delete(name);
+  }
+  expect([...missing]).toEqual([]);
+});
