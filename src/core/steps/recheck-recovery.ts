@@ -1,5 +1,6 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { needsAllLogs } from '../execution/verification/kubernetes/verifier.ts';
 import {
   getRecheckInterval,
   isRechecked,
@@ -105,9 +106,11 @@ async function watchRecovery(
   const next: Output = { verdict: 'continue', waitSeconds };
   // Until the incident has recovered, its other fixes are at work or a user has to look at it anyway.
   if (incident.value.status !== 'recovered') return next;
+  const key = keys.verification(tenant, input.incident, proposal.value.id);
+  const { baseline } = (await requireItem(store, schemas.verification, key, 'verification')).value;
+  const checks = createCheckContext(ports, proposal.value, now, recoveredAt);
   // A cluster that cannot be read now may be readable at the next check.
-  if (!(await hasProblemAgain(createCheckContext(ports, proposal.value, now, recoveredAt)).catch(() => false)))
-    return next;
+  if (!(await hasProblemAgain(checks, needsAllLogs(baseline)).catch(() => false))) return next;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
     if (stored.value.status !== 'recovered' || !isCurrent(stored.value, input.remediation)) return { output: done };

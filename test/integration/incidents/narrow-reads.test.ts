@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import type { Resource } from '../../../src/contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
@@ -27,7 +28,7 @@ test.for(listRecordedIncidents())('%s has the same findings if only the needed e
   const { cluster, collect, state } = await replay(name);
   for (const [index, analysis] of state.analyses.entries()) {
     const { affected = [] } = state.diagnosis.findings[index] ?? {};
-    const { onDemand, collected } = await revalidateBothWays(analysis, { cluster, at: state.record.at, affected });
+    const { onDemand, collected } = await revalidateBothWays(analysis, { cluster, at: state.record.at });
     expect(onDemand, analysis.cause.id).toEqual(collected);
 
     const alerting = affected.findLast(({ kind }) => isWorkloadKind(kind)) ?? analysis.object;

@@ -1,30 +1,29 @@
 import type { Instant } from '../../../src/contracts/common/time.ts';
 import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.ts';
-import type { Target } from '../../../src/contracts/remediation/plan.ts';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
-import { selectSubjects } from '../../../src/core/diagnosis/collect/lookups.ts';
+import type { QueryContext } from '../../../src/core/diagnosis/collect/run-queries.ts';
 import { createStateReader } from '../../../src/core/diagnosis/collect/state-reader.ts';
-import { listPreconditionQueries, revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
+import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
+import { analyzerChecker } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
+import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
 import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
 import { collectionSettings } from '../../../tools/incidents/dataset.ts';
 
-/** Revalidates a finding twice: on all the evidence of its namespace, and on what its check reads by itself. */
+/** Revalidates a finding twice: on all the evidence of its namespace, and on what a plan's check reads by itself. */
 export async function revalidateBothWays(
   { analyzer, version, object, cause, facts }: AnalysisResult,
-  { cluster, at, affected = [] }: { cluster: Cluster; at: Instant; affected: Target[] | undefined },
+  { cluster, at }: { cluster: QueryContext['cluster']; at: Instant },
 ) {
   const precondition = { analyzer, version, object, cause: cause.id, facts };
   const { namespace } = object;
   const options = { cluster, at, source: 'test', settings: collectionSettings };
   const record = await collectClusterState({ ...options, scope: namespace === undefined ? {} : { namespace } });
-  const onDemand = await createStateReader({ ...options, open: async () => options }).evaluate(
-    {
-      namespace,
-      subjects: selectSubjects([object], affected),
-      listQueries: (state) => listPreconditionQueries(precondition, state),
-    },
-    (state) => revalidatePrecondition(precondition, state),
-  );
-  return { onDemand, collected: revalidatePrecondition(precondition, createClusterState(record)) };
+  const plan = { target: object, preconditions: [precondition], steps: [], verification: { type: 'kubernetes' } };
+  const reader = createStateReader({ ...options, open: async () => options });
+  const context = { ports: {}, proposal: { cluster: 'test', plan }, cluster: reader } as unknown as CheckContext;
+  return {
+    onDemand: await analyzerChecker.check(precondition, context),
+    collected: revalidatePrecondition(precondition, createClusterState(record)),
+    context,
+  };
 }

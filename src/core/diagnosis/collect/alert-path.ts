@@ -38,6 +38,8 @@ export const isExplainedOnPath = (cluster: ClusterState, scope: Scope, alerting:
   locate(cluster, scope, alerting).located.every((objects) => {
     const path = [...findDependencyPath(cluster, objects).values()];
     const reports = path.flatMap(({ object }) => (object ? analyzeCandidate(cluster, object) : []));
+    // Other workloads can share such a cause, and their incidents merge only if each of them sees the whole group.
+    if (reports.some(({ groupKeys }) => groupKeys.size > 0)) return false;
     return blameChanges(cluster, rankFindings(cluster, reports)).analyses.some(
       (analysis) =>
         !isSymptom(analysis) &&

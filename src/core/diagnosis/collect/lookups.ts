@@ -6,7 +6,6 @@ import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import type { ClusterState, LogQuery } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
 import { getWorkloadView, listHealthyPods } from '../../model/workloads/workload-view.ts';
-import { findCandidates } from '../candidates.ts';
 import { findSubject } from '../revalidate.ts';
 import { listRelatedWorkloads } from './related-workloads.ts';
 
@@ -14,16 +13,9 @@ import { listRelatedWorkloads } from './related-workloads.ts';
 export interface CheckScope {
   /** Undefined for the whole cluster. */
   namespace: string | undefined;
-  /** Limits logs to these objects and their related workloads. Without it, any workload's may be read. */
-  subjects?: readonly Target[] | undefined;
+  /** The logs of these objects and of their related workloads may be read. */
+  logsOf: readonly Target[];
 }
-
-/**
- * Returns the `subjects` for checking findings. The evidence for a finding on another kind than a workload can be in any
- * log, such as that of an ingress controller.
- */
-export const selectSubjects = (found: readonly Target[], others: readonly Target[]): CheckScope['subjects'] =>
-  found.every(({ kind }) => isWorkloadKind(kind)) ? [...found, ...others] : undefined;
 
 /** Replicas usually fail in the same way. */
 const maxPodsPerGroup = 3;
@@ -53,7 +45,12 @@ export function trackLookups(
     peekLog: (query) => state.peekLog(track(query)),
     hasLogQuery: (pod) => state.hasLogQuery(pod) || isOffered(pod.namespace, pod.name),
     listLogNamespaces: () =>
-      [...new Set(listWorkloads(objects, scope).flatMap(({ metadata }) => metadata.namespace ?? []))].sort(),
+      [
+        ...new Set([
+          ...state.listLogNamespaces(),
+          ...listWorkloads(objects, scope).flatMap(({ metadata }) => metadata.namespace ?? []),
+        ]),
+      ].sort(),
   };
 }
 
@@ -86,15 +83,12 @@ const trackObjectLookups = (
   },
 });
 
-const findSubjects = (cluster: ClusterState, { subjects = [] }: CheckScope): KubeObject[] =>
-  subjects.map((target) => findSubject(cluster, target)).flatMap((found) => (found.is === 'found' ? found.object : []));
+const findSubjects = (cluster: ClusterState, { logsOf }: CheckScope): KubeObject[] =>
+  logsOf.map((target) => findSubject(cluster, target)).flatMap((found) => (found.is === 'found' ? found.object : []));
 
-const listWorkloads = memoizeByState((cluster, scope: CheckScope): KubeObject[] => {
-  const { namespace, subjects } = scope;
-  return subjects
-    ? listRelatedWorkloads(cluster, findSubjects(cluster, scope))
-    : findCandidates(cluster, namespace === undefined ? {} : { namespace }, []).candidates;
-});
+const listWorkloads = memoizeByState((cluster, scope: CheckScope) =>
+  listRelatedWorkloads(cluster, findSubjects(cluster, scope)),
+);
 
 const sampleOwnPods = memoizeByState((cluster, scope: CheckScope) => samplePods(cluster, findSubjects(cluster, scope)));
 const sampleRelatedPods = memoizeByState((cluster, scope: CheckScope) =>

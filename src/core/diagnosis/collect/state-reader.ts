@@ -12,10 +12,12 @@ import { kinds } from '../../../contracts/kubernetes/core.ts';
 import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { ClusterState, LogQuery } from '../../model/types.ts';
+import { workloadKinds } from '../../model/workloads/kinds.ts';
 import type { Cluster, LogPeriod } from '../../ports.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listUnreadLogs } from '../stored-logs/requests.ts';
 import { mergeChanges } from './changes.ts';
+import { planFollowUpQueries } from './follow-up-queries.ts';
 import { type CheckScope, trackLookups } from './lookups.ts';
 import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
 
@@ -23,6 +25,8 @@ import { createLogQueryResolver, type QueryContext, runQueries } from './run-que
 export interface ReadScope extends CheckScope {
   /** Whether another namespace may be read too. Without it, none is. */
   mayFollow?: ((namespace: string) => boolean | Promise<boolean>) | undefined;
+  /** Also reads every log that a diagnosis of the namespace would. */
+  withAllLogs?: boolean;
   /** Lists queries to run even if they are outside the scope. */
   listQueries?(cluster: ClusterState): EvidenceQuery[];
 }
@@ -31,7 +35,8 @@ export interface ReadScope extends CheckScope {
 export interface StateReader {
   /**
    * Runs a pure function on the cluster state, reads what it looked up in vain, and repeats that until nothing is
-   * missing. So a check needs no list of its evidence, which could be incomplete. A failed read is `unknown`.
+   * missing. So a check needs no list of its evidence, which could be incomplete. A read that fails, or that exceeds the
+   * scope or the limit on follow-up queries, stays `unknown`.
    *
    * @returns The result of the last run.
    * @throws MendgateError if the cluster cannot be opened, and whatever the last run throws.
@@ -39,8 +44,10 @@ export interface StateReader {
   evaluate<T>(scope: ReadScope, check: (cluster: ClusterState) => T): Promise<T>;
   /** Reads a period of the logs of pods that a check has found. They are not added to the state. */
   readLogs(queries: readonly LogQuery[], period: LogPeriod): Promise<RecordedQuery[]>;
-  /** Returns everything that checks have read. */
-  getRecord(): ClusterStateRecord;
+  /** Whether a check has run `withAllLogs`. */
+  hasReadAllLogs(): boolean;
+  /** Returns what checks have read, if anything. It adds the workloads, whose secrets a stored event must not repeat. */
+  exportRecord(): Promise<ClusterStateRecord | undefined>;
 }
 
 interface ReaderOptions {
@@ -67,6 +74,7 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
   const changes: Change[] = [];
   const requested = new Set<string>();
   const counts = { logs: 0, others: 0 };
+  let hasReadAllLogs = false;
   let opened: ReturnType<typeof openContext> | undefined;
   const getContext = () => (opened ??= openContext());
   const getRecord = () => ({ ...record, reads: mergeChanges(record.reads, changes, undefined) });
@@ -77,7 +85,7 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     return { ...context, at, redactor, onChange: (change: Change) => void changes.push(change) };
   }
 
-  async function read(queries: readonly EvidenceQuery[], { namespace }: ReadScope): Promise<void> {
+  async function read(queries: readonly EvidenceQuery[], namespace: string | undefined): Promise<void> {
     const context = await getContext();
     const { cluster, settings, redactor } = context;
     for (const query of queries) requested.add(formatQuery(query));
@@ -109,17 +117,23 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
   }
 
   async function evaluate<T>(scope: ReadScope, check: (cluster: ClusterState) => T): Promise<T> {
+    const { namespace, withAllLogs } = scope;
+    // The logs of a diagnosis need its whole budget.
+    if (withAllLogs && !hasReadAllLogs) [hasReadAllLogs, counts.logs] = [true, 0];
     for (;;) {
       const lookups = new Map<string, EvidenceQuery>();
       const state = trackLookups(createClusterState(getRecord()), scope, (query) =>
         lookups.set(formatQuery(query), query),
       );
-      const declared = scope.listQueries?.(state) ?? [];
+      const declared = [
+        ...(scope.listQueries?.(state) ?? []),
+        ...(withAllLogs ? planFollowUpQueries(state, namespace === undefined ? {} : { namespace }) : []),
+      ];
       // A check may throw because its evidence has not been read yet.
       const [outcome] = await Promise.allSettled([(async () => check(state))()]);
       const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope)));
       const next = selectNext([...declared, ...allowed.flatMap((query) => query ?? [])], scope);
-      if (next.length > 0) await read(next, scope);
+      if (next.length > 0) await read(next, namespace);
       else if (outcome.status === 'rejected') throw outcome.reason;
       else return outcome.value;
     }
@@ -133,7 +147,16 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
       const logs = queries.map((query) => ({ verb: 'logs', ...query }) as const);
       return runQueries({ ...(await getContext()), logPeriod }, logs, {});
     },
-    getRecord,
+    hasReadAllLogs: () => hasReadAllLogs,
+    async exportRecord() {
+      const [first] = record.reads;
+      if (first === undefined) return undefined;
+      const { namespace } = first.query;
+      await inTurn(() =>
+        evaluate({ namespace, logsOf: [] }, (cluster) => workloadKinds.map((kind) => cluster.list(kind, namespace))),
+      );
+      return getRecord();
+    },
   };
 }
 

@@ -71,9 +71,6 @@ export function createCheckContext(
     now,
     cluster,
     readAwsState: () => (aws ??= collectAwsState(ports.aws, { resource: plan.target, at: now, session })),
-    async getEvidence() {
-      const record = cluster.getRecord();
-      return aws ?? (record.reads.length > 0 ? record : undefined);
-    },
+    getEvidence: () => aws ?? cluster.exportRecord(),
   };
 }

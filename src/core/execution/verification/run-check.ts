@@ -52,7 +52,7 @@ export async function observeRecovery(
       symptoms,
       firingAlert: firing?.alert,
       otherFix: await findOtherFix(context),
-      hasHistory: spec.type === 'kubernetes' && (await listExtraProbes(context)).length === 0,
+      seesPastFailures: spec.type === 'kubernetes' && (await listExtraProbes(context)).length === 0,
       periodSeconds: Math.max(0, ...queries.flatMap(({ periodSeconds }) => periodSeconds ?? [])),
     };
   } catch (thrown) {

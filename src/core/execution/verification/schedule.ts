@@ -34,7 +34,7 @@ export function getMinInterval(
  */
 export function scheduleCheck(
   verification: Verification,
-  { settings, now, hasHistory, firingAlert, symptoms, periodSeconds = 0 }: Observation,
+  { settings, now, seesPastFailures, firingAlert, symptoms, periodSeconds = 0 }: Observation,
 ): { seconds: number; awaitsAlert: boolean } {
   const { stableSince, progressAt, firstCheckAt = now, longestGapSeconds } = verification;
   const after = (seconds: number, awaitsAlert = false) => {
@@ -45,9 +45,9 @@ export function scheduleCheck(
   if (stableSince === undefined) return after(unchangedSeconds * backoff.share);
   const window = getStabilityWindow(settings, longestGapSeconds);
   if (unchangedSeconds < window)
-    return after(hasHistory ? Math.min(window / checksPerWindow, window - unchangedSeconds) : 0);
+    return after(seesPastFailures ? Math.min(window / checksPerWindow, window - unchangedSeconds) : 0);
   const awaitsAlert = firingAlert !== undefined;
-  const awaitsOnlyAlert = awaitsAlert && hasHistory && symptoms?.statuses.every(({ is }) => is === 'ended');
+  const awaitsOnlyAlert = awaitsAlert && seesPastFailures && symptoms?.statuses.every(({ is }) => is === 'ended');
   return after(awaitsOnlyAlert ? unchangedSeconds : unchangedSeconds * backoff.share, awaitsAlert);
 }
 

@@ -45,7 +45,7 @@ export interface Observation {
   /** An alert that has yet to resolve. */
   firingAlert?: Pick<Alert, 'title' | 'source'> | undefined;
   /** Set if a failure between two checks would leave a trace, as a restart does in the status of a pod. */
-  hasHistory?: boolean;
+  seesPastFailures?: boolean;
   /** The longest period of the alerts' queries that were run. */
   periodSeconds?: number;
   settings: RecoverySettings;

@@ -31,8 +31,8 @@ export function getWatchInterval(
 }
 
 /** Whether a fixed object has its cause again, or failing pods. A rollout, a scale-down or missing evidence is neither. */
-export const hasProblemAgain = async (context: CheckContext): Promise<boolean> =>
-  context.cluster.evaluate(await loadPlanScope(context), (cluster) =>
+export const hasProblemAgain = async (context: CheckContext, withAllLogs = false): Promise<boolean> =>
+  context.cluster.evaluate({ ...(await loadPlanScope(context)), withAllLogs }, (cluster) =>
     listWatched(context.proposal.plan).some((precondition) => {
       if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, cluster);
       const result = revalidatePrecondition(precondition, cluster, { skipOtherCauses: true });

@@ -102,7 +102,9 @@ test('recovery checks read the metrics once per period, and never use those from
       addSeconds(server.now(), second),
       addSeconds(server.now(), fixedAt),
     );
-    expect(await cluster.evaluate({ namespace: 'shop' }, (state) => state.signals('metrics', 'shop').is)).toBe('found');
+    expect(
+      await cluster.evaluate({ namespace: 'shop', logsOf: [] }, (state) => state.signals('metrics', 'shop').is),
+    ).toBe('found');
     return requests.length > before;
   }
   const plan = { target: { namespace: 'shop' }, preconditions: [], steps: [], verification: {} };

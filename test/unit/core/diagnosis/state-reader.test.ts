@@ -1,11 +1,17 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
+import type { Resource } from '../../../../src/contracts/common/resource.ts';
+import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
+import { kubernetesVerifier, needsAllLogs } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
+import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
 import type { ClusterState } from '../../../../src/core/model/types.ts';
+import { analyzeRecord } from '../../../../src/core/targets/findings.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
-import { collectedAt } from '../../../support/builders/objects.ts';
+import { collectedAt, crashLoopStatus } from '../../../support/builders/objects.ts';
+import { revalidateBothWays } from '../../../support/builders/revalidation.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
-import type { Fixture } from './scenarios/fixtures.ts';
+import { type Fixture, serviceFixture, workloadFixtures } from './scenarios/fixtures.ts';
 
 const createReader = (fixtures: Fixture[], allowedNamespace?: string) =>
   createStateReader({
@@ -19,12 +25,12 @@ test('a secret is masked in an event, although the check never looks at the Conf
     configMap('settings', { DB_PASSWORD: 'plum-Tree_42' }),
     object('Event', 'failed', { message: 'the server refused plum-Tree_42' }),
   ]);
-  const events = await reader.evaluate({ namespace: 'shop' }, (cluster) => cluster.list('Event', 'shop'));
+  const events = await reader.evaluate({ namespace: 'shop', logsOf: [] }, (cluster) => cluster.list('Event', 'shop'));
   expect(events).toMatchObject({ objects: [{ message: expect.stringMatching(/^the server refused secret:\w+$/) }] });
 });
 
 test('another namespace is read only if it may be followed', async () => {
-  const scope = { namespace: 'shop', mayFollow: (namespace: string) => namespace === 'depot' };
+  const scope = { namespace: 'shop', logsOf: [], mayFollow: (namespace: string) => namespace === 'depot' };
   const list = (cluster: ClusterState) =>
     ['shop', 'depot', 'bank', undefined].map((name) => cluster.list('Service', name).is);
   expect(await createReader([]).evaluate(scope, list)).toEqual(['found', 'found', 'unknown', 'unknown']);
@@ -36,6 +42,71 @@ test('an error of a check counts only once its evidence has been requested', asy
     if (listed.is === 'unknown') throw new Error(listed.reason);
     return listed.objects;
   }
-  expect(await createReader([]).evaluate({ namespace: 'shop' }, requireServices)).toEqual([]);
-  await expect(createReader([], 'bank').evaluate({ namespace: 'shop' }, requireServices)).rejects.toThrow('forbidden');
+  expect(await createReader([]).evaluate({ namespace: 'shop', logsOf: [] }, requireServices)).toEqual([]);
+  await expect(createReader([], 'bank').evaluate({ namespace: 'shop', logsOf: [] }, requireServices)).rejects.toThrow(
+    'forbidden',
+  );
+});
+
+test('an exported record masks a secret that only the template of a workload without pods holds', async () => {
+  const reader = createReader([
+    ...workloadFixtures('shop/db', { kind: 'StatefulSet', nodes: [], env: { DB_PASSWORD: 'plum-Tree_42' } }),
+    object('Event', 'failed', { message: 'the server refused plum-Tree_42' }),
+  ]);
+  await reader.evaluate({ namespace: 'shop', logsOf: [] }, (cluster) => cluster.list('Event', 'shop'));
+  expect(JSON.stringify(await reader.exportRecord())).toContain('the server refused secret:');
+});
+
+const unrelated = Array.from({ length: 70 }, (_, index) =>
+  workloadFixtures(`shop/app${index}`, { nodes: ['node-1', 'node-2', 'node-3'] }),
+).flat();
+
+async function diagnoseShop(fixtures: Fixture[], alerting?: Resource[]) {
+  const options = {
+    cluster: createFakeCluster({ fixtures }),
+    source: 'test',
+    at: collectedAt,
+    settings: collectionSettings,
+  };
+  return {
+    ...analyzeRecord(await collectClusterState({ ...options, scope: { namespace: 'shop' }, alerting })),
+    client: options.cluster,
+  };
+}
+
+test('a finding that only the log of an unlinked workload shows stays valid, and later checks read that log', async () => {
+  const fixtures = [
+    ...unrelated,
+    ...workloadFixtures('shop/sessions'),
+    serviceFixture('shop/sessions', 6379, 8080),
+    ...workloadFixtures('shop/web', {
+      logs: "ERROR ReplyError: READONLY You can't write against a read only replica.\n".repeat(20),
+    }),
+  ];
+  const {
+    client,
+    analyses: [finding],
+  } = await diagnoseShop(fixtures);
+  assert(finding?.cause.id === 'database.read-only');
+  const { onDemand, context } = await revalidateBothWays(finding, { cluster: client, at: collectedAt });
+  expect(onDemand).toEqual({ is: 'valid' });
+
+  const spec = { type: 'kubernetes' } as const;
+  const baseline = (await kubernetesVerifier.captureBaseline?.(spec, context)) ?? null;
+  const recurs = (withAllLogs: boolean) =>
+    hasProblemAgain({ ...context, cluster: createReader(fixtures) }, withAllLogs);
+  expect([await recurs(false), await recurs(needsAllLogs(baseline))]).toEqual([false, true]);
+});
+
+test('an alert leads to the whole group of a shared cause, also without a known link between its workloads', async () => {
+  const logs =
+    'connection to server at "db.example.com" (172.31.4.5), port 5432 failed: FATAL:  password authentication failed for user "app"';
+  const failing = ['cart', 'mail'].flatMap((name) =>
+    workloadFixtures(`shop/${name}`, { unhealthy: { 0: crashLoopStatus('app', 1, 'Error', 12) }, logs }),
+  );
+  const { diagnosis } = await diagnoseShop(
+    [...unrelated, ...failing],
+    [{ kind: 'Deployment', namespace: 'shop', name: 'mail' }],
+  );
+  expect(diagnosis.findings).toMatchObject([{ object: { name: 'cart' }, affected: [{ name: 'mail' }] }]);
 });

@@ -2,7 +2,7 @@ import { type Instant, parseInstant, toMillis } from '../../../../contracts/comm
 import { EndpointSlice } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { parsePods, parseReplicaSets, parseServices, parseWorkload } from '../../../model/cluster-state/parse.ts';
-import { isActivePod, isReady } from '../../../model/pods/pod-state.ts';
+import { findCondition, isActivePod, isReady } from '../../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../../model/types.ts';
 import { getController } from '../../../model/workloads/ownership.ts';
 
@@ -14,6 +14,8 @@ export interface NamespaceHealth {
   services: Record<string, number>;
   /** Ready pods of every other workload of the namespace, by `Kind/name`. */
   neighbors: Record<string, number>;
+  /** When each of those pods became ready. */
+  readyTimes: Record<string, Instant[]>;
 }
 
 /**
@@ -84,6 +86,7 @@ export function getNamespaceHealth(
     if (owner !== undefined) owners.set(replicaSet.metadata.name, `${owner.kind}/${owner.name}`);
   }
   const neighbors: Record<string, number> = {};
+  const readyTimes: NamespaceHealth['readyTimes'] = {};
   for (const pod of parsePods(pods.objects).valid) {
     const owner = getController(pod);
     // Run-to-completion pods are expected to terminate.
@@ -91,9 +94,12 @@ export function getNamespaceHealth(
     const parent = owner === undefined ? `Pod/${pod.metadata.name}` : `${owner.kind}/${owner.name}`;
     const name = (owner?.kind === 'ReplicaSet' ? owners.get(owner.name) : undefined) ?? parent;
     if (name === `${target.kind}/${target.name}`) continue;
-    neighbors[name] = (neighbors[name] ?? 0) + (isActivePod(pod) && isReady(pod) ? 1 : 0);
+    const isServing = isActivePod(pod) && isReady(pod);
+    neighbors[name] = (neighbors[name] ?? 0) + (isServing ? 1 : 0);
+    const readyAt = parseInstant(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime);
+    if (isServing && readyAt !== undefined) readyTimes[name] = [...(readyTimes[name] ?? []), readyAt];
   }
-  return { is: 'found', health: { services: ready, neighbors } };
+  return { is: 'found', health: { services: ready, neighbors, readyTimes } };
 }
 
 /** Counts distinct pods, because a dual-stack Service lists each pod once per address family. */
@@ -139,7 +145,7 @@ export function describeDegradedNeighbors(
 }
 
 /** Whether the workload got a new revision after execution. If so, rolling back the plan is unlikely to help it. */
-function wasDeployedSince(
+export function wasDeployedSince(
   clusterState: ClusterState,
   namespace: string | undefined,
   neighbor: string,

@@ -5,7 +5,6 @@ import { requireCluster } from '../../../access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../../../access/tenancy/projects.ts';
 import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
 import { listRuleQueries } from '../../../causes/user-rules/evaluate.ts';
-import { selectSubjects } from '../../../diagnosis/collect/lookups.ts';
 import type { ReadScope } from '../../../diagnosis/collect/state-reader.ts';
 import { findSubject, listPreconditionQueries } from '../../../diagnosis/revalidate.ts';
 import type { CheckContext } from '../verifier.ts';
@@ -29,10 +28,7 @@ export async function loadPlanScope({ ports, proposal }: CheckContext): Promise<
   return {
     rules,
     namespace: getPlanNamespace(plan),
-    subjects: selectSubjects(
-      plan.preconditions.map(({ object }) => object),
-      [...listPlanObjects(plan), ...listAffected(plan)].filter((object) => !isAwsResource(object)),
-    ),
+    logsOf: [...listPlanObjects(plan), ...listAffected(plan)].filter((object) => !isAwsResource(object)),
     // Pods are known to be stuck only next to their dependencies. Without those, they would seem to have recovered.
     mayFollow: causes.includes(podsStuck.id)
       ? isVisibleToProject(ports.store, proposal, requireCluster(proposal))

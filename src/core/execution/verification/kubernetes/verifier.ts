@@ -20,9 +20,9 @@ import { loadItem } from '../../../store/read.ts';
 import { schemas } from '../../../store/schemas.ts';
 import { formatName, isSameObject } from '../../executors/kubernetes/client.ts';
 import { checkAwsAction } from '../aws.ts';
-import type { PreconditionChecker, RecoveryCheck, RecoveryContext, Verifier } from '../verifier.ts';
+import type { CheckContext, PreconditionChecker, RecoveryCheck, RecoveryContext, Verifier } from '../verifier.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
-import { describeDegradedNeighbors, getNamespaceHealth } from './namespace-health.ts';
+import { describeDegradedNeighbors, getNamespaceHealth, wasDeployedSince } from './namespace-health.ts';
 import { checkObject } from './objects.ts';
 import { loadPlanScope } from './plan-scope.ts';
 import {
@@ -44,7 +44,12 @@ const PlanBaseline = z.strictObject({
   /** The number of ready pods of each other workload in the target's namespace. */
   neighbors: z.record(z.string(), z.int()),
   usage: Usage.nullable().default(null),
+  /** Set if the logs of related workloads did not show the finding. They then cannot show that it is gone either. */
+  needsAllLogs: z.boolean().default(true),
 });
+
+/** Whether the finding of a plan with this baseline shows only in all the logs that a diagnosis reads. */
+export const needsAllLogs = (baseline: Json): boolean => PlanBaseline.parse(baseline).needsAllLogs;
 
 /** Keeps the baseline within the size limit of a stored item. The objects that the plan names come first. */
 const maxSubjects = 500;
@@ -57,7 +62,7 @@ export const analyzerChecker: PreconditionChecker = {
     const revalidate = (cluster: ClusterState) => revalidatePrecondition(precondition, cluster);
     const result = await context.cluster.evaluate(scope, revalidate);
     // The diagnosis may have used the logs of unrelated workloads, so they count before a plan is withdrawn.
-    return result.is === 'valid' ? result : context.cluster.evaluate({ ...scope, subjects: undefined }, revalidate);
+    return result.is === 'valid' ? result : context.cluster.evaluate({ ...scope, withAllLogs: true }, revalidate);
   },
 };
 
@@ -85,20 +90,23 @@ export const ruleChecker: PreconditionChecker = {
 /** Verifies that the findings are gone, that each object works and that no other workload in the namespace is degraded. */
 export const kubernetesVerifier: Verifier<KubernetesVerification> = {
   captureBaseline: async (spec, context) =>
-    context.cluster.evaluate(await loadPlanScope(context), (cluster) =>
-      capturePlanBaseline(spec, context.proposal.plan, cluster),
-    ),
+    context.cluster.evaluate(await loadPlanScope(context), (cluster) => capturePlanBaseline(spec, context, cluster)),
 
   async check(_spec, context) {
     const baseline = PlanBaseline.parse(context.baseline);
     const scope = await loadPlanScope(context);
-    return context.cluster.evaluate(scope, (clusterState) =>
+    const withAllLogs = baseline.needsAllLogs && !context.isInterim;
+    return context.cluster.evaluate({ ...scope, withAllLogs }, (clusterState) =>
       checkPlan(baseline, { ...context, clusterState, rules: scope.rules }),
     );
   },
 };
 
-function capturePlanBaseline(spec: KubernetesVerification, plan: Plan, clusterState: ClusterState): Json {
+function capturePlanBaseline(
+  spec: KubernetesVerification,
+  { proposal: { plan }, cluster }: CheckContext,
+  clusterState: ClusterState,
+): Json {
   const affected = (spec.affected ?? []).filter((object) => findObject(clusterState, object).is === 'found');
   const health = plan.target.namespace === undefined ? undefined : getNamespaceHealth(clusterState, plan.target, {});
   const neighbors = health?.is === 'found' ? health.health.neighbors : {};
@@ -106,7 +114,12 @@ function capturePlanBaseline(spec: KubernetesVerification, plan: Plan, clusterSt
   const subjects = listSubjects(plan, affected, clusterState)
     .slice(0, maxSubjects)
     .map((object) => captureSubject(plan, clusterState, object));
-  return { subjects, neighbors, usage: measureUsage(clusterState, plan.target) } as Json;
+  return {
+    subjects,
+    neighbors,
+    usage: measureUsage(clusterState, plan.target),
+    needsAllLogs: cluster.hasReadAllLogs(),
+  } as Json;
 }
 
 function checkPlan(
@@ -199,7 +212,14 @@ export function checkNeighbors(
     now: current.health.neighbors,
     ranAt: startedAt,
   });
-  return message === undefined ? { is: 'passed' } : { is: 'waiting', message };
+  if (message !== undefined) return { is: 'waiting', message };
+  // A dip between two checks shows in how long a workload has had its earlier number of ready pods.
+  const times = Object.entries(before).flatMap(([name, count]) =>
+    wasDeployedSince(clusterState, target.namespace, name, startedAt)
+      ? []
+      : (current.health.readyTimes[name] ?? []).toSorted().slice(0, count),
+  );
+  return { is: 'passed', steadySince: times.sort().at(-1) };
 }
 
 /** Exceeds the progress of any unfinished object, so that one that finishes counts as progress. */

@@ -1,5 +1,10 @@
-import type { AlertQuery, AlertQueryResult, Threshold } from '../../../../contracts/alerts/query.ts';
-import { formatThreshold, formatValue } from '../../../../contracts/alerts/query.ts';
+import {
+  type AlertQuery,
+  type AlertQueryResult,
+  formatThreshold,
+  formatValue,
+  type Threshold,
+} from '../../../../contracts/alerts/query.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import {
   addSeconds,

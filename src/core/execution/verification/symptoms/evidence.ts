@@ -2,8 +2,7 @@ import type { Resource } from '../../../../contracts/common/resource.ts';
 import { isReady } from '../../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../../model/types.ts';
 import { longRunningKinds } from '../../../model/workloads/kinds.ts';
-import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
-import { getWorkloadView } from '../../../model/workloads/workload-view.ts';
+import { getWorkloadView, type WorkloadView } from '../../../model/workloads/workload-view.ts';
 import type { LogPeriod } from '../../../ports.ts';
 import type { CheckContext } from '../verifier.ts';
 import { type LogReading, summarizeLogs } from './logs.ts';
@@ -48,5 +47,5 @@ export function createSymptomReader({ cluster, now: at }: Pick<CheckContext, 'cl
     }
     return summarizeLogs(logs, period.sinceSeconds - (period.untilSeconds ?? 0), at);
   }
-  return { evaluate: (namespace, check) => cluster.evaluate({ namespace, subjects: [] }, check), readLogs };
+  return { evaluate: (namespace, check) => cluster.evaluate({ namespace, logsOf: [] }, check), readLogs };
 }

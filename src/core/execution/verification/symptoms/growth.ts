@@ -57,8 +57,17 @@ function getRefillSeconds(symptom: SymptomOf<'memory'>, limit: number | undefine
   return seconds <= startup.seconds ? Math.min(refill, startup.maxWaitSeconds) : refill;
 }
 
-/** Memory has recovered once its samples are level. Without samples, it must outlast the slowest plausible leak. */
-export function assessMemory(symptom: SymptomOf<'memory'>, limit: number | undefined, timing: Timing): SymptomStatus {
+/**
+ * Memory has recovered once its samples are level, or once it has outlasted the slowest plausible leak.
+ *
+ * @param isReported - Whether a source measures the usage. Time alone then counts only after that has shown a trend.
+ */
+export function assessMemory(
+  symptom: SymptomOf<'memory'>,
+  limit: number | undefined,
+  timing: Timing,
+  isReported = false,
+): SymptomStatus {
   const { object, bytes, seconds, samples } = symptom;
   const name = formatResource(object);
   const span = Math.max(timing.windowSeconds, Math.min(seconds / 4, maxMemorySpanSeconds));
@@ -67,8 +76,10 @@ export function assessMemory(symptom: SymptomOf<'memory'>, limit: number | undef
   if (slope * Math.max(seconds, memoryGrowth.minHorizonSeconds) >= memoryGrowth.share * bytes)
     return toOpen(`the memory of ${name} is still growing, by ${formatBytes(Math.round(slope * 60))} a minute`);
   const required = getRefillSeconds(symptom, limit, timing.gapFactor);
-  if (isCovered || timing.stableSeconds >= required) return ended;
-  if (samples.length > 0) return toOpen(`the memory of ${name} must stay level for ${formatDuration(span)}`);
+  const awaitsSamples = isReported && samples.length < 2;
+  if (isCovered || (timing.stableSeconds >= required && !awaitsSamples)) return ended;
+  if (awaitsSamples || samples.length > 0)
+    return toOpen(`the memory of ${name} must stay level for ${formatDuration(span)}`);
   const wait = Number.isFinite(required)
     ? `a leak could take ${formatDuration(required)} to reach the limit`
     : 'it has no limit';

@@ -96,7 +96,9 @@ function assess(symptom: Symptom, cluster: ClusterState, timing: Timing): Sympto
       return view === undefined ? missing : assessMetric(symptom, cluster, view);
     case 'memory': {
       const container = view?.template.spec.containers.find((item) => item.name === (object.container ?? item.name));
-      return view === undefined ? missing : assessMemory(symptom, getMemoryLimit(container), timing);
+      if (view === undefined) return missing;
+      const isReported = measureMemory(cluster, view, object.container) !== undefined;
+      return assessMemory(symptom, getMemoryLimit(container), timing, isReported);
     }
     case 'delayed_failure':
       // Time that has passed is no sign that the fix helped, so it does not count as an ended symptom.

@@ -108,10 +108,7 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;
   }
-  const revalidate = () =>
-    cluster &&
-    analyses[0] &&
-    revalidateBothWays(analyses[0], { cluster, at: record.at, affected: diagnosis.findings[0]?.affected });
+  const revalidate = () => cluster && analyses[0] && revalidateBothWays(analyses[0], { cluster, at: record.at });
   return {
     causes: diagnosis.findings.map(({ cause }) => cause.id),
     facts: analyses[0]?.facts,

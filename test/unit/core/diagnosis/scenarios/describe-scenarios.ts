@@ -3,6 +3,7 @@ import { collectClusterState } from '../../../../../src/core/diagnosis/collect/c
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import type { Scope } from '../../../../../src/core/diagnosis/scope.ts';
 import { collectedAt } from '../../../../support/builders/objects.ts';
+import { revalidateBothWays } from '../../../../support/builders/revalidation.ts';
 import { type ClusterContents, createFakeCluster } from './fake-cluster.ts';
 
 export interface Scenario extends ClusterContents {
@@ -22,16 +23,23 @@ export const describeScenarios = (title: string, rows: Readonly<Record<string, S
   describe(title, () => {
     test.each(Object.entries(rows))('%s', async (_, { expected, allowedNamespace, ...scenario }) => {
       const scope: Scope = allowedNamespace === undefined ? {} : { namespace: allowedNamespace };
+      const cluster = createFakeCluster(scenario, allowedNamespace);
       const record = await collectClusterState({
-        cluster: createFakeCluster(scenario, allowedNamespace),
+        cluster,
         source: 'test',
         at: collectedAt,
         scope,
         settings,
       });
-      const { findings, evidenceGaps } = diagnose(record, scope, () => []).diagnosis;
+      const {
+        diagnosis: { findings, evidenceGaps },
+        analyses: [first],
+      } = diagnose(record, scope, () => []);
       const found = findings.map((item) => `${item.object.kind}/${item.object.name} ${item.cause.id}`);
       expect([...found, ...evidenceGaps.map(({ source }) => source)]).toEqual(expected);
+      if (first === undefined) return;
+      const { onDemand, collected } = await revalidateBothWays(first, { cluster, at: collectedAt });
+      expect(onDemand).toEqual(collected);
     });
   });
 };

@@ -31,6 +31,12 @@ describe('memory', () => {
     expect(assess(400, { samples }).is).toBe('open');
   });
 
+  test('waits for the samples of a slow source, although enough time has passed', () => {
+    const restored = { ...kill, earlierLimits: [128 * mebibyte] };
+    const assessIf = (isReported: boolean) => assessMemory(restored, 128 * mebibyte, getTiming(200), isReported).is;
+    expect([false, true].map(assessIf)).toEqual(['ended', 'open']);
+  });
+
   test('without samples, has not recovered before a steady leak reaches the new limit', () => {
     const leak = fc.record({
       basePercent: fc.integer({ min: 0, max: 94 }),

@@ -696,3 +696,11 @@ test('any sequence of checks ends by the deadline and recovers only after a full
     { numRuns: 100 },
   );
 });
+
+test('a neighbor that lost a ready pod between two checks restarts the window', () => {
+  const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'u-web-1', controller: true };
+  const extra = [pod('web-1-9', { owner, labels: { app: 'web' }, readySince: 55 })];
+  const verify = (webReady: number) => runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady, extra }) }]).verdict;
+  // With two other ready pods, the late one is only a scale-up.
+  expect([1, 2].map(verify)).toEqual(['verifying', 'recovered']);
+});
