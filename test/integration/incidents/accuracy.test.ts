@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import type { Kind } from '../../../src/contracts/kubernetes/core.ts';
 import {
   diagnoseReplay,
@@ -15,15 +15,15 @@ import { aggregateScores, type Score, scoreIncident } from '../../../tools/incid
  */
 const names = listRecordedIncidents();
 const heldOut = listHeldOutIncidents();
-const replays = names.map((name) => ({ name, ...loadIncident(incidentsFolder, name) }));
-const scored = (async () => {
-  const scores: Score[] = [];
+let replays: ({ name: string } & ReturnType<typeof loadIncident>)[];
+const scores: Score[] = [];
+beforeAll(async () => {
+  replays = names.map((name) => ({ name, ...loadIncident(incidentsFolder, name) }));
   for (const { name, ...replay } of replays)
     scores.push(scoreIncident(name, replay.incident, await diagnoseReplay(replay)));
-  return scores;
-})();
-const scoreDevelopmentSet = async () => aggregateScores((await scored).filter((item) => !heldOut.has(item.name)));
-const scoreHeldOutSet = async () => aggregateScores((await scored).filter((item) => heldOut.has(item.name)));
+});
+const scoreDevelopmentSet = () => aggregateScores(scores.filter((item) => !heldOut.has(item.name)));
+const scoreHeldOutSet = () => aggregateScores(scores.filter((item) => heldOut.has(item.name)));
 
 test('incident numbers are unique, and 300-399 are held out', () => {
   const numbers = names.map((item) => item.slice(0, 3));
@@ -53,18 +53,18 @@ test('owner and endpoint references resolve in every incident', async () => {
 });
 
 describe('development set', () => {
-  test('reaches 95% top-1 accuracy', async () => {
-    expect((await scoreDevelopmentSet()).top1).toBeGreaterThanOrEqual(0.95);
+  test('reaches 95% top-1 accuracy', () => {
+    expect(scoreDevelopmentSet().top1).toBeGreaterThanOrEqual(0.95);
   });
 
-  test('has no false positives on healthy clusters', async () => {
-    expect((await scoreDevelopmentSet()).falsePositives).toBe(0);
+  test('has no false positives on healthy clusters', () => {
+    expect(scoreDevelopmentSet().falsePositives).toBe(0);
   });
 });
 
 // Report only totals for the held-out set, to avoid overfitting the analyzers to it.
 describe('held-out set', () => {
-  test('reaches 85% top-1 accuracy', async () => {
-    expect((await scoreHeldOutSet()).top1).toBeGreaterThanOrEqual(0.85);
+  test('reaches 85% top-1 accuracy', () => {
+    expect(scoreHeldOutSet().top1).toBeGreaterThanOrEqual(0.85);
   });
 });
