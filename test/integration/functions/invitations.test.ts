@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { UserView } from '../../../src/contracts/api/users.ts';
 import { Problem } from '../../../src/contracts/common/errors.ts';

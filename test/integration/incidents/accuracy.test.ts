@@ -1,3 +1,4 @@
+// @module-tag slow
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Kind } from '../../../src/contracts/kubernetes/core.ts';
 import {

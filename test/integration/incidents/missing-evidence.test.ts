@@ -135,7 +135,7 @@ describe.for(['not in the snapshot', 'forbidden'])('when evidence is %s', (gapRe
 
   const heldOut = listHeldOutIncidents();
   const incidents = listRecordedIncidents().filter((name) => !heldOut.has(name));
-  test('reports every recorded incident with a container in back-off', async () => {
+  test('reports every recorded incident with a container in back-off', { tags: ['slow'] }, async () => {
     let checked = 0;
     for (const name of incidents) {
       const replay = loadIncident(incidentsFolder, name);

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
 import { planReviews, scorePlans } from '../../../tools/incidents/plan-score.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { fromAttributes } from '../../../src/adapters/dynamodb/item.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';

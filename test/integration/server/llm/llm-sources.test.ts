@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import type { Conversation } from '../../../../src/contracts/api/llm.ts';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';

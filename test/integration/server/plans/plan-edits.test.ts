@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
