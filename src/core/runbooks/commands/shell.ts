@@ -44,6 +44,8 @@ const plainWord = /^[\w./:@-]+$/;
  */
 export function renderShell(template: string, resolve: Resolver): string {
   if (parseTemplate(template).expressions.length === 0) return template;
+  // Bash joins continued lines before it reads a token such as `$(`, and the parser does not.
+  if (/\S\\\n\S/.test(template)) throw createRunbookError('a word continues on the next line: write it on one line');
   const script = parse(fillTemplate(template, (_, index) => toMarker(index)));
   if (script.errors?.length || template.includes(markerPrefix))
     throw createRunbookError(`the command cannot be parsed: ${script.errors?.[0]?.message ?? markerPrefix}`);

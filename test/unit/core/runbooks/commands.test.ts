@@ -78,6 +78,7 @@ test.each([
   [{ run: 'curl http://api§/' }, '@evil', 'URL'],
   [{ run: 'wrapper "ls §"' }, 'a; id', 'parsed again'],
   [{ run: 'echo § | xargs ls' }, 'a -R', 'parsed again'],
+  [{ run: 'echo "$\\\n(ls §)"' }, '$(id)', 'one line'],
   [{ run: 'ls §' }, 'secret:redacted', 'redacted'],
   [{ http: { url: '/a/§/b' } }, '..', 'path'],
   [{ http: { url: '/', headers: { a: '§' } } }, 'x\r\nb: c', 'header'],
