@@ -14,6 +14,7 @@ import {
 const browser = setUpBrowser();
 
 test('an approver corrects the triage, edits the plan and schedules it across a restart', {
+  tags: ['smoke'],
   timeout: 300_000,
 }, async () => {
   const server = await startDemoServer({ triage: { review: { required: true, timeoutSeconds: 0 } } });

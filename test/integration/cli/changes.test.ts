@@ -1,6 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { openDataDirectory } from '../../../src/adapters/filesystem/data-directory.ts';
+import { createApiClient } from '../../../src/cli/client/api-client.ts';
+import { readRecentChanges } from '../../../src/cli/client/history.ts';
 import { createTempDir, expectCliError, mendgate } from '../../support/process/run-cli.ts';
 import { startTestServer } from '../../support/server/http.ts';
 import { tokenFor } from '../../support/server/test-server.ts';
@@ -53,4 +56,18 @@ test('reads an incident or a period from the server', async () => {
   expect((await changes('-n', 'payments')).stdout).not.toContain('CI reported');
   expectCliError(await changes(incident, '--since', '2h'), 2, /--since cannot be used with an incident/);
   expectCliError(await changes('--since', 'yesterday'), 2, /--since yesterday is not a time/);
+});
+
+test('a new snapshot gets its history from the local server while that is running', async () => {
+  const server = await startTestServer();
+  await server.send('POST', '/api/v1/deployments', {
+    as: 'owner',
+    body: { namespace: 'shop', workload: 'cart', version: 'v2' },
+  });
+  const directory = openDataDirectory(createTempDir());
+  onTestFinished(() => directory.close());
+  directory.writeServerInfo({ address: server.address, startedAt: server.now() });
+  const client = createApiClient({ data: directory.path, server: server.address, token: tokenFor('vera') });
+  const { items } = await readRecentChanges({ isLocal: true, data: directory.path, client }, 'demo');
+  expect(items).toMatchObject([{ message: expect.stringContaining('v2') }]);
 });

@@ -154,3 +154,12 @@ test('an approval from Slack stops counting when the account is unlinked', async
   const second = await server.decide(request, { as: 'bob', body: { verdict: 'approved', planHash: request.planHash } });
   expect(second.body).toMatchObject({ status: 'pending', approvals: 1 });
 });
+
+test("the channel's status says what to do if Slack does not answer", async () => {
+  const server = await startTestServer({ usersWithEmail: [] });
+  const slack = await setUpSlack(server);
+  slack.http.on('connection', (socket) => socket.destroy()).closeAllConnections();
+  await server.openApprovalRequest();
+  const { body } = await server.send('GET', '/api/v1/channels', { as: 'owner' });
+  expect(JSON.stringify(body)).toContain('Allow outbound HTTPS to slack.com');
+});
