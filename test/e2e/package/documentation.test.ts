@@ -42,10 +42,12 @@ async function follow(path: string, user: ReturnType<typeof createUser>, placeho
     const args = toArguments(command)?.map((word) => placeholders[word] ?? word);
     if (args === undefined) continue;
     if (args[0] === 'start') {
+      // The sample is of the first start. A repeated outage reopens its incident, which prints no alert.
+      const sample = server === undefined ? page.output : [];
       if (server !== undefined) expect(await server.stop()).toMatchObject({ code: 0 });
       server = user.start(...args, '--port', '0');
       const output = await server.waitFor(/Approve: .*\n/);
-      for (const line of page.output) expect(output).toContain(line);
+      for (const line of sample) expect(output).toContain(line);
       placeholders.CODE = /approve (\w+)/.exec(output.slice(output.indexOf('Approve:')))?.[1] ?? '';
       placeholders.INCIDENT_ID = /(\w+) +approval required/.exec(output)?.[1] ?? '';
       continue;
