@@ -25,7 +25,8 @@ function selectActions(
   if (!isPage && (previous === undefined || previous === 'resolve')) return [];
   if (incident === undefined) return ['trigger', 'resolve'];
   if (hasEnded(incident.status) || (topic === 'decision' && !incident.needsDecision)) return ['resolve'];
-  if (isPage) return ['trigger'];
+  // A trigger with the key of an open alert only adds to that alert, so an acknowledged one must end first.
+  if (isPage) return previous === 'acknowledge' && !incident.isAcknowledged ? ['resolve', 'trigger'] : ['trigger'];
   return topic === 'incident' && incident.isAcknowledged && previous === 'trigger' ? ['acknowledge'] : [];
 }
 

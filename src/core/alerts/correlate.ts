@@ -194,7 +194,7 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
     writes.push(createItem(schemas.alert, keys.alert(tenant, incident, id), created));
   } else if (result !== 'counted') {
     const resolvedAt = result === 'resolved' ? context.now : undefined;
-    const firedAt = change.fingerprint?.value.changedAt;
+    const firedAt = getLatest(alert.startedAt, change.fingerprint?.value.changedAt);
     const noData = result === 'stopped' ? { since: context.now, firedAt } : undefined;
     const isWorse = result === 'refired' && hasWorsened(alert, record.value.alert);
     const latest = isWorse ? { alert, contentType, raw: await context.storePayload() } : {};
@@ -203,9 +203,13 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
   return writes;
 }
 
+const getLatest = (...times: (string | undefined)[]) => times.filter(Boolean).sort().at(-1);
+
 function buildFingerprint({ delivery, now, workflow }: IngestContext, change: AlertChange): Fingerprint {
   const { id, incident, alert, hash, result, fingerprint } = change;
   const known = isNewAlert(result) ? undefined : fingerprint?.value;
+  // A late resolution must not make the notifications since then look new.
+  const lostDataAt = change.record?.value.noData && known?.changedAt;
   return {
     hash,
     tenant: delivery.tenant,
@@ -213,7 +217,10 @@ function buildFingerprint({ delivery, now, workflow }: IngestContext, change: Al
     alert: id,
     receivedAt: delivery.receivedAt,
     // A time far in the future would make every later notification look like a replay.
-    changedAt: alert.changedAt !== undefined && alert.changedAt <= addSeconds(now, 300) ? alert.changedAt : undefined,
+    changedAt:
+      alert.changedAt !== undefined && alert.changedAt <= addSeconds(now, 300)
+        ? getLatest(alert.changedAt, lostDataAt)
+        : undefined,
     until: known === undefined || result === 'refired' ? addSeconds(now, workflow.dedupeSeconds) : known.until,
     count: (known?.count ?? 0) + (alert.status === 'resolved' ? 0 : 1),
     deliveries: [...(fingerprint?.value.deliveries ?? []), change.idempotencyKey].slice(-64),

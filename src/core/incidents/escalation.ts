@@ -36,6 +36,8 @@ export function buildEscalation(
   const { tenant, id, triage } = incident;
   const status = 'escalated';
   const notified = { reason, severity: triage?.severity ?? severity };
+  const hadPlan = outcome !== undefined && outcome !== 'refused';
+  const isNew = hadPlan || !isRepeat(incident.notified, notified);
   const next: Incident = {
     ...incident,
     status,
@@ -44,15 +46,16 @@ export function buildEscalation(
     closedAt: undefined,
     closedAs: undefined,
     ...(!isSilent && { notified }),
+    // An earlier acknowledgement would also acknowledge a page that nobody has seen.
+    ...(isNew && !isSilent && { acknowledged: undefined }),
   };
-  const hadPlan = outcome !== undefined && outcome !== 'refused';
   const announcement = queueAnnouncement(next, stored?.rev ?? 0, {
     at,
     event: status,
     message: note,
     audience: 'approvers',
     ...(outcome === 'rolled_back' && { alsoFor: outcome, message: 'The last fix was rolled back.' }),
-    ...(!hadPlan && isRepeat(incident.notified, notified) && { users: [] }),
+    ...(!isNew && { users: [] }),
     ...(actor.kind === 'user' && { except: actor.id }),
   });
   return {

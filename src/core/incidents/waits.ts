@@ -61,8 +61,8 @@ function listManualSteps({ id, outcome, output, message, startedAt }: OperationR
 }
 
 /**
- * Reminds the channels, including the subscribers of `escalated`, once of each overdue wait of a critical incident. It
- * goes on. The severity is read each time, because a later alert can raise it.
+ * Sends one reminder for each overdue wait of a critical incident, also to the subscribers of `escalated`. The request
+ * stays open. The severity is read each time, because a later alert can raise it.
  */
 export async function reportOverdueWaits(
   store: Store,

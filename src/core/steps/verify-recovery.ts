@@ -2,7 +2,7 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import { scheduleRecheck } from '../execution/verification/recheck.ts';
 import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
-import { hasUnresolvedAlert, observeRecovery } from '../execution/verification/run-check.ts';
+import { isAlertStillFiring, observeRecovery } from '../execution/verification/run-check.ts';
 import { getMinInterval, getTimeUntilCheck, scheduleCheck } from '../execution/verification/schedule.ts';
 import { updateVerification } from '../execution/verification/verify.ts';
 import {
@@ -38,7 +38,7 @@ export const verifyRecovery = defineStep({
     const minSeconds = Math.max(minIntervalSeconds, getMinInterval(settings, previous, now));
     // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved.
     const dueInSeconds = getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && (await hasUnresolvedAlert(store, proposal)))
+    if (dueInSeconds > 0 && (await isAlertStillFiring(store, proposal)))
       return { verdict: 'continue', waitSeconds: Math.min(minSeconds, dueInSeconds) } satisfies Output;
     const checkContext = createCheckContext(ports, proposal, now, previous.startedAt);
     const observation = await observeRecovery(checkContext, initial.incident.value, previous, settings);

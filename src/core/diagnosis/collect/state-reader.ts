@@ -119,7 +119,10 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
   async function evaluate<T>(scope: ReadScope, check: (cluster: ClusterState) => T): Promise<T> {
     const { namespace, withAllLogs } = scope;
     // The logs of a diagnosis need its whole budget.
-    if (withAllLogs && !hasReadAllLogs) [hasReadAllLogs, counts.logs] = [true, 0];
+    if (withAllLogs && !hasReadAllLogs) {
+      hasReadAllLogs = true;
+      counts.logs = 0;
+    }
     for (;;) {
       const lookups = new Map<string, EvidenceQuery>();
       const state = trackLookups(createClusterState(getRecord()), scope, (query) =>

@@ -62,8 +62,8 @@ export async function observeRecovery(
   }
 }
 
-/** Whether an alert of the plan's incident has yet to resolve. */
-export const hasUnresolvedAlert = async (store: Store, proposal: Proposal): Promise<boolean> =>
+/** Whether an alert of the plan's incident has neither resolved nor lost its data. */
+export const isAlertStillFiring = async (store: Store, proposal: Proposal): Promise<boolean> =>
   (await loadAlerts(store, proposal)).some(
     ({ alert, resolvedAt, noData }) => sendsResolveEvent(alert) && !resolvedAt && !noData,
   );

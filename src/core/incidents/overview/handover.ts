@@ -122,7 +122,7 @@ function describeChanges(report: ChangeReport, canQuote: boolean): string[] {
     canQuote ? item : { ...item, message: 'changed', fields: item.fields.map(({ name }) => ({ name })) },
   );
   if (items.length > 0) return summarizeChanges({ ...report, items, gaps: [] });
-  if (report.gaps.length > 0) return [];
+  if (report.gaps.length > 0 || report.omitted > 0) return [];
   return [
     `The cluster's history has none in the day up to ${formatUtcMinute(report.until)}. It leaves out Secrets, some other kinds and changes outside the cluster.`,
   ];

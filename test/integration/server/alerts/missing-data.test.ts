@@ -27,7 +27,7 @@ async function start(namespace: string, source = 'cloudwatch') {
         alarmName: 'restarts',
         state: { value, timestamp },
         previousState: { value: previous },
-        configuration: { metrics: [{ metricStat: { metric } }] },
+        configuration: { description: 'Restarts. severity=critical', metrics: [{ metricStat: { metric } }] },
       },
     };
     const monitor = { alert_id: '1', title: 'restarts', alert_transition: transitions[value], date: timestamp };
@@ -48,7 +48,7 @@ test('an alarm without data neither withdraws a plan nor holds up its recovery',
   await send(`${noData} 2`);
   const request = await server.approvalRequest();
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
-  expect((await finish()).status).toBe('recovered');
+  expect(await finish()).toMatchObject({ status: 'recovered', triage: { severity: 'critical' } });
 });
 
 test.for([
@@ -59,6 +59,7 @@ test.for([
   { name: 'repeated and older events', events: ['ALARM 2', `${noData} 3`, 'ALARM 2', 'OK 1'] },
   { name: 'a composite alarm that stays in ALARM', events: ['ALARM 3 ALARM'] },
   { name: 'data that returns', events: [`${noData} 3`, 'OK 4'], status: 'closed' },
+  { name: 'a late OK and a late ALARM', events: [`${noData} 5`, 'OK 3', 'ALARM 4'], status: 'closed' },
   { name: 'a late OK', events: [`${noData} 4`, 'OK 3'], status: 'closed' },
 ])('an escalated incident after $name', async ({ source, events, emails = 1, status = 'escalated' }) => {
   const { server, send, finish } = await start('payments', source);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ChannelList } from '../../../../src/contracts/channels/channel.ts';
 import { addChannel, listButtons, type Receiver, setUpSlack, startReceiver } from '../../../support/server/channels.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
-import { findEndedIncident, siteUrl } from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval, siteUrl } from '../../../support/server/test-server.ts';
 
 const secret = `whsec_${'a'.repeat(32)}`;
 const owner = { as: 'owner' } as const;
@@ -211,4 +211,29 @@ test('refuses unsafe destinations and invalid channels with the reason', async (
     expect((await server.send('PUT', '/api/v1/channels/new', { ...owner, body })).body.detail).toContain(reason);
   }
   expectProblem(await server.send('DELETE', '/api/v1/credentials/channel-teams', owner), 409, 'Conflict');
+});
+
+test('an earlier acknowledgement does not cover a new escalation', async () => {
+  const server = await startTestServer({
+    scenario: 'demo-leak',
+    config: (config) => ({ ...config, workflow: { ...config.workflow, maxAttempts: 1 } }),
+  });
+  const receiver = await startReceiver();
+  await addChannel(server, 'pd', 'routing-key', { type: 'pagerduty', url: `${receiver.url}/pd` });
+  const { incident } = await server.openApprovalRequest();
+  for (const commands of [['acknowledge'], ['acknowledge', 'investigate']]) {
+    for (const command of commands) {
+      await server.send('POST', `/api/v1/incidents/${incident}/commands`, { ...owner, body: { command } });
+      await server.drain();
+    }
+    const request = await server.until('a plan', () => findPendingApproval(server));
+    await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+    await server.until('the escalation', () => findEndedIncident(server));
+  }
+  expect(listPages(receiver)).toEqual([
+    'trigger incident',
+    'acknowledge incident',
+    'resolve incident',
+    'trigger incident',
+  ]);
 });

@@ -80,9 +80,9 @@ const otherServiceType = /^AWS::(?!EKS::)/;
 /** The namespaces of AWS services. Those that are excepted describe workloads. */
 const awsNamespace = /^(AWS\/(?!EKS|Prometheus|ApplicationSignals)|ECS\/)/;
 
-/** Reads `cluster=prod namespace=shop workload=cart`. It locates alarms that have no such dimensions. */
+/** Reads `cluster=prod namespace=shop workload=cart severity=high`, for alarms that have no such dimensions or tags. */
 function readDescription(description: string): Record<string, string> {
-  const pairs = description.matchAll(/(?<![\w.-])(cluster|namespace|workload)=["'`]?(\w[\w.:/-]{0,255})/g);
+  const pairs = description.matchAll(/(?<![\w.-])(cluster|namespace|workload|severity)=["'`]?(\w[\w.:/-]{0,255})/g);
   return Object.fromEntries([...pairs].map(([, name, value = '']) => [name, value.replace(/[.:]+$/, '')]));
 }
 
@@ -110,8 +110,10 @@ export function extractAlarmContext(
   const dimensions = mergeDimensions(metrics);
   const metricNamespace = queried[0]?.namespace ?? '';
   const dimensionNames = new Set(Object.keys(dimensions).map((name) => name.toLowerCase()));
+  const { severity: describedSeverity, ...pairs } = readDescription(description);
   const context = extractAlertContext(
     omitUndefined<Record<string, string>>({
+      severity: describedSeverity,
       ...Object.fromEntries(Object.entries(tags).filter(([name]) => !dimensionNames.has(name.toLowerCase()))),
       ...dimensions,
       ...translateDimensions(dimensions),
@@ -134,7 +136,6 @@ export function extractAlarmContext(
       ([name, value]) => foldName(name) === 'servicetype' && otherServiceType.test(value),
     ) ||
     (!context.namespace && Object.keys(dimensions).some((name) => otherPlatformDimension.test(foldName(name))));
-  const pairs = readDescription(description);
   // Other systems have clusters and namespaces too.
   const described = extractAlertContext(/^[a-z0-9-]+$/.test(pairs.namespace ?? '') ? pairs : {});
   if (isOtherPlatform) return described.namespace ? omitUndefined({ severity, environment, ...described }) : unlocated;
