@@ -15,60 +15,58 @@ describe('approval flow for the demo incident', () => {
     await page.getByRole('row', { name: 'shop-image' }).waitFor();
   });
 
-  test(
-    'signs in, reviews and approves the plan, and shows the recovery',
-    { tags: ['smoke'] },
-    async () => {
-      const server = await startDemoServer();
-      const approvalRequest = await server.waitForApprovalRequest();
-      const view = await browser.open();
-      const { page } = view;
+  test('signs in, reviews and approves the plan, and shows the recovery', {
+    timeout: 120_000,
+    tags: ['smoke'],
+  }, async () => {
+    const server = await startDemoServer();
+    const approvalRequest = await server.waitForApprovalRequest();
+    const view = await browser.open();
+    const { page } = view;
 
-      const link = await server.createSignInLink();
-      await page.goto(link);
-      await page.getByRole('table', { name: 'Incidents' }).waitFor();
-      expect(page.url()).toBe(`${server.address}/`);
-      expect(await page.evaluate('history.length')).toBeLessThanOrEqual(2);
-      await page.getByText('Demo cluster.').waitFor();
+    const link = await server.createSignInLink();
+    await page.goto(link);
+    await page.getByRole('table', { name: 'Incidents' }).waitFor();
+    expect(page.url()).toBe(`${server.address}/`);
+    expect(await page.evaluate('history.length')).toBeLessThanOrEqual(2);
+    await page.getByText('Demo cluster.').waitFor();
 
-      await page.getByRole('link', { name: 'cart: OOMKilled' }).click();
-      await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
-      const approvalPanel = page.getByRole('region', { name: 'Pending approval' });
-      await approvalPanel.getByText('medium risk').waitFor();
-      await page.getByRole('tab', { name: 'Resolution' }).click();
-      expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/resolution`);
-      const change = page.getByRole('region', { name: 'Proposed change' });
-      expect(await change.textContent()).toContain('memory: 128Mi');
-      await page.getByText('Rollback verified').waitFor();
-      await page
-        .getByText('whether the application works with the change: a dry run does not start containers')
-        .waitFor();
-      expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toEqual([]);
+    await page.getByRole('link', { name: 'cart: OOMKilled' }).click();
+    await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
+    const approvalPanel = page.getByRole('region', { name: 'Pending approval' });
+    await approvalPanel.getByText('medium risk').waitFor();
+    await page.getByRole('tab', { name: 'Resolution' }).click();
+    expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/resolution`);
+    const change = page.getByRole('region', { name: 'Proposed change' });
+    expect(await change.textContent()).toContain('memory: 128Mi');
+    await page.getByText('Rollback verified').waitFor();
+    await page
+      .getByText('whether the application works with the change: a dry run does not start containers')
+      .waitFor();
+    expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toEqual([]);
 
-      await approvalPanel.getByRole('button', { name: 'Approve' }).click();
-      const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
-      expect(await dialog.textContent()).toContain(approvalRequest.planHash.slice(0, 16));
-      await dialog.getByLabel('Reason').fill('seen in the browser');
-      await dialog.getByRole('button', { name: 'Approve' }).click();
-      await page.getByText('Approved: Raise the memory limit of cart/app to 128Mi').waitFor();
+    await approvalPanel.getByRole('button', { name: 'Approve' }).click();
+    const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
+    expect(await dialog.textContent()).toContain(approvalRequest.planHash.slice(0, 16));
+    await dialog.getByLabel('Reason').fill('seen in the browser');
+    await dialog.getByRole('button', { name: 'Approve' }).click();
+    await page.getByText('Approved: Raise the memory limit of cart/app to 128Mi').waitFor();
 
-      await waitForIncidentState(page, 'recovered');
-      await page.getByRole('tab', { name: 'Timeline' }).click();
-      await page.getByText('Approved by owner', { exact: true }).waitFor();
-      await page.getByText('seen in the browser').first().waitFor();
-      await page.getByLabel('Full audit log').check();
-      await page.getByText('reason: seen in the browser').waitFor();
-      await page.getByText('Incident closed', { exact: true }).waitFor();
-      const { items } = await server.get<{ items: { seq: number }[] }>(
-        `/api/v1/incidents/${approvalRequest.incident}/log`,
-      );
-      for (const { seq } of items)
-        expect(await page.getByText(`entry ${seq}`, { exact: false }).count()).toBeGreaterThan(0);
+    await waitForIncidentState(page, 'recovered');
+    await page.getByRole('tab', { name: 'Timeline' }).click();
+    await page.getByText('Approved by owner', { exact: true }).waitFor();
+    await page.getByText('seen in the browser').first().waitFor();
+    await page.getByLabel('Full audit log').check();
+    await page.getByText('reason: seen in the browser').waitFor();
+    await page.getByText('Incident closed', { exact: true }).waitFor();
+    const { items } = await server.get<{ items: { seq: number }[] }>(
+      `/api/v1/incidents/${approvalRequest.incident}/log`,
+    );
+    for (const { seq } of items)
+      expect(await page.getByText(`entry ${seq}`, { exact: false }).count()).toBeGreaterThan(0);
 
-      expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(1);
-    },
-    120_000,
-  );
+    expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(1);
+  });
 
   test('records a rejection with its reason', async () => {
     const server = await startDemoServer();

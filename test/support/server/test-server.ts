@@ -184,7 +184,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
     if (first === undefined || found.length > 1) throw new Error(`expected one ${description}, found ${found.length}`);
     return first;
   };
-  return {
+  const server: TestServer = {
     ports,
     worker,
     database,
@@ -211,7 +211,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
       throw new Error(`timed out waiting for ${description}; recent errors: ${errors.slice(-3).join(' | ')}`);
     },
     async untilApplied() {
-      await this.until('a write to the cluster', async () => this.appliedCount() > 0 || undefined);
+      await server.until('a write to the cluster', async () => server.appliedCount() > 0 || undefined);
     },
     rowCounts: () =>
       Object.fromEntries(
@@ -229,6 +229,7 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
     approvalRequest: async () => expectOne(await listPendingApprovals(ports.store, tenant), 'pending approval request'),
     appliedCount: () => demo.calls().filter((call) => call.outcome === 'applied').length,
   };
+  return server;
 }
 
 /** A probe for `until` that returns the incident once it has ended. */
