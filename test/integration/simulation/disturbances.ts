@@ -10,7 +10,7 @@ import { schemas, updateItem } from '../../../src/core/store/schemas.ts';
 import { openSteadyClock } from '../../../src/runtime/local/clock/steady-clock.ts';
 import type { Random } from '../../support/random.ts';
 
-export const disturbanceKinds = ['kill switch', 'sign-out', 'clock step', 'hanging target'] as const;
+export const disturbanceKinds = ['kill switch', 'sign-out', 'clock step', 'late check', 'hanging target'] as const;
 export type DisturbanceKind = (typeof disturbanceKinds)[number];
 
 interface DisturbanceOptions {
@@ -41,6 +41,8 @@ export function createDisturbances(options: DisturbanceOptions) {
   let hangsUntil = '';
   let isApproved = false;
   let lastWriteAt = time.now();
+  let hasWritten = false;
+  let stepsSinceWrite = 0;
   const clock = openSteadyClock(options.database, {
     wall: () => toMillis(time.now()) + offsetSeconds * 1000,
     monotonic: () => toMillis(time.now()),
@@ -59,6 +61,13 @@ export function createDisturbances(options: DisturbanceOptions) {
     },
     async 'clock step'() {
       offsetSeconds += random.pick(clockSteps);
+      stepsSinceWrite += 1;
+      clock.sync();
+    },
+    // Most other steps come before the plan runs, and let its approval expire.
+    async 'late check'() {
+      offsetSeconds += 400;
+      stepsSinceWrite += 1;
       clock.sync();
     },
     async 'hanging target'() {
@@ -66,6 +75,7 @@ export function createDisturbances(options: DisturbanceOptions) {
     },
   };
   const inject = async (kind: DisturbanceKind, probability: number) => {
+    if (kind === 'late check' && !hasWritten) return;
     if (!kinds.includes(kind) || injected.length >= 5 || !random.chance(probability)) return;
     injected.push(kind);
     await actions[kind]();
@@ -84,6 +94,8 @@ export function createDisturbances(options: DisturbanceOptions) {
       if (resumeAt !== undefined) violations.add('a write reached the cluster while the kill switch was on');
       if (!isApproved) violations.add('a write reached the cluster without a currently valid approval');
       lastWriteAt = time.now();
+      hasWritten = true;
+      stepsSinceWrite = 0;
       return call();
     });
 
@@ -104,9 +116,9 @@ export function createDisturbances(options: DisturbanceOptions) {
       const allowsWrites = confirmation?.needsQuorum || confirmation?.[verdict].next === 'roll_back';
       if (resumeAt === undefined && (confirmation === undefined || allowsWrites)) isApproved = true;
     },
-    /** Checks that a recovery was watched for its window, less a few seconds for each step of the clock. */
+    /** Checks that a recovery was watched for its window, less one wait between checks for each step of the clock. */
     checkRecovery(windowSeconds: number) {
-      if (secondsBetween(lastWriteAt, time.now()) < windowSeconds - 15 * injected.length)
+      if (secondsBetween(lastWriteAt, time.now()) < windowSeconds * (1 - stepsSinceWrite / 3))
         violations.add('the incident recovered before its stability window had passed');
     },
     wrapCluster(cluster: Cluster, isExecutor: boolean): Cluster {

@@ -66,7 +66,7 @@ const mutants: Mutant[] = [
     file: 'src/core/execution/verification/verify.ts',
     from: 'secondsBetween(previous.nextCheckAt ?? now, now)',
     to: '0',
-    simulation: { ...successfulFix, crashes: 0, disturbances: ['clock step'] },
+    simulation: { ...successfulFix, crashes: 0, disturbances: ['late check'] },
   },
   {
     name: 'the patch is applied before the intent is stored',

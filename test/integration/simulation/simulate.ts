@@ -294,6 +294,8 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   let posts = 1 + random.below(3);
   let resolvesAt: string | undefined;
   let resolved = config.fixedExternally !== true;
+  // Some teams are slow enough to let their request expire.
+  const activity = isTeam && seed % 4 === 0 ? 0.03 : 0.3;
   let choices = 0;
   let isRequested = false;
   for (; choices < maxChoices; choices++) {
@@ -319,7 +321,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
         await post();
         posts -= 1;
       });
-    if (random.chance(0.3)) options.push(isTeam ? actAsTeam : submitDecision);
+    if (random.chance(activity)) options.push(isTeam ? actAsTeam : submitDecision);
     if (!resolved && resolvesAt === undefined && (await listPendingApprovals(store, defaultTenant)).length > 0) {
       await fixExternally(demo);
       resolvesAt = addSeconds(now, 90);

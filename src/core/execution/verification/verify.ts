@@ -78,7 +78,7 @@ export function updateVerification({
     checks: current.checks + 1,
     usage: check.is === 'passed' ? check.usage : undefined,
   };
-  const observed = discountDelay(next, secondsBetween(previous.nextCheckAt ?? now, now), now);
+  const observed = discountDelay(next, secondsBetween(previous.nextCheckAt ?? now, now), observation);
   return { ...observed, ...decide(observed, observation) };
 }
 
@@ -86,12 +86,18 @@ export function updateVerification({
  * Nothing was observed while a check was late, whether the server was down or its clock stepped forward. So that time
  * counts toward neither the stability window nor a deadline.
  */
-function discountDelay(verification: Verification, delaySeconds: number, now: Instant): Verification {
+function discountDelay(
+  verification: Verification,
+  delaySeconds: number,
+  { now, seesPastFailures }: Observation,
+): Verification {
+  // The planned wait always counts. Where it is short, some of the delay must too, or slow checks would take too long.
+  const lostSeconds = seesPastFailures ? delaySeconds : delaySeconds - toleratedDelaySeconds;
   const result = { ...verification };
   for (const field of runningSince) {
     const since = result[field];
     if (since !== undefined && delaySeconds > toleratedDelaySeconds)
-      result[field] = addSeconds(since, Math.min(delaySeconds - toleratedDelaySeconds, secondsBetween(since, now)));
+      result[field] = addSeconds(since, Math.min(lostSeconds, secondsBetween(since, now)));
   }
   return result;
 }

@@ -246,7 +246,6 @@ test('a step forward of the clock does not count as time in which the target was
     async () => JSON.stringify(await server.get(path)).match(/checks have passed/) ?? undefined,
   );
   await server.pass(3600);
-  // Only the planned wait of 20 s and the tolerated delay of 15 s count.
-  expect(JSON.stringify(await server.get(path))).toContain('passed for 35 s of 60 s');
+  expect(JSON.stringify(await server.get(path))).toContain('passed for 20 s of 60 s');
   await server.reach('recovered');
 });
