@@ -156,10 +156,11 @@ export async function checkServerOptions(options: StartOptions): Promise<Pick<Se
  */
 export async function startServer(options: StartOptions): Promise<ServerHandle> {
   disableWebAssemblyOptimization();
+  limitHeapGrowth();
   const { config, defaulted, aws, createMailer, sso, url, network, metricsToken, searchModels } =
     await resolveOptions(options);
   const directory = openDataDirectory(options.data);
-  const cleanups: (() => void | Promise<void>)[] = [() => directory.close(), limitHeapGrowth()];
+  const cleanups: (() => void | Promise<void>)[] = [() => directory.close()];
   try {
     const database = openDatabase(directory.databasePath, undefined, {
       checkContent: (existing) => assertCompatible(scanItems(existing, currentVersions), directory.path),
