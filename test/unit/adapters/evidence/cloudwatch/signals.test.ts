@@ -226,5 +226,6 @@ test('a recovery check searches only the pods of its namespace', async () => {
   const searches = JSON.stringify(requests.map(({ body }) => body))
     .split('SEARCH(')
     .slice(1);
-  expect(searches).toEqual(Array(5).fill(expect.stringMatching(/Namespace=\\+"shop/)));
+  // Five searches, for each of two pages.
+  expect(searches).toEqual(Array(10).fill(expect.stringMatching(/Namespace=\\+"shop/)));
 });
