@@ -126,7 +126,7 @@ async function measureReads({ kubeconfigs }: ControlPlane, sqlite: Store): Promi
     const cluster = attachHistory(store, { ...ref, client }, { at, project: undefined, refresh });
     const scope = { namespace };
     const state = await collectClusterState({ cluster, source: ref.cluster, at, scope, settings: config.diagnosis });
-    const { findings } = diagnose(state, scope, () => []).diagnosis;
+    const { findings } = diagnose(state, scope);
     if (findings.length < brokenDeployments.length) throw new Error(`Only ${findings.length} findings`);
   }
 

@@ -75,7 +75,7 @@ async function measure({ kubeconfigs }: ControlPlane): Promise<Measurement[]> {
     // Clone the state, because analysis results are memoized by object identity.
     const fresh = structuredClone(clusterState);
     const before = process.threadCpuUsage();
-    diagnose(fresh, {}, () => []);
+    diagnose(fresh, {});
     const { user, system } = process.threadCpuUsage(before);
     // Analysis does no I/O, and CPU time is more stable than wall-clock time.
     if (run > 0) values.podsPerSecond.push(podCount / ((user + system) / 1e6));

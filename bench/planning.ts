@@ -23,7 +23,7 @@ export async function benchmarkPlanning(): Promise<Measurement> {
     await writeSnapshot(cluster, snapshot, { at: incident.evidence.at, redactor: createEvidenceRedactor() });
     for (let run = -warmUpRuns; run < runs; run += 1) {
       const start = performance.now();
-      diagnose(await collectOfflineState({ snapshot }, {}), {}, () => []);
+      diagnose(await collectOfflineState({ snapshot }, {}), {});
       const diagnosed = performance.now();
       const { plans } = await diagnoseOffline({ snapshot }, {}, { plans: true });
       if (plans.length !== 2) throw new Error(`expected 2 plans, got ${plans.length}`);

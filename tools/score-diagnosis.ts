@@ -203,7 +203,7 @@ function scoreFullStateIncidents(): { cause: string; right: boolean }[] {
     .flatMap((folder) => {
       const { findings, scope = {} } = ExpectedDiagnosis.parse(read(folder, 'answer.json'));
       const expected = new Set(findings.map(({ object, cause }) => `${cause} ${formatTarget(object)}`));
-      const { diagnosis } = diagnose(ClusterStateRecord.parse(read(folder, 'cluster-state.json')), scope, () => []);
+      const diagnosis = diagnose(ClusterStateRecord.parse(read(folder, 'cluster-state.json')), scope);
       return diagnosis.findings.map(({ cause, object }) => ({
         cause: cause.id,
         right: expected.has(`${cause.id} ${formatTarget(object)}`),

@@ -10,8 +10,9 @@ import type { Plan } from '../../src/contracts/remediation/plan.ts';
 import { applyChanges, findTarget } from '../../src/core/actions/edit.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import type { ClusterState } from '../../src/core/model/types.ts';
-import { suggestRemediations, toPlanningFields } from '../../src/core/planning/suggestions.ts';
-import { analyzeRecord, selectFindings } from '../../src/core/targets/findings.ts';
+import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
+import { getClusterState } from '../../src/core/model/cluster-state/cluster-state.ts';
+import { suggestFixes, toFindingRecord } from '../../src/core/planning/suggestions.ts';
 import { loadConfig } from '../../src/runtime/local/offline-diagnosis.ts';
 import { buildOfflinePlans } from '../../src/runtime/local/offline-plans.ts';
 import { applications } from './applications/registry.ts';
@@ -48,21 +49,17 @@ const alertDelayMs = 3000;
 async function planSnapshot(snapshot: string, { observation }: Trial, { rules }: ReplayOptions) {
   const { cluster, at } = await loadSnapshot(snapshot);
   const record = await collectClusterState({ cluster, source: 'replay', at, scope: {}, settings: config.diagnosis });
-  const state = analyzeRecord(record, { withoutRules: !rules });
-  const alerts = (observation?.alerts ?? []).filter((alert, index) => index === 0 || toInstant(alert.at) <= at);
-  const { diagnosis, analyses } = selectFindings(
-    state,
-    alerts.map(({ object }) => ({ kind: object.replace(/\/.*/, ''), name: object.replace(/.*\//, '') })),
-    (analysis) => suggestRemediations(analysis, config.guardrails, record),
-    alerts.map(({ name, at }) => ({
-      severity: name === 'RequestsFailing' ? 'critical' : 'medium',
+  const alerts = (observation?.alerts ?? [])
+    .filter((alert, index) => index === 0 || toInstant(alert.at) <= at)
+    .map(({ name, object, at }) => ({
+      resource: { kind: object.replace(/\/.*/, ''), name: object.replace(/.*\//, '') },
+      severity: name === 'RequestsFailing' ? ('critical' as const) : ('medium' as const),
       startedAt: toInstant(at - alertDelayMs),
-    })),
-  );
-  const { findings } = diagnosis;
-  const records = analyses.map((analysis, index) => ({ analysis, ...toPlanningFields(findings[index]) }));
+    }));
+  const { findings } = suggestFixes(diagnose(record, { alerts, withoutRules: !rules }), record, config.guardrails);
+  const records = findings.map(toFindingRecord);
   const { plans } = await buildOfflinePlans({ cluster, at, records, findings, config });
-  return { finding: findings[0], plan: plans[0]?.plan, state: state.cluster };
+  return { finding: findings[0], plan: plans[0]?.plan, state: getClusterState(record) };
 }
 
 async function planWithoutHistory(archive: string, trial: Trial, options: ReplayOptions) {

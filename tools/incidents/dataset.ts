@@ -38,7 +38,7 @@ export function collectIncident({ incident, cluster }: IncidentReplay): Promise<
 
 /** Diagnoses a loaded incident. */
 export const diagnoseReplay = async (replay: IncidentReplay): Promise<Diagnosis> =>
-  diagnose(await collectIncident(replay), {}, () => []).diagnosis;
+  diagnose(await collectIncident(replay), {});
 
 /** Loads and diagnoses an incident by directory name. */
 export async function diagnoseIncident(

@@ -67,7 +67,7 @@ export async function diagnoseInstance(
     },
   };
   const record = await collectClusterState({ cluster, source: 'live', at: toInstant(at), scope: {}, settings });
-  return diagnose(record, {}, () => []).diagnosis;
+  return diagnose(record, {});
 }
 
 /** Whether an event dates from installation. The simulated cluster is days old, so it would have expired. */

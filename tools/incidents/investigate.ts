@@ -3,7 +3,8 @@ import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { needsInvestigation } from '../../src/core/llm/investigation/findings.ts';
-import { suggestRemediations } from '../../src/core/planning/suggestions.ts';
+import { toDiagnosis } from '../../src/core/diagnosis/result.ts';
+import { suggestFixes } from '../../src/core/planning/suggestions.ts';
 import { investigateOffline, type OfflineInvestigation } from '../../src/runtime/local/offline-investigation.ts';
 import { collectIncident, incidentsFolder } from './dataset.ts';
 import { loadIncident } from './replay.ts';
@@ -21,9 +22,7 @@ export async function investigateIncident(
   const { config } = readDefaultConfig(configFolder, configFolder);
   const replay = loadIncident(incidentsFolder, name);
   const clusterState = await collectIncident(replay);
-  const ruleBased = diagnose(clusterState, {}, (analysis) =>
-    suggestRemediations(analysis, config.guardrails, clusterState),
-  ).diagnosis;
+  const ruleBased = toDiagnosis(suggestFixes(diagnose(clusterState, {}), clusterState, config.guardrails));
   const diagnosis = rules ? ruleBased : { ...ruleBased, healthy: true, findings: [], evidenceGaps: [] };
   if (!needsInvestigation(diagnosis, undefined, config.llm.agent.belowConfidence)) return { diagnosis };
   const subject = { scope: {}, clusterState, diagnosis, guardrails: config.guardrails };

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
-import { suggestRemediations, toPlanningFields } from '../../src/core/planning/suggestions.ts';
+import { suggestFixes, toFindingRecord } from '../../src/core/planning/suggestions.ts';
 import { buildOfflinePlans, type OfflinePlans } from '../../src/runtime/local/offline-plans.ts';
 import { collectIncident } from './dataset.ts';
 import type { IncidentReplay } from './replay.ts';
@@ -12,11 +12,8 @@ const { config } = readDefaultConfig(configFolder, configFolder);
 /** Plans a recorded incident as `mendgate plan --snapshot` does, with the default configuration. */
 export async function planReplay(replay: IncidentReplay): Promise<OfflinePlans> {
   const state = await collectIncident(replay);
-  const { diagnosis, analyses } = diagnose(state, {}, (analysis) =>
-    suggestRemediations(analysis, config.guardrails, state),
-  );
-  const { findings } = diagnosis;
-  const records = analyses.map((analysis, index) => ({ analysis, ...toPlanningFields(findings[index]) }));
+  const { findings } = suggestFixes(diagnose(state, {}), state, config.guardrails);
+  const records = findings.map(toFindingRecord);
   return buildOfflinePlans({ cluster: replay.cluster, at: state.at, records, findings, config });
 }
 

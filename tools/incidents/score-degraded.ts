@@ -26,7 +26,7 @@ export interface DegradedScore extends Score {
 export async function scoreDegraded(complete: Score, degradation: Degradation): Promise<DegradedScore> {
   const recording = degradations[degradation](readRecording(incidentsFolder, complete.name));
   const record = await collectIncident(createReplay(recording));
-  const { diagnosis } = diagnose(record, {}, () => []);
+  const diagnosis = diagnose(record, {});
   const score = scoreIncident(complete.name, recording, diagnosis);
   const isTooEarly = listUnreportedPods(recording, diagnosis, []).length > 0;
   const starting = (diagnosis.starting ?? []).map(({ message }) => message);

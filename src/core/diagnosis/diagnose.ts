@@ -1,72 +1,31 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
-import {
-  type AnalysisResult,
-  type Diagnosis,
-  isHealthyResult,
-  type SuggestedAction,
-} from '../../contracts/diagnosis/diagnosis.ts';
-import type { Target } from '../../contracts/remediation/plan.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import { addOtherFaults } from './other-faults.ts';
-import { identifyPod } from './pod-context.ts';
-import { getMeasuredPrecision } from './precision.ts';
-import type { Scope } from './scope.ts';
-import { withLogStore } from './stored-logs/analyze.ts';
-import { interpretEvidence } from './target-kinds.ts';
-
-/** The highest confidence of a finding whose possible upstream cause could not be checked. */
-const maxIncompleteConfidence = 0.8;
+import { blameChanges } from './changes/blame.ts';
+import { linkToAlerts } from './link.ts';
+import { mergeHypotheses, selectHypotheses } from './merge.ts';
+import { orderHypotheses } from './order.ts';
+import { buildResult, type DiagnosisResult } from './result.ts';
+import { surveyEvidence } from './survey.ts';
+import { locateAlerts, resolveScope, type Symptoms } from './symptoms.ts';
 
 /**
- * Diagnoses the collected cluster state. The output is deterministic for a given record.
+ * Explains symptoms from collected evidence about a cluster, AWS resources or probed services. It does no I/O, and the
+ * same input always gives the same result. The workflow, the API, the CLI and the scores all call it.
  *
- * @param suggestActions - Returns the actions to suggest for a result.
- * @returns The public diagnosis, and for each of its findings the analysis result and the objects that depend on it.
+ * @see docs/concepts/diagnosis.md
  */
-export function diagnose(
-  record: ClusterStateRecord,
-  scope: Scope,
-  suggestActions: (analysis: AnalysisResult) => SuggestedAction[],
-): { diagnosis: Diagnosis; analyses: AnalysisResult[]; dependents: (readonly Target[])[] } {
-  const {
-    analyses: ranked,
-    affected,
-    dependents,
-    incomplete,
-    evidenceGaps,
-    starting = [],
-  } = interpretEvidence(record).analyze(scope);
-  const calibrate = (analysis: AnalysisResult) =>
-    Math.min(analysis.confidence, incomplete?.has(analysis) ? maxIncompleteConfidence : 1);
-  const cluster = createClusterState(record);
-  let evidenceCount = 0;
-  const findings = ranked.map((analysis, index) => {
-    const measured = record.probes ? undefined : getMeasuredPrecision(analysis.cause.id);
-    return {
-      rank: index + 1,
-      object: analysis.object,
-      cause: analysis.cause,
-      confidence: calibrate(analysis),
-      // The facts of a connector probe are its fixes, which `actions` lists.
-      ...(!record.probes && Object.keys(analysis.facts).length > 0 && { facts: analysis.facts }),
-      ...(measured && { measured }),
-      evidence: analysis.evidence.map(({ from, message }) => {
-        evidenceCount += 1;
-        const line = { from, message };
-        return withLogStore(cluster, { id: `e${evidenceCount}`, ...line, ...identifyPod(cluster, line) });
-      }),
-      affected: [...(affected.get(analysis) ?? [])],
-      actions: suggestActions(analysis),
-    };
-  });
-  const result = {
-    findings: addOtherFaults(cluster, findings),
-    evidenceGaps,
-    ...(starting.length > 0 && { starting }),
-  };
-  return {
-    diagnosis: { schema: 'mendgate.diagnosis/1', source: record.source, healthy: isHealthyResult(result), ...result },
-    analyses: ranked.map((analysis) => ({ ...analysis, confidence: calibrate(analysis) })),
-    dependents: ranked.map((analysis) => dependents?.get(analysis) ?? []),
-  };
+export function diagnose(evidence: ClusterStateRecord, symptoms: Symptoms): DiagnosisResult {
+  // 1. Each source adds its hypotheses. This needs no alert, so the incidents of a storm share it.
+  const survey = surveyEvidence(evidence, resolveScope(evidence, symptoms));
+  // 2. Find what the alerts are about.
+  const alerting = symptoms.alerts && locateAlerts(survey, symptoms.alerts);
+  // 3. Link hypotheses to the alerting objects that they can reach.
+  const linked = alerting ? linkToAlerts(survey.cluster, survey.hypotheses, alerting) : survey.hypotheses;
+  // 4. Add the changes that may have caused each failure.
+  const blamed = blameChanges(survey.cluster, linked, alerting);
+  // 5. Let causes replace their effects.
+  const merged = mergeHypotheses(blamed);
+  // 6. Order them, most urgent first.
+  const ordered = orderHypotheses(merged);
+  // 7. Keep those that explain the symptoms, and say what is still unknown.
+  return buildResult(survey, selectHypotheses(ordered, survey, alerting), alerting);
 }

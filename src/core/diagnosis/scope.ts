@@ -22,10 +22,9 @@ interface ObjectIdentity {
   namespace?: string | undefined;
   name: string;
 }
-/** Decides which objects, reports and evidence gaps are within the scope of a diagnosis. */
+/** Decides which objects and evidence gaps are within the scope of a diagnosis. */
 export interface ScopeFilter {
   has(object: ObjectIdentity): boolean;
-  hasReport(report: CandidateReport): boolean;
   hasGap(gap: EvidenceGap): boolean;
   /** Contains a gap if the requested object was not found. */
   missing: EvidenceGap[];
@@ -45,7 +44,7 @@ export function createScopeFilter(
       if (!isBuiltInKind(object.kind)) return namespace === undefined || object.namespace === namespace;
       return nodes === undefined || object.kind !== 'Node' || nodes.has(object.name);
     };
-    return { has, hasReport: (report) => has(toIdentity(report.candidate)), hasGap: () => true, missing: [] };
+    return { has, hasGap: () => true, missing: [] };
   }
   const matching = reports.filter(
     (report) =>
@@ -57,7 +56,6 @@ export function createScopeFilter(
   const missing = { source: `${requested.kind.toLowerCase()}/${prefix}${requested.name}`, reason: 'not found' };
   return {
     has: (object) => keys.has(toKey(object)),
-    hasReport: (report) => keys.has(toKey(toIdentity(report.candidate))),
     // A failed list applies to every workload. An unreadable object applies only to its likely owner.
     hasGap: (gap) =>
       gap.source.startsWith('list ') || matching.some((report) => isOwnedSource(gap.source, report.candidate)),

@@ -1,49 +1,105 @@
-import { isApplicationResource, type Resource } from '../../contracts/common/resource.ts';
+import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
+import { formatAwsRef, leadsToCluster } from '../../contracts/aws/resources.ts';
+import { hasCluster } from '../../contracts/diagnosis/cluster-state.ts';
+import { findServerErrors, formatServerErrors } from '../model/aws/server-errors.ts';
+import { findAwsView, listReached } from '../model/aws/view.ts';
+import { listEntries, listLinksTo } from './aws/links.ts';
+import { listDifferences } from './changes/differences.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { isGroupFailing } from './aws/target-groups.ts';
+import { describeAlarms } from './sources/aws.ts';
+import type { Survey } from './survey.ts';
+import { isApplicationResource, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { AnalysisResult, Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import { generatedNameOwners, isGeneratedFor } from '../alerts/load-balancers.ts';
 import { inferWorkloadName } from '../alerts/workload-names.ts';
-import { asRecord, parseNodes, parsePods, parseServices } from '../model/cluster-state/parse.ts';
+import { asRecord, parseServices } from '../model/cluster-state/parse.ts';
 import { toObjectKey, toTargetKey } from '../model/format.ts';
 import { getRouteBackends } from '../model/network/routes.ts';
 import { listBackendWorkloads } from '../model/network/services.ts';
-import { getPodOwner } from '../model/nodes/node-pods.ts';
-import { findCondition } from '../model/pods/pod-state.ts';
-import type { ClusterState } from '../model/types.ts';
 import { matchesLabelSelector } from '../model/workloads/label-selector.ts';
 import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
 
-type Explanation = Pick<Finding, 'object' | 'affected' | 'evidence'>;
+type Explanation = Pick<AnalysisResult, 'object' | 'evidence'> & Pick<Finding, 'affected'>;
+type Objects = Pick<Survey, 'cluster' | 'namespace' | 'workloads'>;
 
-/** Collected state with its top-level workloads. `namespace` is set if only that namespace was read. */
-export interface Inventory {
-  record: { source: string };
-  cluster: ClusterState;
-  namespace: string | undefined;
-  workloads: readonly KubeObject[];
-  diagnosis: { findings: readonly Finding[] };
-}
-
-type Objects = Pick<Inventory, 'cluster' | 'namespace' | 'workloads'>;
-
-/** An alert's resource, located in the cluster. */
+/** An alert's resource, located in the evidence. */
 export interface Subject {
   isExplainedBy(finding: Explanation): boolean;
   /** The objects that the resource stands for. */
   objects?: readonly KubeObject[];
+  /** The deleted objects that it stood for. */
+  deleted?: readonly Target[];
   /** Why the resource could not be examined. */
   notExamined?: string;
   /** For an alarm that leads to the objects: how it does, and what the target groups on the way show. */
-  entry?: { evidence: AnalysisResult['evidence']; analyses: AnalysisResult[]; isFailing: boolean };
+  entry?: { evidence: AnalysisResult['evidence']; isFailing: boolean };
 }
 
 const applicationLabels = ['tags.datadoghq.com/service', 'app.kubernetes.io/name', 'app'];
 
+/** Locates a resource among the probed services, the AWS resources or the objects that were read. */
+export function locateSubject(survey: Survey, resource: Resource): Subject {
+  const { probes, aws, source } = survey.record;
+  if (probes)
+    return {
+      isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ name }) => name === resource.name),
+      ...(!probes.services.some(({ name }) => name === resource.name) && { notExamined: 'it is not in the manifest' }),
+    };
+  if (isAwsResource(resource)) return aws ? locateInAws(survey, aws, resource) : locateOutside('the Kubernetes cluster');
+  if (resource.kind !== 'Namespace') return locateInCluster(survey, resource);
+  // The API server lists nothing in a namespace that does not exist, which would look healthy.
+  const isEmpty = !survey.workloads.some(({ metadata }) => metadata.namespace === resource.name);
+  return {
+    isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ namespace }) => namespace === resource.name),
+    ...(isEmpty && { notExamined: `no workloads were found in it, so check that it exists in cluster ${source}` }),
+  };
+}
+
+const locateOutside = (read: string): Subject => ({ isExplainedBy: () => false, notExamined: `only ${read} was read` });
+
 /**
- * Locates a resource. A finding explains it if the finding is on, or affects, the resource or an object that the
- * resource refers to. An equal name is not enough: kind and namespace must match too.
+ * AWS evidence covers one resource and its dependencies, and a merged incident can have alerts about others. An alarm on
+ * a load balancer stands for the objects behind it.
  */
-export function locateSubject(inventory: Inventory, resource: Resource): Subject {
+function locateInAws(survey: Survey, aws: AwsEvidence, resource: Resource): Subject {
+  const read = [aws.subject, ...aws.resources.map(({ ref }) => ref)].map(formatAwsRef);
+  if (!read.includes(formatAwsRef(resource))) return locateOutside(formatAwsRef(aws.subject));
+  if (!hasCluster(survey.record)) return { isExplainedBy: ({ object }) => isAwsResource(object) };
+  const entries = leadsToCluster(resource) ? listEntries(aws) : [];
+  if (entries.length === 0)
+    return { isExplainedBy: ({ object }) => listReached(aws, resource).has(formatAwsRef(object)) };
+  const subjects = entries.map(({ object }) => locateInCluster(survey, object));
+  const groups = entries.flatMap((entry) => findAwsView({ aws, at: survey.record.at }, entry.resource) ?? []);
+  const errors = groups.flatMap((group) => {
+    const found = findServerErrors(group);
+    return found ? { from: formatAwsRef(group.ref), message: formatServerErrors(found) } : [];
+  });
+  const targetHealth = survey.hypotheses.flatMap(({ analysis, isLastResort }) =>
+    isLastResort ? analysis.evidence.slice(0, 1) : [],
+  );
+  return {
+    isExplainedBy: (finding) =>
+      subjects.some(({ isExplainedBy }) => isExplainedBy(finding)) ||
+      (isAwsResource(finding.object) && listLinksTo(aws, finding.object).length === 0),
+    objects: subjects.flatMap(({ objects = [] }) => objects),
+    ...(subjects.every(({ notExamined }) => notExamined) && {
+      notExamined: `it leads to ${toTargetKey(entries[0]?.object ?? resource)}, but ${subjects[0]?.notExamined}`,
+    }),
+    entry: {
+      isFailing: groups.some(isGroupFailing),
+      evidence: [...entries.map(({ proof }) => proof), ...errors, ...targetHealth, ...describeAlarms(aws)],
+    },
+  };
+}
+
+/**
+ * A finding explains a resource if it is on, or affects, the resource or an object that the resource refers to. An equal
+ * name is not enough: kind and namespace must match too.
+ */
+function locateInCluster(inventory: Survey, resource: Resource): Subject {
   const found = findObjects(inventory, resource);
   const namespaces = [...new Set(found.map(({ metadata }) => metadata.namespace))];
   if (namespaces.length > 1)
@@ -60,7 +116,8 @@ export function locateSubject(inventory: Inventory, resource: Resource): Subject
         .join(', ')}); alert on the workload instead`,
     };
   const related = found.flatMap((object) => listRelated(inventory, object));
-  const objectKeys = new Set([toTargetKey(resource), ...[...found, ...related].map(toObjectKey)]);
+  const deleted = listDeleted(inventory, { ...resource, namespace: resource.namespace ?? namespaces[0] });
+  const objectKeys = new Set([...[resource, ...deleted].map(toTargetKey), ...[...found, ...related].map(toObjectKey)]);
   // A Service that is missing or selects no pods refers to nothing, so only its name links it to the workload.
   if (isApplicationResource(resource))
     objectKeys.add(
@@ -69,29 +126,27 @@ export function locateSubject(inventory: Inventory, resource: Resource): Subject
   const isExplainedBy = (finding: Explanation) =>
     [finding.object, ...finding.affected].some((target) => objectKeys.has(toTargetKey(target))) ||
     found.some((object) => isEvidenceFor(object, finding));
-  if (!inventory.diagnosis.findings.some(isExplainedBy))
-    for (const node of listFailedNodes(inventory, objectKeys)) objectKeys.add(node);
   return {
     isExplainedBy,
     objects: found,
+    deleted,
     ...(found.length === 0 && {
       notExamined: `it is not among the objects that were read from cluster ${inventory.record.source}`,
     }),
   };
 }
 
-/**
- * Lists the keys of the NotReady nodes that have pods of these workloads. Such pods keep firing alerts, even if they are
- * terminating and their workload has replaced them.
- */
-function listFailedNodes(inventory: Inventory, workloadKeys: ReadonlySet<string>): string[] {
-  const pods = parsePods(list(inventory, 'Pod')).valid.filter((pod) => workloadKeys.has(toTargetKey(getPodOwner(pod))));
-  const hosts = new Set(pods.map(({ spec }) => spec.nodeName));
-  const nodes = parseNodes(list(inventory, 'Node')).valid.filter(({ metadata }) => hosts.has(metadata.name));
-  return nodes
-    .filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status !== 'True')
-    .map(({ metadata }) => toTargetKey({ kind: 'Node', name: metadata.name }));
+/** An alert may name a workload or application without its kind. A name in several namespaces stands for none of them. */
+function listDeleted({ cluster }: Objects, { kind, namespace, name }: Resource): Target[] {
+  const deleted = listDifferences(cluster, namespace)
+    .flatMap(({ type, target }) => (type === 'deleted' ? target : []))
+    .filter((target) => target.name === name && listAlertKinds(target.kind).includes(kind))
+    .filter((target) => namespace === undefined || target.namespace === namespace);
+  return new Set(deleted.map((target) => target.namespace)).size === 1 ? deleted : [];
 }
+
+const listAlertKinds = (kind: string): string[] =>
+  isWorkloadKind(kind) ? [kind, 'Workload', 'Application'] : kind === 'Service' ? [kind, 'Application'] : [kind];
 
 function list({ cluster, namespace }: Objects, kind: string): readonly KubeObject[] {
   const parsed = Kind.safeParse(kind);
@@ -151,7 +206,7 @@ function listNodeNames(node: KubeObject): unknown[] {
 }
 
 /** Lists the objects whose failure shows on this one. */
-function listRelated(inventory: Inventory, object: KubeObject): readonly KubeObject[] {
+function listRelated(inventory: Objects, object: KubeObject): readonly KubeObject[] {
   const { namespace } = object.metadata;
   switch (object.kind) {
     case 'Ingress':

@@ -19,12 +19,12 @@ export const earlierFixes = 'earlier fixes';
  * Adds what repeated failures show to the findings of an incident: if more of something never helped, its lack is not
  * the cause. A finding keeps the ID of its cause, under which its history is kept and its plans are revalidated.
  */
-export async function reviseDiagnosis(
+export async function reviseDiagnosis<D extends Pick<Diagnosis, 'findings'>>(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
   incident: Incident,
-  diagnosis: Diagnosis,
+  diagnosis: D,
   now: Instant,
-): Promise<Diagnosis> {
+): Promise<D> {
   const learning = (await settings.read(incident.tenant, 'learning')).value;
   const demo = getDataset(incident) === 'demo';
   const findings = diagnosis.findings.map(async (finding) => {

@@ -13,14 +13,27 @@ import { findResourceManager, type ResourceManager } from '../actions/resource-m
 import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
 import { deriveActionCalls, type FindingContext } from '../causes/derive.ts';
 import { getCause } from '../causes/registry.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
+import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';
+import { addOtherFaults } from './other-faults.ts';
+import { getClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { findLastGoodRevision } from '../model/workloads/revisions.ts';
 import { checkSafety } from '../safety/check-safety.ts';
 import { buildPlan, toStep } from './build-plan.ts';
 import { appendManualCommand } from './manual-commands.ts';
 
-const states = new WeakMap<ClusterStateRecord, ClusterState>();
+/** Adds to each finding its actions, and the faults that would remain after its fix. */
+export function suggestFixes(
+  result: DiagnosisResult,
+  record: ClusterStateRecord,
+  guardrails: Guardrails,
+): DiagnosisResult {
+  const findings = result.findings.map((finding) => ({
+    ...finding,
+    actions: suggestRemediations(finding.analysis, guardrails, record),
+  }));
+  return { ...result, findings: addOtherFaults(getClusterState(record), findings) };
+}
 
 /**
  * Lists all remediations for an analysis result: derived fixes first, then manual recommendations in the analyzer's
@@ -31,9 +44,7 @@ export function suggestRemediations(
   guardrails: Guardrails,
   record: ClusterStateRecord,
 ): SuggestedAction[] {
-  const cluster = states.get(record) ?? createClusterState(record);
-  states.set(record, cluster);
-  const context = { analysis, cluster, guardrails };
+  const context = { analysis, cluster: getClusterState(record), guardrails };
   const derived = record.probes ? listProbeFixes(analysis) : listDerivedFixes(context);
   const complete = derived.filter(({ executable }) => executable);
   const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
@@ -176,6 +187,13 @@ export const filterPlannable = (suggestions: readonly SuggestedAction[]): Source
         ...call
       }) => ({ ...call, source }),
     );
+
+/** Returns the record that plans for a finding are built from. */
+export const toFindingRecord = (finding: AnalyzedFinding): Omit<FindingRecord, 'id'> => ({
+  rank: finding.rank,
+  analysis: { ...finding.analysis, cause: finding.cause },
+  ...toPlanningFields(finding),
+});
 
 /** Returns what planning needs from a finding besides its analysis result. */
 export function toPlanningFields(

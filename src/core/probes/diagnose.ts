@@ -3,7 +3,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { listDependencies, listProbes, type Service, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import { formatProbeKind, type Issue, type ProbeResult, type ServiceResult } from '../../contracts/probes/report.ts';
 import { type ProbeCause, type ProbeCauseId, probeCauses } from '../causes/services/causes.ts';
-import { findNearestRoot } from '../diagnosis/rank/root-causes.ts';
+import { findNearestRoot } from '../diagnosis/attribution/root-causes.ts';
 import { extractLogSignals } from '../model/logs/extract.ts';
 import { isDependencySignal } from '../model/logs/resolved.ts';
 import { type LogSignal, logSignalKinds } from '../model/logs/signal.ts';

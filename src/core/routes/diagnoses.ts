@@ -12,7 +12,8 @@ import { collectClusterState } from '../diagnosis/collect/collect.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import { attachHistory } from '../history/evidence.ts';
 import { isReady, listContainers } from '../model/pods/pod-state.ts';
-import { suggestRemediations } from '../planning/suggestions.ts';
+import { toDiagnosis } from '../diagnosis/result.ts';
+import { suggestFixes } from '../planning/suggestions.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';
 import { parseList, requireItem } from '../store/read.ts';
@@ -48,9 +49,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
       rules: (await settings.read(tenant, 'rules')).value.rules,
       useClusterClock: true,
     });
-    const { diagnosis } = diagnose(clusterState, scope, (analysis) =>
-      suggestRemediations(analysis, guardrails, clusterState),
-    );
+    const diagnosis = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
     const findings = diagnosis.findings.slice(0, maxFindings);
     const omitted = diagnosis.findings.length - findings.length;
     const report: Report = {

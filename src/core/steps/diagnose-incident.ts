@@ -1,9 +1,12 @@
 import * as z from 'zod';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
-import type { HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Diagnosis, HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
 import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';
+import { loadSharedState } from '../diagnosis/collect/load.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import { type AnalyzedFinding, type DiagnosisResult, toDiagnosis } from '../diagnosis/result.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
 import { buildChangeReportWrites } from '../incidents/changes.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
@@ -11,20 +14,24 @@ import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import { suggestRemediations, toPlanningFields } from '../planning/suggestions.ts';
+import { getClusterState } from '../model/cluster-state/cluster-state.ts';
+import { suggestFixes, toFindingRecord } from '../planning/suggestions.ts';
 import type { Write } from '../ports.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../store/commit.ts';
 import { deriveId } from '../store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { createItem, schemas, updateItem } from '../store/schemas.ts';
-import { analyzeState, getAlertResource, type IncidentFindings, selectFindings } from '../targets/findings.ts';
 import { locateIncident } from '../targets/graph/to-cluster.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string() });
 type Input = z.infer<typeof Input>;
+
+// These limits keep an incident within the size limit of an item.
+const maxFindings = 25;
+const maxAffected = 200;
+const maxGaps = 50;
 
 /**
  * `stale` means that new alerts joined and evidence must be collected again. `unexplained` means no findings while an
@@ -56,27 +63,23 @@ async function prepareDiagnosis(
   const stored = await requireInvestigatedIncident(store, input);
   if (hasStaleEvidence(stored.value, now)) return { output: { verdict: 'stale', owner: null } };
 
-  const state = await analyzeState(objects, input.clusterState);
+  const evidence = await loadSharedState(objects, input.clusterState);
   const guardrails = (await settings.read(tenant, 'guardrails')).value;
   const records = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
   const alerts = records.map(({ value }) => value.alert);
-  const resources = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
   const queries = await loadAlertQueries(store, stored.value);
-  const found = selectFindings(
-    state,
-    resources,
-    (analysis) => suggestRemediations(analysis, guardrails, state.record),
-    records.flatMap(({ value: { alert, fingerprint, resolvedAt } }) =>
-      resolvedAt === undefined ? { ...alert, query: queries.find((query) => query.alert === fingerprint) } : [],
-    ),
-  );
-  const located = locateIncident(stored.value, state.record);
-  const selected = {
-    ...found,
-    diagnosis: await reviseDiagnosis({ store, settings }, located, found.diagnosis, now),
-  };
+  const found = diagnose(evidence, {
+    alerts: records.map(({ value: { alert, fingerprint, resolvedAt } }) => ({
+      ...alert,
+      query: queries.find((query) => query.alert === fingerprint),
+      isResolved: resolvedAt !== undefined,
+    })),
+  });
+  const located = locateIncident(stored.value, evidence);
+  const suggested = suggestFixes(truncate(found), evidence, guardrails);
+  const result = await reviseDiagnosis({ store, settings }, located, suggested, now);
   const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
-  const next = applyDiagnosis({ ...located, notExamined: state.record.notExamined }, selected, isFiring, now);
+  const next = applyDiagnosis({ ...located, notExamined: evidence.notExamined, unrelated: result.unrelated }, toDiagnosis(result), isFiring, now);
   const { correlationWindowSeconds } = (await settings.read(tenant, 'workflow')).value;
   const { owner = null, writes } = await findRootCauseOwner(store, next, alerts, now, correlationWindowSeconds);
   const { health, diagnosis } = next;
@@ -85,8 +88,8 @@ async function prepareDiagnosis(
     writes: [
       updateItem(schemas.incident, stored, next),
       ...writes,
-      ...buildFindingWrites(input, selected, state.record),
-      ...(await buildChangeReportWrites(store, next, state.record)),
+      ...buildFindingWrites(input, result.findings, evidence),
+      ...(await buildChangeReportWrites(store, next, evidence)),
     ],
     log: [
       buildSystemEntry('diagnose-incident', now, 'incident_diagnosed', incident, {
@@ -94,15 +97,23 @@ async function prepareDiagnosis(
         evidence: input.clusterState,
         causes: diagnosis.findings.map(({ cause, object }) => `${cause.id} ${object.kind}/${object.name}`),
         evidenceGaps: diagnosis.evidenceGaps.length,
-        more: selected.omitted,
+        more: found.findings.length - result.findings.length,
       }),
     ],
   };
 }
 
+const truncate = (result: DiagnosisResult): DiagnosisResult => ({
+  ...result,
+  findings: result.findings
+    .slice(0, maxFindings)
+    .map((finding) => ({ ...finding, affected: finding.affected.slice(0, maxAffected) })),
+  evidenceGaps: result.evidenceGaps.slice(0, maxGaps),
+});
+
 function applyDiagnosis(
   incident: Incident,
-  { diagnosis, unrelated }: IncidentFindings,
+  diagnosis: Diagnosis,
   isFiring: boolean,
   now: string,
 ) {
@@ -120,24 +131,21 @@ function applyDiagnosis(
       : 'no problems were found and the alert has resolved',
     unknown: starting ? `too early to tell: ${starting.message}` : gapReason,
   }[health];
-  return { ...incident, health, diagnosis, unrelated, reason, updatedAt: now };
+  return { ...incident, health, diagnosis, reason, updatedAt: now };
 }
 
 function buildFindingWrites(
   { tenant, incident, execution, now }: Input,
-  selected: IncidentFindings,
+  findings: readonly AnalyzedFinding[],
   record: ClusterStateRecord,
 ): Write[] {
-  const cluster = createClusterState(record);
-  return selected.analyses.map((analysis, index) => {
+  const cluster = getClusterState(record);
+  return findings.map((finding, index) => {
     const id = deriveId(incident, execution, now, 'finding', index);
-    const finding = selected.diagnosis.findings[index];
     return createItem(schemas.finding, keys.finding(tenant, incident, id), {
       id,
-      rank: index + 1,
-      analysis: { ...analysis, cause: finding?.cause ?? analysis.cause },
-      ...toPlanningFields(finding),
-      ...describeImpact(cluster, analysis, finding?.affected ?? []),
+      ...toFindingRecord(finding),
+      ...describeImpact(cluster, finding.analysis, finding.affected),
     });
   });
 }

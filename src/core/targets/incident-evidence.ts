@@ -4,10 +4,14 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { StoredState } from '../../contracts/store/items.ts';
 import { openIncidentSources } from '../access/evidence-sources/scan-budget.ts';
-import { loadClusterState } from '../diagnosis/collect/load.ts';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import { surveyEvidence } from '../diagnosis/survey.ts';
+import { getClusterState } from '../model/cluster-state/cluster-state.ts';
+import { loadClusterState, loadSharedState } from '../diagnosis/collect/load.ts';
 import { addAlertingPodLogs, hasLogStore } from '../diagnosis/stored-logs/read.ts';
 import { listAlertingPods } from '../diagnosis/stored-logs/requests.ts';
-import { locateSubject } from '../diagnosis/subjects.ts';
+import { locateAlerts, resolveScope } from '../diagnosis/symptoms.ts';
 import { listCommitRanges } from '../gitops/commits/list-commits.ts';
 import { listRepositories } from '../gitops/repositories.ts';
 import { toObjectKey, toTargetKey } from '../model/format.ts';
@@ -15,7 +19,6 @@ import type { Ports } from '../ports.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
-import { analyzeState, getAlertResource, type StateAnalysis, selectFindings } from './findings.ts';
 import { locateIncident } from './graph/to-cluster.ts';
 import { storeState } from './shared-read.ts';
 
@@ -56,19 +59,16 @@ export async function addIncidentEvidence(
   const pods = hasLogStore(evidenceSources) ? listAlertingPods(alerts) : [];
   if (pods.length === 0 && repositories.length === 0) return state;
 
-  const analysis = repositories.length > 0 ? await analyzeState(objects, state.sha256) : undefined;
-  const shared = analysis?.record ?? (await loadClusterState(objects, state.sha256));
+  const shared = await loadSharedState(objects, state.sha256);
   // An alert about an AWS resource can name a cluster that was not read.
   if (shared.reads.length === 0) return state;
   const reader = await ports.clusters.open(source, 'reader', { session });
   const settings = (await ports.settings.read(tenant, 'diagnosis')).value;
-  const listCommits = (analyzed: StateAnalysis) => {
-    const context = { ports, repositories, reader, state: analyzed.cluster, cluster: source, project };
-    return listSuspectWorkloads(analyzed, alerts).map((workload) => listCommitRanges(context, workload));
-  };
+  const context = { ports, repositories, reader, state: getClusterState(shared), cluster: source, project };
+  const released = repositories.length > 0 ? listSuspectWorkloads(shared, alerts) : [];
   const [withLogs, ...ranges] = await Promise.all([
     addAlertingPodLogs({ cluster: { ...reader, evidenceSources }, settings }, shared, pods),
-    ...(analysis ? listCommits(analysis) : []),
+    ...released.map((workload) => listCommitRanges(context, workload)),
   ]);
   const commits = ranges.flat();
   const record = commits.length === 0 ? withLogs : { ...withLogs, commits };
@@ -76,12 +76,12 @@ export async function addIncidentEvidence(
 }
 
 /** Lists the workloads with a finding that explains the alerts, and then those that the alerts are about. */
-function listSuspectWorkloads(analysis: StateAnalysis, alerts: readonly Alert[]): KubeObject[] {
-  const resources = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
-  const { findings } = selectFindings(analysis, resources, () => [], alerts).diagnosis;
-  const alerting = resources.slice(0, maxWorkloads).flatMap((item) => locateSubject(analysis, item).objects ?? []);
+function listSuspectWorkloads(evidence: ClusterStateRecord, alerts: readonly Alert[]): KubeObject[] {
+  const { findings } = diagnose(evidence, { alerts });
+  const survey = surveyEvidence(evidence, resolveScope(evidence, { alerts }));
+  const alerting = locateAlerts(survey, alerts).objects;
   const keys = new Set([...findings.map(({ object }) => toTargetKey(object)), ...alerting.map(toObjectKey)]);
   return [...keys]
-    .flatMap((key) => analysis.workloads.find((workload) => toObjectKey(workload) === key) ?? [])
+    .flatMap((key) => survey.workloads.find((workload) => toObjectKey(workload) === key) ?? [])
     .slice(0, maxWorkloads);
 }

@@ -25,7 +25,7 @@ import { schemas } from '../store/schemas.ts';
 import { followToAws } from './graph/to-aws.ts';
 import { shareLists } from './shared-lists.ts';
 
-/** Reads one kind of target. `diagnosis/target-kinds.ts` interprets what it collects. */
+/** Reads one kind of target. `diagnosis/survey.ts` interprets what it collects. */
 export interface TargetReader {
   demo: boolean;
   /**

@@ -8,7 +8,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { SharedRead, StoredState } from '../../contracts/store/items.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import type { Scope } from '../diagnosis/scope.ts';
-import { interpretEvidence } from '../diagnosis/target-kinds.ts';
+import { getAlertResource } from '../diagnosis/symptoms.ts';
 import { createRefresh } from '../history/evidence.ts';
 import { explainMissingCluster } from '../incidents/unlocated.ts';
 import { toTargetKey } from '../model/format.ts';
@@ -17,7 +17,6 @@ import { deriveId, hashJson } from '../store/hash.ts';
 import { incidentPartition, indexes, keys, prefixes, readSlotPartition } from '../store/keys.ts';
 import { loadItem, loadItems } from '../store/read.ts';
 import { parseItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
-import { getAlertResource } from './findings.ts';
 import { followToCluster } from './graph/to-cluster.ts';
 import { openOutsideCluster, openTarget, type TargetPorts, type TargetReader } from './readers.ts';
 
@@ -130,7 +129,16 @@ export async function storeState(objects: ObjectStore, record: ClusterStateRecor
     sha256: await objects.put(bytes),
     at: record.at,
     bytes: bytes.length,
-    ...interpretEvidence(record).count(),
+    ...countReads(record),
+  };
+}
+
+/** Counts the queries, AWS resources and probed services that were read, and the reads that failed. */
+function countReads({ reads, aws, probes }: ClusterStateRecord): Pick<StoredState, 'reads' | 'evidenceGaps'> {
+  const failed = reads.filter(({ result }) => result.is === 'unknown');
+  return {
+    reads: [reads, aws?.resources ?? [], probes?.services ?? []].flat().length,
+    evidenceGaps: [failed, aws?.gaps ?? [], aws?.behind?.gaps ?? [], probes?.gaps ?? []].flat().length,
   };
 }
 

@@ -17,7 +17,9 @@ import { diagnose } from '../../core/diagnosis/diagnose.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { resolveReadScope } from '../../core/llm/investigation/reads/scope.ts';
 import { listUncollectedKinds } from '../../core/model/cluster-state/uncollected.ts';
-import { suggestRemediations, toPlanningFields } from '../../core/planning/suggestions.ts';
+import { toDiagnosis } from '../../core/diagnosis/result.ts';
+import type { FindingRecord } from '../../contracts/incidents/incident.ts';
+import { suggestFixes, toFindingRecord } from '../../core/planning/suggestions.ts';
 import type { Cluster, RecordedHistory } from '../../core/ports.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
@@ -135,9 +137,7 @@ export async function diagnoseOffline(
   });
   const { at } = clusterState;
   if (!('snapshot' in target)) assertReachable(clusterState);
-  const { diagnosis: result, analyses } = diagnose(clusterState, scope, (analysis) =>
-    suggestRemediations(analysis, config.guardrails, clusterState),
-  );
+  const result = suggestFixes(diagnose(clusterState, scope), clusterState, config.guardrails);
   // Unreadable files are always evidence gaps, as are missing Pod or Deployment lists in a namespace that the snapshot
   // includes. Lists that were denied cluster-wide are already reported by the collector if an analyzer needed them.
   const significantGap = /^(?:(?:file|folder|the whole|custom) |list (?:Pod|Deployment) in (?!all namespaces))/;
@@ -148,16 +148,13 @@ export async function diagnoseOffline(
   ];
   const omittedKinds = listUncollectedKinds(clusterState);
   let diagnosis: OfflineDiagnosis = {
-    ...result,
+    ...toDiagnosis(result),
     source: 'snapshot' in target ? 'snapshot' : 'cluster',
     evidenceGaps,
     healthy: result.healthy && evidenceGaps.length === 0,
     ...(omittedKinds.length > 0 && { omittedKinds }),
   };
-  const records = analyses.map((analysis, index) => ({
-    analysis,
-    ...toPlanningFields(result.findings[index]),
-  }));
+  const records: Pick<FindingRecord, 'analysis' | 'actions'>[] = result.findings.map(toFindingRecord);
   if (options.llmEnv !== undefined) {
     // Imported on demand, so that a diagnosis without an LLM starts quickly.
     const { investigateOffline } = await import('./offline-investigation.ts');

@@ -137,7 +137,7 @@ test('returns a valid diagnosis for corrupted evidence and never reports unhealt
     fc.asyncProperty(fc.constantFrom(...developmentSet), arbitraryCorruption, async (name, corruption) => {
       const { replay, objects } = await corruptIncident(loadIncident(incidentsFolder, name), corruption);
       const record = await collectIncident(replay);
-      const { diagnosis } = diagnose(record, {}, () => []);
+      const diagnosis = diagnose(record, {});
       expect(Diagnosis.safeParse(diagnosis).error).toBeUndefined();
       // An analyzer that throws is reported as an evidence gap.
       expect(

@@ -21,7 +21,7 @@ import { loadIncident } from '../../../tools/incidents/replay.ts';
 import { clusterRecord, crashLoopStatus, pod } from '../../support/builders/objects.ts';
 
 const fixture = (name: string) => ({ snapshot: join(import.meta.dirname, '../../fixtures/diagnosis', name) });
-const diagnoseAll = (record: ClusterStateRecord) => diagnose(record, {}, () => []).diagnosis;
+const diagnoseAll = (record: ClusterStateRecord) => diagnose(record, {});
 
 /** Turns the reads of the matching sources (a kind, `logs` or `signals`) into evidence gaps. */
 const withhold = (record: ClusterStateRecord, sources: RegExp, gapReason: string): ClusterStateRecord => ({

@@ -49,7 +49,7 @@ describe.each(folders)('%s', (folder) => {
   const record = ClusterStateRecord.parse(read(folder, 'cluster-state.json'));
   const answer = ExpectedDiagnosis.parse(read(folder, 'answer.json'));
   const scope: Scope = answer.scope ?? {};
-  const { diagnosis } = diagnose(record, scope, () => []);
+  const diagnosis = diagnose(record, scope);
 
   test('reports the expected findings in rank order', () => {
     const actual = diagnosis.findings.map(({ object, cause, affected }) => ({
@@ -77,12 +77,12 @@ describe.each(folders)('%s', (folder) => {
   });
 
   test('produces identical output regardless of object order', () => {
-    const reordered = diagnose(reversed(record), scope, () => []);
+    const reordered = diagnose(reversed(record), scope);
     expect(JSON.stringify(reordered.diagnosis)).toBe(JSON.stringify(diagnosis));
   });
 
   test('reports evidence gaps and no findings when nothing can be read', () => {
-    const withoutEvidence = diagnose({ ...record, reads: [] }, scope, () => []).diagnosis;
+    const withoutEvidence = diagnose({ ...record, reads: [] }, scope);
     expect({ findings: withoutEvidence.findings, healthy: withoutEvidence.healthy }).toEqual({
       findings: [],
       healthy: false,

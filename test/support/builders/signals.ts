@@ -64,6 +64,6 @@ export const checks = (results: Record<string, string | undefined>): RecordedQue
 });
 
 export function diagnoseToSummaries(objects: readonly KubeObject[], reads: readonly RecordedQuery[]): string[] {
-  const { diagnosis } = diagnose(cluster(objects, { reads }), {}, () => []);
+  const diagnosis = diagnose(cluster(objects, { reads }), {});
   return diagnosis.findings.map((item) => `${item.object.kind}/${item.object.name} ${item.cause.id}`);
 }

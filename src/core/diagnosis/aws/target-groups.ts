@@ -4,7 +4,7 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import { loadBalancerCauses } from '../../causes/aws/load-balancers.ts';
 import { findServerErrors } from '../../model/aws/server-errors.ts';
 import { type AwsView, findAwsView, getLatest, isViewOf } from '../../model/aws/view.ts';
-import { toAwsResource } from './analyze.ts';
+import { toAwsResource } from './links.ts';
 
 type TargetGroup = AwsView<AwsStateOf<'targetGroup'>>;
 

@@ -6,8 +6,9 @@ import { toObjectKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { analyzeCandidate } from '../analyze-candidate.ts';
 import { findCandidates } from '../candidates.ts';
-import { blameChanges } from '../changes/explain.ts';
-import { rankFindings } from '../rank/rank.ts';
+import { attributeFailures } from '../attribution/attribute.ts';
+import { blameChanges } from '../changes/blame.ts';
+import { mergeHypotheses } from '../merge.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 import { findObjects } from '../subjects.ts';
 import { hasKnownLinks, listRelatedWorkloads } from './related-workloads.ts';
@@ -40,8 +41,8 @@ export const isExplainedOnPath = (cluster: ClusterState, scope: Scope, alerting:
     const reports = path.flatMap(({ object }) => (object ? analyzeCandidate(cluster, object) : []));
     // Other workloads can share such a cause, and their incidents merge only if each of them sees the whole group.
     if (reports.some(({ groupKeys }) => groupKeys.size > 0)) return false;
-    return blameChanges(cluster, rankFindings(cluster, reports)).analyses.some(
-      (analysis) =>
+    return mergeHypotheses(blameChanges(cluster, attributeFailures(cluster, reports).hypotheses)).some(
+      ({ analysis }) =>
         !isSymptom(analysis) &&
         analysis.confidence >= minConfidence &&
         !getCause(analysis.cause.id)?.yieldsToOtherCauses,

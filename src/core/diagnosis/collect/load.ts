@@ -17,3 +17,18 @@ export async function loadClusterState(objects: Pick<ObjectStore, 'get'>, sha256
     );
   return ClusterStateRecord.parse(JSON.parse(new TextDecoder().decode(bytes)));
 }
+
+/** A weak reference, so that an idle server does not hold the state of a large cluster. */
+let latest: { sha256: string; record: WeakRef<Promise<ClusterStateRecord>> } | undefined;
+
+/** Like `loadClusterState`, but incidents that share a read get the same object, and so share its survey. */
+export function loadSharedState(objects: Pick<ObjectStore, 'get'>, sha256: string): Promise<ClusterStateRecord> {
+  const cached = latest?.sha256 === sha256 ? latest.record.deref() : undefined;
+  if (cached !== undefined) return cached;
+  const record = loadClusterState(objects, sha256);
+  latest = { sha256, record: new WeakRef(record) };
+  record.catch(() => {
+    latest = undefined;
+  });
+  return record;
+}

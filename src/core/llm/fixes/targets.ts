@@ -4,7 +4,7 @@ import { Kind, kinds } from '../../../contracts/kubernetes/core.ts';
 import type { ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { describeTarget } from '../../actions/edit.ts';
-import { listLinksTo, toAwsResource } from '../../diagnosis/aws/analyze.ts';
+import { listLinksTo, toAwsResource } from '../../diagnosis/aws/links.ts';
 import { describeFailure } from '../../diagnosis/changes/failures.ts';
 import { isFromLastApplied } from '../../diagnosis/collect/last-applied.ts';
 import { findPodFailure } from '../../diagnosis/llm-precondition.ts';

@@ -6,6 +6,7 @@ import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../contracts/remediation/plan.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
 import { isJsonEqual } from '../../common/json.ts';
+import type { AnalyzedFinding } from '../../diagnosis/result.ts';
 import { diagnose } from '../../diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
 import type { Scope } from '../../diagnosis/scope.ts';
@@ -14,7 +15,7 @@ import type { Selection } from '../../learning/history.ts';
 import { reviseActionCalls, selectBestPlan } from '../../learning/select.ts';
 import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
 import type { Choice, SelectOptions } from '../../planning/select-plan.ts';
-import { suggestRemediations, toPlanningFields } from '../../planning/suggestions.ts';
+import { suggestFixes, toFindingRecord } from '../../planning/suggestions.ts';
 import { deriveId } from '../../store/hash.ts';
 import { keys } from '../../store/keys.ts';
 import { requireItem } from '../../store/read.ts';
@@ -130,16 +131,18 @@ function diagnoseAgain(
 ): Omit<FindingRecord, 'id'> | Refusal {
   const isObject = ({ kind, name }: Target) => kind === object.kind && name === object.name;
   // The first ranking had the alert, and the pods from before any attempt.
-  const keepSuspects = (item: AnalysisResult) => (suspects && isObject(item.object) ? { ...item, suspects } : item);
-  const { diagnosis, analyses } = diagnose(clusterState, scope, (analysis) =>
-    suggestRemediations(keepSuspects(analysis), guardrails, clusterState),
+  const keepSuspects = (item: AnalyzedFinding) =>
+    suspects && isObject(item.object) ? { ...item, analysis: { ...item.analysis, suspects } } : item;
+  const result = diagnose(clusterState, scope);
+  const { findings, evidenceGaps } = suggestFixes(
+    { ...result, findings: result.findings.map(keepSuspects) },
+    clusterState,
+    guardrails,
   );
-  const own = analyses.findIndex((analysis) => isObject(analysis.object));
   const isBlamedChange = ({ cause, affected }: Finding) => cause.id === suspectChange.id && affected.some(isObject);
-  const rank = own >= 0 ? own : diagnosis.findings.findIndex(isBlamedChange);
-  const analysis = analyses[rank];
-  if (analysis === undefined) {
-    const gap = diagnosis.evidenceGaps[0];
+  const finding = findings.find((item) => isObject(item.object)) ?? findings.find(isBlamedChange);
+  if (finding === undefined) {
+    const [gap] = evidenceGaps;
     if (gap !== undefined) return { refused: `could not collect evidence for a new plan: ${gap.reason}` };
     if (clusterState.probes?.services.some(({ name, status }) => name === object.name && status === 'healthy'))
       return { refused: 'withdrawn because all probes pass', isResolved: true };
@@ -156,5 +159,5 @@ function diagnoseAgain(
         : 'there are no longer any findings';
     return { refused: `no other plan for ${object.kind} ${object.name}: ${message}` };
   }
-  return { rank: rank + 1, analysis: keepSuspects(analysis), ...toPlanningFields(diagnosis.findings[rank]) };
+  return toFindingRecord(finding);
 }

@@ -71,13 +71,13 @@ async function confirmCause(
 ): Promise<AnalysisResult | { refused: string }> {
   if (cause === undefined) return createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
   const scope = target.namespace === undefined ? {} : { namespace: target.namespace };
-  const { analyses, diagnosis } = diagnose(await reader.collect(scope), scope, () => []);
+  const { findings, evidenceGaps } = diagnose(await reader.collect(scope), scope);
   const name = formatResource(target);
-  const found = analyses.filter(({ object }) => formatResource(object) === name);
+  const found = findings.map(({ analysis }) => analysis).filter(({ object }) => formatResource(object) === name);
   const match = found.find((analysis) => analysis.cause.id === cause);
   if (match) return match;
   const causes = found.map((analysis) => analysis.cause.id).join(', ') || 'none';
-  const [gap] = diagnosis.evidenceGaps;
+  const [gap] = evidenceGaps;
   const caveat = gap ? `; could not read ${gap.source}` : '';
   return { refused: `the diagnosis of ${name} does not confirm ${cause} (causes found: ${causes}${caveat})` };
 }

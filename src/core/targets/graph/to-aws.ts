@@ -3,7 +3,7 @@ import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { attempt, collectResources, createAwsEvidence } from '../../diagnosis/aws/collect.ts';
-import { type Lead, listLeads } from '../../diagnosis/graph/links.ts';
+import { type Lead, listLeads } from '../../diagnosis/aws/leads.ts';
 import type { Scope } from '../../diagnosis/scope.ts';
 import type { Aws } from '../../ports.ts';
 

@@ -5,7 +5,7 @@ import type { PatchOp } from '../../../../src/contracts/common/json.ts';
 import { Deployment, Pod } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../../src/contracts/remediation/plan.ts';
 import type { Verification } from '../../../../src/contracts/remediation/remediation.ts';
-import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { captureBaseline } from '../../../../src/core/execution/verification/kubernetes/baseline.ts';
 import { checkWorkload } from '../../../../src/core/execution/verification/kubernetes/workload.ts';
@@ -20,7 +20,7 @@ type DemoFixture = ReturnType<typeof setUpDemo>;
 async function remediate(fixture: DemoFixture, name: string, ops: PatchOp[]): Promise<Verification> {
   const { reader, executor, clock } = fixture;
   const record = await collectState(reader, clock);
-  const analysis = analyzeCluster(record, { namespace: 'shop' }).analyses.find(({ object }) => object.name === name);
+  const analysis = diagnose(record, { namespace: 'shop' }).findings.find(({ object }) => object.name === name);
   if (analysis === undefined) throw new Error(`${name} is healthy`);
   const precondition: Precondition = {
     analyzer: analysis.cause.id,

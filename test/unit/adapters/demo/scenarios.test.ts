@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { type ScenarioName, scenarios } from '../../../../src/adapters/demo/index.ts';
 import { Pod } from '../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectState, dumpCluster, setUpDemo } from '../../../support/demo-cluster.ts';
 
 const shop = { namespace: 'shop' };
@@ -40,11 +40,11 @@ describe.each(table)('%s', (scenario, workload, cause, facts) => {
   test.each([0, 1, 7, 13_337, 60_000, 86_400_000])('is diagnosed %i ms after it was seeded', async (elapsedMs) => {
     const { reader, clock } = setUpDemo(scenario);
     clock.advance(elapsedMs);
-    const { analyses, evidenceGaps } = analyzeCluster(await collectState(reader, clock), shop);
+    const { findings, evidenceGaps } = diagnose(await collectState(reader, clock), shop);
     expect(evidenceGaps).toEqual([]);
-    expect(analyses).toHaveLength(1);
-    expect(analyses[0]).toMatchObject({ object: { kind: 'Deployment', name: workload }, cause: { id: cause } });
-    expect(analyses[0]?.facts).toMatchObject(facts);
+    expect(findings).toHaveLength(1);
+    expect(findings[0]).toMatchObject({ object: { kind: 'Deployment', name: workload }, cause: { id: cause } });
+    expect(findings[0]?.facts).toMatchObject(facts);
   });
 });
 
@@ -58,7 +58,7 @@ test('the table covers every scenario that fails when it is loaded', () => {
 
 test('the healthy scenario has no findings', async () => {
   const { reader, clock } = setUpDemo('demo-healthy');
-  expect(analyzeCluster(await collectState(reader, clock), shop)).toMatchObject({ analyses: [], evidenceGaps: [] });
+  expect(diagnose(await collectState(reader, clock), shop)).toMatchObject({ findings: [], evidenceGaps: [] });
 });
 
 test.each(Object.keys(scenarios) as ScenarioName[])(

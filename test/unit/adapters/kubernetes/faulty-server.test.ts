@@ -68,7 +68,7 @@ async function diagnoseCluster(cluster: Cluster) {
     scope: {},
     settings,
   });
-  return diagnose(record, {}, () => []).diagnosis;
+  return diagnose(record, {});
 }
 
 /** Concurrent requests during evidence collection. */

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { assertValidRules } from '../../../../src/core/causes/user-rules/validate.ts';
 import { collectClusterState, type Scope } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-import { revalidateRule } from '../../../../src/core/diagnosis/user-rules.ts';
+import { revalidateRule } from '../../../../src/core/diagnosis/sources/user-rules.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { app, configMap } from '../../../support/builders/network.ts';
 import { node } from '../../../support/builders/nodes.ts';
@@ -32,7 +32,7 @@ const collect = (objects: KubeObject[], rules: UserRule[], logs: Logs = () => ''
   });
 
 async function run(...args: Parameters<typeof collect>) {
-  const { findings, evidenceGaps } = diagnose(await collect(...args), args[3] ?? {}, () => []).diagnosis;
+  const { findings, evidenceGaps } = diagnose(await collect(...args), args[3] ?? {});
   return {
     findings,
     causes: findings.map(({ cause, object }) => `${cause.id} ${object.name}`),
@@ -182,7 +182,7 @@ describe('matching', () => {
 test('a precondition holds until the rule or the evidence changes, and after a fix only new pods count', async () => {
   const cart = app('cart');
   const record = await collect(cart, [frozen], () => line);
-  const [analysis] = diagnose(record, {}, () => []).analyses;
+  const [analysis] = diagnose(record, {}).analyses;
   if (analysis === undefined) throw new Error('no finding');
   const precondition = { ...analysis, cause: analysis.cause.id };
   const check = (rules: UserRule[], since?: string) =>

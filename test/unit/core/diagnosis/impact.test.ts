@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { describeImpact } from '../../../../src/core/diagnosis/impact.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { buildDatabaseScenario } from '../causes/dependency/fixtures.ts';
@@ -7,9 +7,9 @@ import { buildDatabaseScenario } from '../causes/dependency/fixtures.ts';
 test('the graph leads from the cause through its Service to a limited number of clients', () => {
   const message = 'FATAL: sorry, too many clients already';
   const record = buildDatabaseScenario(Array.from({ length: 25 }, (_, index) => ({ name: `app${index}`, message })));
-  const { analyses, affected } = analyzeCluster(record, { namespace: 'shop' });
-  const analysis = analyses[0] ?? expect.unreachable();
-  const { graph, chart } = describeImpact(createClusterState(record), analysis, affected.get(analysis) ?? []);
+  const { findings } = diagnose(record, { namespace: 'shop' });
+  const analysis = findings[0] ?? expect.unreachable();
+  const { graph, chart } = describeImpact(createClusterState(record), analysis, analysis.affected);
 
   expect(graph?.nodes.slice(0, 3).map(({ object, role }) => `${object.kind} ${object.name} ${role}`)).toEqual([
     'Deployment ledger-db cause',

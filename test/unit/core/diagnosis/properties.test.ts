@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { Diagnosis } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
 import { planFollowUpQueries } from '../../../../src/core/diagnosis/collect/follow-up-queries.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
@@ -110,10 +109,10 @@ describe('arbitrary cluster data', () => {
     fc.assert(
       fc.property(arbitraryInput, fc.boolean(), ([objects, text], all) => {
         const record = toRecord(all ? [...objects, ...validObjects] : objects, text);
-        const { diagnosis, analyses } = diagnose(record, shop, () => []);
+        const { diagnosis, findings } = diagnose(record, shop);
         expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
         planFollowUpQueries(createClusterState(record), shop);
-        for (const { analyzer, version, object, cause, facts } of analyses) {
+        for (const { analyzer, version, object, cause, facts } of findings) {
           // Every finding must revalidate against the record it came from.
           expect(
             revalidatePrecondition({ analyzer, version, object, cause: cause.id, facts }, createClusterState(record)),
@@ -134,7 +133,7 @@ describe('arbitrary cluster data', () => {
           .map((object, position) => ({ object, key: (position * 7919 + seed) % 104729 }))
           .sort((a, b) => a.key - b.key);
         const serialize = (all: readonly KubeObject[]) =>
-          JSON.stringify(diagnose(toRecord(all, text), shop, () => []).diagnosis);
+          JSON.stringify(diagnose(toRecord(all, text), shop));
         expect(serialize(shuffled.map((item) => item.object))).toBe(serialize(original));
       }),
       { numRuns: 150 },
@@ -150,7 +149,7 @@ describe('arbitrary cluster data', () => {
           index === position ? { ...read, result: { is: 'unknown' as const, reason: 'forbidden' } } : read,
         ),
       };
-      expect(diagnose(degraded, shop, () => []).diagnosis.healthy).toBe(false);
+      expect(diagnose(degraded, shop).healthy).toBe(false);
     }
   });
 
@@ -161,7 +160,7 @@ describe('arbitrary cluster data', () => {
       metadata: { name: 'odd', namespace: 'shop' },
       spec: 'x',
     } as KubeObject;
-    expect(analyzeCluster(toRecord([unreadable], ''), shop).evidenceGaps).toEqual([
+    expect(diagnose(toRecord([unreadable], ''), shop).evidenceGaps).toEqual([
       { source: 'pod/shop/odd', reason: expect.stringContaining('unreadable: spec') },
     ]);
   });
@@ -195,6 +194,6 @@ describe('large clusters', () => {
   };
 
   test('finds every unhealthy workload among 5,000 pods', () => {
-    expect(diagnose(fleet(5000), {}, () => []).diagnosis.findings).toHaveLength(10);
+    expect(diagnose(fleet(5000), {}).findings).toHaveLength(10);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../../src/contracts/remediation/plan.ts';
-import { analyzeCluster } from '../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import {
@@ -28,7 +28,7 @@ const withContainerStatus = (
 ];
 const unhealthy = withContainerStatus(crashLoopStatus('app', 137, 'OOMKilled'));
 const precondition = ((): Precondition => {
-  const [analysis] = analyzeCluster(clusterRecord(unhealthy), { namespace: 'shop' }).analyses;
+  const [analysis] = diagnose(clusterRecord(unhealthy), { namespace: 'shop' }).findings;
   if (analysis === undefined) throw new Error('expected a finding');
   const { analyzer, version, object, cause, facts } = analysis;
   return { analyzer, version, object, cause: cause.id, facts };

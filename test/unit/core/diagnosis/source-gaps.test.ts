@@ -25,7 +25,7 @@ const withGap = (reason: string): ClusterStateRecord => ({
 });
 
 test.each([{ namespace: 'shop' }, { object }])('%j is not healthy while one of its sources fails', (scope) => {
-  const run = (record: ClusterStateRecord) => diagnose(record, scope, () => []).diagnosis;
+  const run = (record: ClusterStateRecord) => diagnose(record, scope);
   expect(run(healthy).healthy).toBe(true);
   expect(run(withGap(failure))).toMatchObject({ healthy: false, evidenceGaps: [{ reason: failure }] });
 });

@@ -6,7 +6,7 @@ import { canAccessProject, type Principal } from '../../../../contracts/tenancy/
 import { openIncidentSources } from '../../../access/evidence-sources/scan-budget.ts';
 import { requireCluster } from '../../../access/tenancy/clusters.ts';
 import { listProjects } from '../../../access/tenancy/projects.ts';
-import { listEntries } from '../../../diagnosis/graph/analyze.ts';
+import { listEntries } from '../../../diagnosis/aws/links.ts';
 import { attachHistory } from '../../../history/evidence.ts';
 import { maySendLogs } from '../../../knowledge/log-documents.ts';
 import { type SearchPorts, searchKnowledge } from '../../../knowledge/retrieval/search.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   ago,
   clusterRecord,
@@ -18,14 +18,14 @@ const rejected = (name: string, message: string, age = 86400): KubeObject[] =>
   deployment(name, [{ number: 1, template: template(name), age }], {
     status: { conditions: [{ type: 'ReplicaFailure', status: 'True', message, lastTransitionTime: ago(300) }] },
   });
-const diagnose = (objects: KubeObject[], collected: ('Namespace' | 'ResourceQuota')[] = []) => {
-  const { analyses, affected } = analyzeCluster(
+const listFindings = (objects: KubeObject[], collected: ('Namespace' | 'ResourceQuota')[] = []) => {
+  const { findings } = diagnose(
     clusterRecord(objects, { allNamespaces: true, extraKinds: collected }),
     {},
   );
-  return analyses.map((finding) => [
+  return findings.map((finding) => [
     `${finding.object.kind}/${finding.object.name} ${finding.cause.id}`,
-    ...(affected.get(finding) ?? []).map((workload) => workload.name),
+    ...finding.affected.map((workload) => workload.name),
   ]);
 };
 
@@ -67,7 +67,7 @@ describe('root cause of a quota rejection', () => {
     ['ignores: a full quota with no rejections', [quota(600)], []],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });
 
@@ -140,16 +140,16 @@ describe('an admission webhook', () => {
     ['edge case: its namespace is not in the snapshot', [webhook()], []],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 
   test('with an untrusted certificate, which should be rotated', () => {
     const message = errorMessage.replace('context deadline exceeded', 'x509: certificate signed by unknown authority');
-    const { analyses } = analyzeCluster(
+    const { findings } = diagnose(
       clusterRecord([webhook(), ...backend(true), ...rejected('cart', message)], { allNamespaces: true }),
       {},
     );
-    expect(analyses.map(({ cause, recommendations }) => [cause.id, recommendations?.[0]?.id])).toEqual([
+    expect(findings.map(({ cause, recommendations }) => [cause.id, recommendations?.[0]?.id])).toEqual([
       ['webhook.unreachable', 'secret.rotate'],
     ]);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { batchCauses } from '../../../../../src/core/causes/batch/registry.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   ago,
   clusterRecord,
@@ -14,9 +14,9 @@ import {
 } from '../../../../support/builders/objects.ts';
 
 const batchCauseIds = new Set(batchCauses.map((item) => item.id));
-const diagnose = (objects: KubeObject[]) =>
-  analyzeCluster(clusterRecord(objects, { extraKinds: ['Job', 'CronJob'] }), { namespace: 'shop' })
-    .analyses.filter((item) => batchCauseIds.has(item.cause.id))
+const listFindings = (objects: KubeObject[]) =>
+  diagnose(clusterRecord(objects, { extraKinds: ['Job', 'CronJob'] }), { namespace: 'shop' })
+    .findings.filter((item) => batchCauseIds.has(item.cause.id))
     .map((item) => item.cause.id);
 
 type Fields = Record<string, unknown>;
@@ -67,7 +67,7 @@ describe('a Job', () => {
     ['ignores: an active Job', [job('report', { active: 1 })], []],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });
 
@@ -86,13 +86,13 @@ test.each<[string, number[], number]>([
     }),
   );
   const activePods = activeCount === 0 ? [] : [pod('report-z', { ...ownership, ready: true })];
-  const { analyses } = analyzeCluster(
+  const { findings } = diagnose(
     clusterRecord([job('report', { active: activeCount }, 9900), ...failedPods, ...activePods]),
     {
       namespace: 'shop',
     },
   );
-  const unknown = analyses.filter(({ cause }) => cause.id === 'workload.cause-unknown');
+  const unknown = findings.filter(({ cause }) => cause.id === 'workload.cause-unknown');
   expect(unknown.map(({ object }) => object.name)).toEqual(name.startsWith('detects') ? ['report'] : []);
 });
 
@@ -163,6 +163,6 @@ describe('a CronJob', () => {
     ],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });

@@ -15,7 +15,7 @@ const component = (name: string, unhealthy = true): KubeObject => {
   return staticPod;
 };
 const causes = (objects: readonly KubeObject[], reads: readonly RecordedQuery[]) =>
-  diagnose(cluster([node('node-1'), ...objects], { reads }), {}, () => []).diagnosis.findings.map(
+  diagnose(cluster([node('node-1'), ...objects], { reads }), {}).findings.map(
     ({ object, cause }) => `${object.name} ${cause.id}`,
   );
 

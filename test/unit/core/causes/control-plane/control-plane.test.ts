@@ -132,7 +132,7 @@ describe('control plane', () => {
       statuses: [crashLoopStatus('app', 137, 'OOMKilled')],
     });
     const objects = [api('v1.metrics.example', unavailable()), service('adapter'), ...adapter, unhealthy];
-    const { findings } = diagnose(cluster(objects), {}, () => []).diagnosis;
+    const { findings } = diagnose(cluster(objects), {});
     expect(findings.map(({ object, affected }) => [object.name, affected.map((workload) => workload.name)])).toEqual([
       ['adapter', ['v1.metrics.example']],
     ]);

@@ -318,7 +318,7 @@ describe('an alert on the front', () => {
   const findObjects = async (fixtures: Fixture[]) => {
     const { record } = await fromCluster({ fixtures })();
     const resource = { kind: 'Deployment', namespace: 'shop', name: 'front' };
-    const { findings } = selectFindings(analyzeRecord(record), [resource], () => []).diagnosis;
+    const { findings } = selectFindings(analyzeRecord(record), [resource]);
     return findings.map(({ cause, object }) => `${object.name} ${cause.id}`);
   };
 
@@ -350,7 +350,7 @@ describe('new log errors that nothing explains', () => {
 
   test('are reported instead of "healthy", without a finding', async () => {
     const { record } = await fromCluster({ fixtures: app('orders', [errors, errors]) })();
-    expect(diagnose(record, {}, () => []).diagnosis).toMatchObject({
+    expect(diagnose(record, {})).toMatchObject({
       healthy: false,
       findings: [],
       evidenceGaps: [gap],

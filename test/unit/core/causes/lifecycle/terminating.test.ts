@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { ago, clusterRecord, deployment, pod, replicaSetName, template } from '../../../../support/builders/objects.ts';
 
-const diagnose = (objects: KubeObject[]) =>
-  analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {}).analyses.map((finding) => [
+const listFindings = (objects: KubeObject[]) =>
+  diagnose(clusterRecord(objects, { allNamespaces: true }), {}).findings.map((finding) => [
     finding.object.name,
     finding.cause.id,
     finding.facts,
@@ -30,7 +30,7 @@ describe('a deleted pod', () => {
     ['edge case: a minute late', [...cart, replacement, terminating(60)], []],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });
 
@@ -62,6 +62,6 @@ describe('a deleted namespace', () => {
     ['ignores: an active namespace', [{ ...namespace(0), metadata: { name: 'old' }, status: { phase: 'Active' } }], []],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { MetricSeries } from '../../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { crashLoopStatus, running } from '../../../../support/builders/objects.ts';
 import {
   type AppOptions,
@@ -27,10 +27,10 @@ const steadyCpu = ['front', 'web', 'cart', 'db', 'search'].map((name) =>
 const latencyIncrease = (service: string) => stepSeries(latency, { service }, 20, 900);
 
 const summarize = (record: ClusterStateRecord) => {
-  const { analyses, affected, evidenceGaps } = analyzeCluster(record, { namespace: 'shop' });
+  const { findings, evidenceGaps } = diagnose(record, { namespace: 'shop' });
   return {
-    found: analyses.map(({ object, cause }) => `${object.kind} ${object.name}: ${cause.id}`),
-    affected: analyses.map((item) => (affected.get(item) ?? []).map(({ name }) => name).join(' ')),
+    found: findings.map(({ object, cause }) => `${object.kind} ${object.name}: ${cause.id}`),
+    affected: findings.map((item) => item.affected.map(({ name }) => name).join(' ')),
     gaps: evidenceGaps.map((item) => item.source),
   };
 };
@@ -486,9 +486,9 @@ test.each<[string, (object: KubeObject) => KubeObject[], string[]]>([
   const objects = shop().flatMap((item) =>
     item.metadata.name === 'cart' && item.kind === 'Deployment' ? edit(item) : [item],
   );
-  const [first] = analyzeCluster(stateWithTelemetry(objects, { metrics, calls: chain }), {
+  const [first] = diagnose(stateWithTelemetry(objects, { metrics, calls: chain }), {
     namespace: 'shop',
-  }).analyses;
+  }).findings;
   expect(first?.cause.id).toBe('workload.cpu-throttled');
   expect(first?.recommendations?.map(({ id }) => id)).toEqual(expected);
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { ExternalCheck } from '../../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   clusterRecord,
   container,
@@ -30,7 +30,7 @@ const listFindings = (checks: readonly ExternalCheck[], objects = shop) => {
     { query: { verb: 'signals', of: 'checks' }, result: { is: 'checks', items: [...checks] } },
     { query: { verb: 'list', kind: 'Node' }, result: { is: 'objects', objects: nodes } },
   ];
-  return analyzeCluster(clusterRecord(objects, { allNamespaces: true, reads }), {}).analyses.map(
+  return diagnose(clusterRecord(objects, { allNamespaces: true, reads }), {}).findings.map(
     (finding) => `${finding.object.kind} ${finding.object.name}: ${finding.cause.id}`,
   );
 };

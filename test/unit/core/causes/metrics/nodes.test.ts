@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { MetricSeries } from '../../../../../src/contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { clusterRecord } from '../../../../support/builders/objects.ts';
 import { type AppOptions, buildApps, metricPair, tracedCalls } from '../../model/metrics/fixtures.ts';
 
@@ -25,10 +25,10 @@ const listFindings = (objects: readonly KubeObject[], metrics: readonly MetricSe
     { query: { verb: 'signals', of: 'calls' }, result: { is: 'calls', items: tracedCalls(['x', 'y']) } },
     { query: { verb: 'list', kind: 'Node' }, result: { is: 'objects', objects: nodes } },
   ];
-  const { analyses, affected } = analyzeCluster(clusterRecord(objects, { allNamespaces: true, reads }), {});
-  return analyses.map(
+  const { findings } = diagnose(clusterRecord(objects, { allNamespaces: true, reads }), {});
+  return findings.map(
     (finding) =>
-      `${finding.object.name}: ${finding.cause.id} > ${(affected.get(finding) ?? []).map(({ name }) => name).join(' ')}`,
+      `${finding.object.name}: ${finding.cause.id} > ${finding.affected.map(({ name }) => name).join(' ')}`,
   );
 };
 const slow = (...services: string[]) =>

@@ -140,7 +140,7 @@ table(addressPortNotServed, [
 
 const web = app('web', { env: { CART_HOST: 'cart' } });
 const listFindings = (objects: KubeObject[], reads: RecordedQuery[] = []) =>
-  diagnose(cluster(objects, { reads }), {}, () => []).diagnosis.findings.map(
+  diagnose(cluster(objects, { reads }), {}).findings.map(
     ({ cause, object: { kind, name }, affected }) => [cause.id, kind, name, affected.map((item) => item.name)],
   );
 describe(serviceMissing.id, () => {
@@ -208,7 +208,7 @@ describe(serviceMissing.id, () => {
 
   test('revalidates until the Service is created', () => {
     const record = cluster([...app('cart'), ...web]);
-    const [precondition] = diagnose(record, {}, () => []).analyses.map(
+    const [precondition] = diagnose(record, {}).analyses.map(
       ({ analyzer, version, object: target, cause, facts: findingFacts }) => ({
         analyzer,
         version,

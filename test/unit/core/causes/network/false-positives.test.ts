@@ -63,7 +63,7 @@ const healthy: Record<string, KubeObject[]> = {
 };
 
 test.each(Object.entries(healthy))('healthy: %s', (_, objects) => {
-  const { diagnosis } = diagnose(cluster(objects), {}, () => []);
+  const diagnosis = diagnose(cluster(objects), {});
   expect(diagnosis.findings.map(({ cause, object: { name } }) => `${cause.id} ${name}`)).toEqual([]);
 });
 
@@ -71,11 +71,9 @@ test('reports one finding for a missing Service that both a workload and a route
   const route = object('Ingress', 'shop', {
     spec: { defaultBackend: { service: { name: 'cart', port: { number: 80 } } } },
   });
-  const { diagnosis } = diagnose(
+  const diagnosis = diagnose(
     cluster([...app('cart'), ...app('web', { env: { CART_HOST: 'cart' } }), route]),
-    {},
-    () => [],
-  );
+    {});
   expect(
     diagnosis.findings.map(({ cause, affected }) => [cause.id, affected.map((workload) => workload.name)]),
   ).toEqual([['service.missing', ['shop']]]);

@@ -82,7 +82,7 @@ test('malformed network objects produce a valid diagnosis whose findings revalid
         const record = cluster([...objects, ...validObjects], {
           reads: [appLog('web', `ERROR dial tcp: lookup catr: no such host ${text}`)],
         });
-        const { diagnosis, analyses } = diagnose(record, {}, () => []);
+        const { diagnosis, analyses } = diagnose(record, {});
         expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
         planFollowUpQueries(createClusterState(record), {});
         for (const { analyzer, version, object: target, cause, facts } of analyses)

@@ -68,7 +68,7 @@ table(policyBlocksClient, 'NetworkPolicy', [
 test('reports the policy closest to allowing the traffic and lists the caller as affected', () => {
   const deny = { ...denyAll(), metadata: { ...denyAll().metadata, name: 'deny' } };
   const record = cluster([...shop, ...web({ pod: 'unhealthy' }), deny, allow('web', { ports: [{ port: 80 }] })]);
-  const { findings } = diagnose(record, {}, () => []).diagnosis;
+  const { findings } = diagnose(record, {});
   expect(
     findings.map(({ object: { kind, name }, affected }) => [kind, name, affected.map((workload) => workload.name)]),
   ).toEqual([['NetworkPolicy', 'cart', ['web']]]);

@@ -302,7 +302,7 @@ table(externalNameUnknown, [
 
 test('lists the callers of the Service as affected', () => {
   const unhealthy = app('web', { env: { CART_URL: 'http://cart' }, pod: 'unhealthy' });
-  const { diagnosis } = diagnose(cluster([...unhealthy, ...app('cart'), service('cart', 'catr')]), {}, () => []);
+  const diagnosis = diagnose(cluster([...unhealthy, ...app('cart'), service('cart', 'catr')]), {});
   expect(
     diagnosis.findings.map(({ object, affected }) => [object.kind, affected.map((workload) => workload.name)]),
   ).toEqual([['Service', ['web']]]);

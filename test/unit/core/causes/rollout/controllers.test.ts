@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   ago,
   clusterRecord,
@@ -16,8 +16,8 @@ import {
 } from '../../../../support/builders/objects.ts';
 
 type Fields = Record<string, unknown>;
-const diagnose = (objects: KubeObject[]) =>
-  analyzeCluster(clusterRecord(objects), { namespace: 'shop' }).analyses.map(
+const listFindings = (objects: KubeObject[]) =>
+  diagnose(clusterRecord(objects), { namespace: 'shop' }).findings.map(
     (finding) => `${finding.object.name} ${finding.cause.id}`,
   );
 
@@ -106,13 +106,13 @@ describe('a StatefulSet or DaemonSet', () => {
     ],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 
   test('analyzes a pod below the partition like a current pod', () => {
     const partitioned = { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } };
     const bad = member('db-0', 'db-1a', [waiting('app', 'ImagePullBackOff', 'x: not found')]);
-    expect(diagnose([buildWorkload('StatefulSet', partitioned), bad, member('db-1', 'db-2b')])).toEqual([
+    expect(listFindings([buildWorkload('StatefulSet', partitioned), bad, member('db-1', 'db-2b')])).toEqual([
       'db pod.image-not-found',
     ]);
   });
@@ -152,6 +152,6 @@ describe('a Deployment', () => {
     ],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { ago, clusterRecord, pod, template } from '../../../../support/builders/objects.ts';
 
 type Fields = Record<string, unknown>;
-const diagnose = (objects: KubeObject[]) =>
-  analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {}).analyses.map((finding) => finding.cause.id);
+const listFindings = (objects: KubeObject[]) =>
+  diagnose(clusterRecord(objects, { allNamespaces: true }), {}).findings.map((finding) => finding.cause.id);
 
 const daemonSet = (spec: Fields, status: Fields, generation = 2): KubeObject => ({
   apiVersion: 'apps/v1',
@@ -65,7 +65,7 @@ describe('a DaemonSet without nodes', () => {
     ],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });
 
@@ -102,6 +102,6 @@ describe('a misscheduled DaemonSet', () => {
     ],
   ];
   test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
+    expect(listFindings(objects)).toEqual(expected);
   });
 });

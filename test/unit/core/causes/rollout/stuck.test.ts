@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   ago,
   clusterRecord,
@@ -13,8 +13,8 @@ import {
   template,
 } from '../../../../support/builders/objects.ts';
 
-const diagnose = (objects: KubeObject[]) =>
-  analyzeCluster(clusterRecord(objects), { namespace: 'shop' }).analyses.map((finding) => finding.cause.id);
+const listFindings = (objects: KubeObject[]) =>
+  diagnose(clusterRecord(objects), { namespace: 'shop' }).findings.map((finding) => finding.cause.id);
 
 type Fields = Record<string, unknown>;
 const cart = (old: number, conditions: Fields[], strategy: Fields = {}): KubeObject[] =>
@@ -87,5 +87,5 @@ const cases: [string, KubeObject[], string[]][] = [
   ],
 ];
 test.each(cases)('%s', (_, objects, expected) => {
-  expect(diagnose(objects)).toEqual(expected);
+  expect(listFindings(objects)).toEqual(expected);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { scalingCauses } from '../../../../../src/core/causes/scaling/registry.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   ago,
   clusterRecord,
@@ -47,11 +47,11 @@ const cart = (resources: unknown = { requests: { cpu: '50m' } }): KubeObject[] =
   ];
 };
 const listFindings = (objects: KubeObject[]) => {
-  const { analyses, affected } = analyzeCluster(clusterRecord(objects), { namespace: 'shop' });
-  return analyses
+  const { findings } = diagnose(clusterRecord(objects), { namespace: 'shop' });
+  return findings
     .filter((item) => scalingIds.has(item.cause.id))
     .map((item) =>
-      [`${item.object.name} ${item.cause.id}`, ...(affected.get(item) ?? []).map((target) => target.kind)].join(' '),
+      [`${item.object.name} ${item.cause.id}`, ...item.affected.map((target) => target.kind)].join(' '),
     );
 };
 
@@ -209,8 +209,8 @@ describe('PodDisruptionBudget', () => {
   const daemon = pod('proxy-x', { ready: true, metadata: { ownerReferences: [{ kind: 'DaemonSet', name: 'proxy' }] } });
   const other = pod('web-x', { ready: true, metadata: { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-1' }] } });
   const listClusterCauses = (objects: KubeObject[]) =>
-    analyzeCluster(clusterRecord(objects, { allNamespaces: true }), {})
-      .analyses.filter((item) => scalingIds.has(item.cause.id))
+    diagnose(clusterRecord(objects, { allNamespaces: true }), {})
+      .findings.filter((item) => scalingIds.has(item.cause.id))
       .map((item) => item.cause.id);
   const cases: [string, KubeObject[], string[]][] = [
     ['unhealthy: covers the last pod on a cordoned node', [...cart(), daemon, pdb(), node(true)], ['pdb.blocks-drain']],
@@ -243,8 +243,8 @@ describe('PodDisruptionBudget', () => {
   test('warns about downtime instead of recommending a second StatefulSet replica', () => {
     const owner = { kind: 'StatefulSet', name: 'cart', uid: 'u-cart', controller: true };
     const db = pod('cart-0', { ready: true, metadata: { labels: { app: 'cart' }, ownerReferences: [owner] } });
-    const { analyses } = analyzeCluster(clusterRecord([db, daemon, pdb(), node(true)], { allNamespaces: true }), {});
-    const drain = analyses.find(({ cause }) => cause.id === 'pdb.blocks-drain');
+    const { findings } = diagnose(clusterRecord([db, daemon, pdb(), node(true)], { allNamespaces: true }), {});
+    const drain = findings.find(({ cause }) => cause.id === 'pdb.blocks-drain');
     expect(drain?.recommendations).toEqual([
       {
         id: 'pdb.update',
@@ -258,11 +258,11 @@ describe('PodDisruptionBudget', () => {
     [{ minAvailable: '100%' }, ['pdb.update']],
   ])('with %j, recommends another replica only if that allows a disruption', (rule, expected) => {
     const customPdb = { ...pdb(), spec: { ...rule, selector: { matchLabels: { app: 'cart' } } } };
-    const { analyses } = analyzeCluster(
+    const { findings } = diagnose(
       clusterRecord([...cart(), daemon, customPdb, node(true)], { allNamespaces: true }),
       {},
     );
-    const drain = analyses.find(({ cause }) => cause.id === 'pdb.blocks-drain');
+    const drain = findings.find(({ cause }) => cause.id === 'pdb.blocks-drain');
     expect(drain?.recommendations?.map(({ id }) => id)).toEqual(expected);
   });
 });

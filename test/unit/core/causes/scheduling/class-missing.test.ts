@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { cluster } from '../../../../support/builders/nodes.ts';
 import { ago, deployment, template } from '../../../../support/builders/objects.ts';
 
 const listFindings = (objects: KubeObject[]) =>
-  analyzeCluster(cluster(objects), {}).analyses.map((finding) => [finding.cause.id, finding.facts]);
+  diagnose(cluster(objects), {}).findings.map((finding) => [finding.cause.id, finding.facts]);
 
 const rejectedDeployment = (message: string): KubeObject[] =>
   deployment('cart', [{ number: 1, template: template('cart') }], {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { cluster } from '../../../../support/builders/nodes.ts';
 import { ago, event } from '../../../../support/builders/objects.ts';
 import { scheduledPod, unschedulableCart, workerNode } from '../../../../support/builders/scheduling.ts';
 
 const listFindings = (objects: KubeObject[]) =>
-  analyzeCluster(cluster([workerNode('a'), ...objects]), {}).analyses.map((finding) => [
+  diagnose(cluster([workerNode('a'), ...objects]), {}).findings.map((finding) => [
     finding.cause.id,
     finding.facts,
   ]);

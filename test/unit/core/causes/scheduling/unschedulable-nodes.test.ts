@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { cluster } from '../../../../support/builders/nodes.ts';
 import { ago, event } from '../../../../support/builders/objects.ts';
 import { controlPlane, scheduledPod, unschedulableCart, workerNode } from '../../../../support/builders/scheduling.ts';
 
 /** Runs the full diagnosis, which merges the node and the pending workload into one finding. */
 const listFindings = (objects: KubeObject[], options: Parameters<typeof cluster>[1] = {}) => {
-  const { analyses, affected } = analyzeCluster(cluster(objects, options), {});
-  return analyses.map((finding) => [
+  const { findings } = diagnose(cluster(objects, options), {});
+  return findings.map((finding) => [
     finding.cause.id,
     finding.object.name,
-    (affected.get(finding) ?? []).map(({ name }) => name),
+    finding.affected.map(({ name }) => name),
   ]);
 };
 const pendingWorkload = unschedulableCart(

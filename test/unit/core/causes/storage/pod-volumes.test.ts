@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { kubeletStoppedCondition, node } from '../../../../support/builders/nodes.ts';
 import {
   ago,
@@ -22,14 +22,14 @@ import {
 } from '../../../../support/builders/storage.ts';
 
 const listFindings = (objects: KubeObject[], overrides: Parameters<typeof storageCluster>[1] = {}) => {
-  const { analyses, affected } = analyzeCluster(
+  const { findings } = diagnose(
     storageCluster([workerNode('a'), defaultStorageClass, ...objects], overrides),
     {},
   );
-  return analyses.map((finding) => [
+  return findings.map((finding) => [
     finding.cause.id,
     finding.object.name,
-    (affected.get(finding) ?? []).map(({ name }) => name),
+    finding.affected.map(({ name }) => name),
   ]);
 };
 
@@ -200,10 +200,10 @@ describe('pod volumes', () => {
       'ProvisioningFailed',
       'storageclass.storage.k8s.io "fast" not found',
     );
-    const [analysis] = analyzeCluster(
+    const [analysis] = diagnose(
       storageCluster([workerNode('a'), ...unbound, failureEvent], options),
       {},
-    ).analyses;
+    ).findings;
     expect(analysis?.evidence.map((line) => line.message)).toContain(
       'PVC data: storageclass.storage.k8s.io "fast" not found',
     );

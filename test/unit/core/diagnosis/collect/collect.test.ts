@@ -101,7 +101,7 @@ describe('collectClusterState', () => {
     for (const kind of causes.flatMap((item) => item.requiredKinds))
       expect(fake.requests).toContain(`list ${kind} ${kinds[kind].namespaced ? 'shop' : '*'}`);
     expect(fake.requests.filter((item) => item.startsWith('logs')).sort()).toEqual(['logs cart-b true 3']);
-    const { diagnosis } = diagnose(record, { namespace: 'shop' }, () => []);
+    const diagnosis = diagnose(record, { namespace: 'shop' });
     expect(diagnosis).toMatchObject({ evidenceGaps: [], findings: [{ cause: { id: 'pod.variable-missing' } }] });
     expect(fake.peakConcurrency()).toBeGreaterThan(1);
     expect(fake.peakConcurrency()).toBeLessThanOrEqual(8);
@@ -122,7 +122,7 @@ describe('collectClusterState', () => {
     const collectWith = (options: object) =>
       collectClusterState({ cluster: fake, source: 'test', at, scope: { namespace: 'shop' }, settings, ...options });
     const corrected = await collectWith({ useClusterClock: true });
-    expect([corrected.at, diagnose(corrected, {}, () => []).diagnosis.findings]).toEqual([collectedAt, []]);
+    expect([corrected.at, diagnose(corrected, {}).findings]).toEqual([collectedAt, []]);
     expect((await collectWith({})).at).toBe(at);
   });
 
@@ -146,7 +146,7 @@ describe('collectClusterState', () => {
     const backOff = { ...event(crashing, 'BackOff', 'x'), count: 2, firstTimestamp: epoch, lastTimestamp: ago(1) };
     backOff.metadata.creationTimestamp = ago(1);
     const record = await collect(fakeCluster([...cartWithNewRevision([container()]), crashing, backOff]));
-    expect(diagnose(record, { namespace: 'shop' }, () => []).analyses).toMatchObject([
+    expect(diagnose(record, { namespace: 'shop' }).analyses).toMatchObject([
       { failureStats: { longestGapSeconds: seconds } },
     ]);
     const pods = record.reads.filter(({ query }) => query.verb === 'list' && query.kind === 'Pod');
@@ -157,7 +157,7 @@ describe('collectClusterState', () => {
   test('does not reuse results that were cached before logs were collected', async () => {
     const fake = { ...fakeCluster(objects), logs: async () => 'error: unknown flag: --prot\n' };
     const record = await collect(fake);
-    const diagnoseRecord = (input: ClusterStateRecord) => diagnose(input, { namespace: 'shop' }, () => []).diagnosis;
+    const diagnoseRecord = (input: ClusterStateRecord) => diagnose(input, { namespace: 'shop' });
     diagnoseRecord({ ...record, reads: record.reads.filter(({ query }) => query.verb !== 'logs') });
     expect(diagnoseRecord(record).findings).toMatchObject([{ cause: { id: 'pod.flag-unknown' } }]);
     expect(diagnoseRecord(record)).toEqual(diagnoseRecord(structuredClone(record)));
@@ -202,7 +202,7 @@ describe('collectClusterState', () => {
   ])('records %s as unknown with a stable reason', async (_, error, reason) => {
     const record = await collect(fakeCluster(objects, { Pod: error }));
     expect(findResult(record, 'list Pod in shop')).toEqual({ is: 'unknown', reason });
-    expect(diagnose(record, { namespace: 'shop' }, () => []).diagnosis).toMatchObject({ healthy: false, findings: [] });
+    expect(diagnose(record, { namespace: 'shop' })).toMatchObject({ healthy: false, findings: [] });
   });
 
   test('does not report missing resource metrics as an evidence gap', async () => {
@@ -212,7 +212,7 @@ describe('collectClusterState', () => {
     ]) {
       const record = await collect(fakeCluster(items));
       expect(findResult(record, 'list PodMetrics in shop')?.is).toBe('unknown');
-      expect(diagnose(record, { namespace: 'shop' }, () => []).diagnosis).toMatchObject({
+      expect(diagnose(record, { namespace: 'shop' })).toMatchObject({
         healthy: true,
         findings: [],
         evidenceGaps: [],
@@ -244,7 +244,7 @@ describe('collectClusterState', () => {
   test('limits follow-up queries and reports skipped ones as evidence gaps', async () => {
     const none = await collect(fakeCluster(objects), { namespace: 'shop' }, { maxFollowUpQueries: 0 });
     expect(none.reads.some((read) => read.query.verb === 'logs')).toBe(false);
-    expect(diagnose(none, { namespace: 'shop' }, () => []).diagnosis.evidenceGaps).toEqual([
+    expect(diagnose(none, { namespace: 'shop' }).evidenceGaps).toEqual([
       { source: 'previous logs of pod/shop/cart-b app', reason: 'not collected' },
     ]);
     const one = await collect(fakeCluster(objects), { namespace: 'shop' }, { maxFollowUpQueries: 1 });
@@ -255,7 +255,7 @@ describe('collectClusterState', () => {
     const record = await collect(
       fakeCluster(objects, { logs: new MendgateError('Forbidden', 'pods/log is forbidden', 'x') }),
     );
-    expect(diagnose(record, { namespace: 'shop' }, () => []).diagnosis.evidenceGaps).toEqual([
+    expect(diagnose(record, { namespace: 'shop' }).evidenceGaps).toEqual([
       { source: 'previous logs of pod/shop/cart-b app', reason: 'forbidden' },
     ]);
   });
@@ -264,7 +264,7 @@ describe('collectClusterState', () => {
     const fake = fakeCluster(objects);
     const record = await collect(fake, {});
     expect(fake.requests).toContain('list Pod *');
-    expect(diagnose(record, {}, () => []).diagnosis.findings).toHaveLength(1);
+    expect(diagnose(record, {}).findings).toHaveLength(1);
     const objectScoped = await collect(fakeCluster(objects), {
       object: { kind: 'Deployment', namespace: 'shop', name: 'cart' },
     });

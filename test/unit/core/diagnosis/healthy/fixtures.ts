@@ -77,7 +77,7 @@ export const policy = (name: string, spec: Fields, age: number): KubeObject =>
 /** Registers one test per scenario, which runs a full diagnosis and expects no findings. */
 export const testHealthyScenarios = (scenarios: Record<string, HealthyScenario>): void =>
   test.each(Object.entries(scenarios))('reports no findings when %s', (_, { objects, reads = [] }) => {
-    const { findings, evidenceGaps } = diagnose(cluster(objects, { reads }), {}, () => []).diagnosis;
+    const { findings, evidenceGaps } = diagnose(cluster(objects, { reads }), {});
     // An object reported as unhealthy without a cause is also a false positive.
     const unexplained = evidenceGaps.filter(({ source }) => source.startsWith('cause of '));
     expect([

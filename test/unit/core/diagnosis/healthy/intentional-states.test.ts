@@ -246,7 +246,7 @@ const states: Record<string, KubeObject[]> = {
 };
 
 test.for(Object.entries(states))('%s', ([, objects]) => {
-  const { findings, evidenceGaps } = diagnose(cluster([...shop, ...objects]), {}, () => []).diagnosis;
+  const { findings, evidenceGaps } = diagnose(cluster([...shop, ...objects]), {});
   expect(findings.map(({ cause, object, evidence }) => [cause.id, object, evidence[0]?.message])).toEqual([]);
   expect(evidenceGaps).toEqual([]);
 });

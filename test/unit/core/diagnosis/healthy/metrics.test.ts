@@ -31,6 +31,6 @@ test.each<[string, MetricSeries[]]>([
   ['failed calls increase from one to five', metricPair('http_client_errors', serviceLabels('cart'), 1, 5)],
 ])('reports no findings when %s', (_, metrics) => {
   const record = stateWithTelemetry(shop, { metrics, calls: tracedCalls(['web', 'cart'], ['cart', 'db']) });
-  const { findings } = diagnose(record, { namespace: 'shop' }, () => []).diagnosis;
+  const { findings } = diagnose(record, { namespace: 'shop' });
   expect(findings.map(({ object, cause, evidence }) => [object.name, cause.id, evidence[0]?.message])).toEqual([]);
 });

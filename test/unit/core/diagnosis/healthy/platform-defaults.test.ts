@@ -352,7 +352,7 @@ const platforms: Record<string, KubeObject[]> = {
 };
 
 test.for(Object.entries(platforms))('%s is healthy', ([, objects]) => {
-  const { findings, evidenceGaps } = diagnose(cluster(objects), {}, () => []).diagnosis;
+  const { findings, evidenceGaps } = diagnose(cluster(objects), {});
   expect(findings.map(({ cause, object, evidence }) => [cause.id, object, evidence[0]?.message])).toEqual([]);
   expect(evidenceGaps).toEqual([]);
 });

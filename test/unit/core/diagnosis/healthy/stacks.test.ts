@@ -24,7 +24,7 @@ const stacks: Record<string, Stack> = {
 };
 
 function listResults(cluster: ClusterStateRecord): string[] {
-  const { findings, evidenceGaps } = diagnose(cluster, {}, () => []).diagnosis;
+  const { findings, evidenceGaps } = diagnose(cluster, {});
   return [
     ...findings.map(({ cause, object }) => `${object.kind}/${object.name} ${cause.id}`),
     ...evidenceGaps.map(({ source, reason }) => `${source}: ${reason}`),

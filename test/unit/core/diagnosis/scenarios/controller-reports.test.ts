@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { summarizeCustomResource } from '../../../../../src/contracts/kubernetes/custom-resources.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { cluster, object } from '../../../../support/builders/network.ts';
 import { ago, event } from '../../../../support/builders/objects.ts';
 import { unschedulableCart } from '../../../../support/builders/scheduling.ts';
@@ -21,9 +21,9 @@ function listFindings(fixtures: readonly Fixture[]): string[] {
   const custom = objects.flatMap((item) => summarizeCustomResource(item) ?? []);
   const record = cluster(objects, { reads: fixtures.flatMap((item) => (isObject(item) ? [] : [item])) });
   record.reads.push({ query: { verb: 'custom-resources' }, result: { is: 'objects', objects: custom } });
-  const { analyses, affected } = analyzeCluster(record, {});
-  return analyses.map((finding) => {
-    const names = affected.get(finding)?.map(({ name }) => name);
+  const { findings } = diagnose(record, {});
+  return findings.map((finding) => {
+    const names = finding.affected.map(({ name }) => name);
     const details = [...finding.evidence, ...(finding.recommendations ?? [])].map(({ message }) => message);
     return `${finding.object.kind}/${finding.object.name} ${finding.cause.id} <${names}> ${details.join(' | ')}`;
   });

@@ -34,7 +34,7 @@ export const describeScenarios = (title: string, rows: Readonly<Record<string, S
       const {
         diagnosis: { findings, evidenceGaps },
         analyses: [first],
-      } = diagnose(record, scope, () => []);
+      } = diagnose(record, scope);
       const found = findings.map((item) => `${item.object.kind}/${item.object.name} ${item.cause.id}`);
       expect([...found, ...evidenceGaps.map(({ source }) => source)]).toEqual(expected);
       if (first === undefined) return;

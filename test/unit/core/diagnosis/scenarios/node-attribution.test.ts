@@ -12,7 +12,7 @@ import {
 } from '../../../../support/builders/objects.ts';
 
 const summarize = (objects: readonly KubeObject[], scope = {}) =>
-  diagnose(cluster(objects), scope, () => []).diagnosis.findings.map(({ object, cause, affected }) => [
+  diagnose(cluster(objects), scope).findings.map(({ object, cause, affected }) => [
     `${object.kind} ${object.name}`,
     cause.id,
     ...affected.map((item) => `${item.kind} ${item.name}`),

@@ -18,7 +18,7 @@ import {
 
 type Fields = Record<string, unknown>;
 const listFindings = (objects: KubeObject[], reads: ReturnType<typeof log>[] = []) =>
-  diagnose(clusterRecord(objects, { allNamespaces: true, reads }), {}, () => []).diagnosis.findings;
+  diagnose(clusterRecord(objects, { allNamespaces: true, reads }), {}).findings;
 const cart = (options: PodOptions, age = 3000) =>
   pod('cart', { metadata: { ownerReferences: [], creationTimestamp: ago(age) }, ...options });
 

@@ -71,7 +71,7 @@ function withValue(at: number, path: readonly string[], value: unknown): KubeObj
 test('tolerates any single malformed field in a node, pod, PVC or volume', { tags: ['slow'] }, () => {
   fc.assert(
     fc.property(fc.constantFrom(...fields), fc.jsonValue({ maxDepth: 2 }), ({ at, path }, value) => {
-      const { diagnosis } = diagnose(storageCluster(withValue(at, path, value)), {}, () => []);
+      const diagnosis = diagnose(storageCluster(withValue(at, path, value)), {});
       expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
       expect(diagnosis.healthy).toBe(false);
     }),

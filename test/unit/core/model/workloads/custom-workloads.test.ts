@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { clusterRecord, container, crashLoopStatus, pod, template } from '../../../../support/builders/objects.ts';
 
 const small = [container({ resources: { limits: { memory: '64Mi' } } })];
@@ -33,8 +33,8 @@ const rows: [string, KubeObject[], string[]][] = [
   ['healthy: all pods are ready', [ownedPod('db-1', 'Cluster', 'db', false)], []],
 ];
 test.each(rows)('%s', (_, objects, expected) => {
-  const { analyses, evidenceGaps } = analyzeCluster(clusterRecord(objects), { namespace: 'shop' });
-  expect(analyses.map(({ object, cause }) => `${object.kind}/${object.name} ${cause.id}`)).toEqual(
+  const { findings, evidenceGaps } = diagnose(clusterRecord(objects), { namespace: 'shop' });
+  expect(findings.map(({ object, cause }) => `${object.kind}/${object.name} ${cause.id}`)).toEqual(
     expected.map((item) => `${item} pod.memory-limit-exceeded`),
   );
   expect(evidenceGaps).toEqual([]);
@@ -51,8 +51,8 @@ test('analyzes an operator-owned Job as a Job', () => {
     },
     spec: { template: template('backup', small) },
   };
-  const { analyses } = analyzeCluster(clusterRecord([job, ownedPod('backup-1-x', 'Job', 'backup-1', true)]), {
+  const { findings } = diagnose(clusterRecord([job, ownedPod('backup-1-x', 'Job', 'backup-1', true)]), {
     namespace: 'shop',
   });
-  expect(analyses.map(({ object }) => `${object.kind}/${object.name}`)).toEqual(['Job/backup-1']);
+  expect(findings.map(({ object }) => `${object.kind}/${object.name}`)).toEqual(['Job/backup-1']);
 });

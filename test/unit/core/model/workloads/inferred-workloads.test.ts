@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   ago,
   clusterRecord,
@@ -19,9 +19,9 @@ const unreadable = {
   ReplicaSet: 'not in the snapshot',
 };
 const summarize = (objects: KubeObject[]) => {
-  const result = analyzeCluster(clusterRecord(objects, { unreadable }), { namespace: 'shop' });
+  const result = diagnose(clusterRecord(objects, { unreadable }), { namespace: 'shop' });
   return {
-    causes: result.analyses.map((item) => `${item.object.kind}/${item.object.name} ${item.cause.id}`),
+    causes: result.findings.map((item) => `${item.object.kind}/${item.object.name} ${item.cause.id}`),
     gaps: result.evidenceGaps.map((item) => item.source).filter((source) => source !== 'list Deployment in shop'),
   };
 };

@@ -1,25 +1,26 @@
 import { describeFieldDiff } from '../../../contracts/changes/change.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
-import type { Resource } from '../../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { listDerivableActions } from '../../causes/derive.ts';
+import { deletedPodFact, listDerivableActions } from '../../causes/derive.ts';
 import { getCause, isSymptom } from '../../causes/registry.ts';
 import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
 import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import type { Ranking } from '../rank/rank.ts';
-import { listDifferences } from './differences.ts';
+import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
+import { addEvidence, type Hypothesis, isWeak, listOtherTargets } from '../hypothesis.ts';
+import { orderHypotheses } from '../order.ts';
+import { type Alerting, isLinked } from '../symptoms.ts';
+import { type Difference, listDifferences } from './differences.ts';
 import { describeFailure, hasStarted } from './failures.ts';
 import { type Clues, type RankedChange, rankChanges, showsFailure } from './rank-changes.ts';
-import { compareWithPeers } from './siblings.ts';
 
 const maxSuspects = 3;
 /** A less likely change is not worth an attempt. */
@@ -30,8 +31,12 @@ const maxSuspectLength = 24_000;
 const maxConfidence = 0.9;
 /** The approver is told no time that is less certain than this. */
 const maxUncertainSeconds = 300;
-/** Findings after these are not examined, which bounds the work when a whole cluster fails. */
-const maxFindings = 200;
+/** Hypotheses after these are not examined, which bounds the work when a whole cluster fails. */
+const maxHypotheses = 200;
+/** Below this, a rule's cause may be an effect of a change that it does not know. */
+const certainConfidence = 0.8;
+/** An alert alone is weaker evidence than errors are: it may be a false alarm, or about something outside the cluster. */
+const unconfirmedFactor = 0.6;
 
 /** The changes that may explain a failure, most likely first. */
 interface Explanation {
@@ -55,78 +60,100 @@ function explain(
   return { changes: [first, ...rest.slice(0, maxSuspects - 1)], failing };
 }
 
+/** The changes that may have caused one failure, which a hypothesis or the alerts show. */
+interface Blame {
+  /** The most likely one. */
+  difference: Difference;
+  /** That change as a finding of its own. */
+  change: Hypothesis;
+  /** Describes all of them. */
+  lines: readonly Evidence[];
+  /** The other hypotheses about the failure, best first. */
+  hypotheses: readonly Hypothesis[];
+}
+
+const isLikely = ({ change: { analysis } }: Blame): boolean =>
+  analysis.confidence >= likelySuspect && analysis.suspects !== undefined;
+
 /**
- * Adds to each finding the changes that may have caused it. Symptoms that have no fix of their own become one finding
- * on the changed object. A rule's cause keeps its finding, so that it explains why the change broke something.
+ * Adds the changes that may have caused each failure. A likely change explains the hypotheses that only restate the
+ * failure. If another one remains, the changes become its suspects, so that it says why they broke something and its
+ * fixes are tried in turn with the reverts. Otherwise the change is a hypothesis of its own.
  */
-export function blameChanges(cluster: ClusterState, ranking: Ranking): Ranking {
-  const items = ranking.analyses.map((analysis, index) => {
-    const found = index < maxFindings ? explainFinding(cluster, analysis) : undefined;
-    const [top] = found?.changes ?? [];
-    const blamed = top !== undefined && top.confidence >= likelySuspect ? top.difference : undefined;
-    return { analysis, found, blamed, yields: blamed !== undefined && yieldsToChange(analysis) };
-  });
-  const groups = Map.groupBy(items, (item) =>
-    item.yields ? (items.find(({ blamed, yields }) => blamed === item.blamed && !yields) ?? item.blamed) : item,
+export function blameChanges(
+  cluster: ClusterState,
+  hypotheses: readonly Hypothesis[],
+  alerting?: Alerting,
+): Hypothesis[] {
+  const { linked = [], others = [] } = Object.groupBy(orderHypotheses(hypotheses), (item) =>
+    alerting && isLinked(item, alerting.subjects) ? 'linked' : 'others',
   );
-  const result: Ranking = { ...ranking, analyses: [], affected: new Map(), dependents: new Map() };
-  for (const members of groups.values()) {
-    const main = members.find(({ yields }) => !yields) ?? members[0];
-    if (main === undefined) continue;
-    const { analysis, found, yields } = main;
-    const finding =
-      found === undefined
-        ? addComparison(cluster, analysis)
-        : (yields ? toFinding : addSuspects)(cluster, found, analysis);
-    const victims = members.flatMap((item) => [
-      ...(item.yields ? [item.analysis.object] : []),
-      ...(ranking.affected.get(item.analysis) ?? []),
-    ]);
-    result.analyses.push(finding);
-    result.affected.set(finding, listOthers(victims, finding));
-    result.dependents.set(
-      finding,
-      members.flatMap((item) => ranking.dependents.get(item.analysis) ?? []),
-    );
+  const own = [...linked, ...others]
+    .filter(canHaveSuspects)
+    .slice(0, maxHypotheses)
+    .flatMap((item) => blameFailure(cluster, item) ?? []);
+  const isBlamed = own.some((blame) => isLikely(blame) && blame.hypotheses.some((item) => linked.includes(item)));
+  const blames = [...own, ...((alerting && !isBlamed && blameAlerts(cluster, linked, alerting)) || [])];
+
+  const outcomes = blames.map((blame) => {
+    const effects = isLikely(blame) ? blame.hypotheses.filter(({ analysis }) => yieldsToChange(analysis)) : [];
+    return { blame, effects, host: blame.hypotheses.find((item) => !effects.includes(item)) };
+  });
+  const allEffects = new Set(outcomes.flatMap(({ effects }) => effects));
+  const updates = new Map<Hypothesis, Hypothesis>();
+  for (const { blame, host } of outcomes)
+    if (host && !allEffects.has(host) && (isLikely(blame) || !updates.has(host))) {
+      const { suspects } = blame.change.analysis;
+      const analysis = { ...addEvidence(host.analysis, blame.lines), ...(suspects && { suspects }) };
+      updates.set(host, { ...host, analysis });
+    }
+  // One change is one finding, however many failures lead to it.
+  const standing = outcomes.filter(({ blame, host }) => isLikely(blame) || host === undefined);
+  for (const group of Map.groupBy(standing, ({ blame }) => blame.difference).values()) {
+    const lead = group.find(({ host }) => host !== undefined)?.host ?? group[0]?.blame.change;
+    if (lead === undefined) continue;
+    const effects = new Set(group.flatMap((outcome) => outcome.effects));
+    const failing = group.flatMap(({ blame, host }) => (host ? [] : blame.change.affected));
+    const affected = listOtherTargets([...lead.affected, ...failing], lead.analysis.object);
+    updates.set(lead, { ...(updates.get(lead) ?? lead), affected, explains: (other) => effects.has(other) });
   }
-  return result;
+  return [...new Set([...hypotheses, ...updates.keys()])].map((item) => updates.get(item) ?? item);
 }
 
-/** Whether a finding only restates a failure, or guesses that a restart helps, so that a likely change replaces it. */
+/** A revert needs a built-in cause that the cluster can confirm before it runs. */
+const canHaveSuspects = ({ analysis }: Hypothesis): boolean =>
+  getCause(analysis.analyzer) !== undefined && !(deletedPodFact in analysis.facts);
+
+/** Whether a result only restates a failure, or guesses that a restart helps, so that a likely change replaces it. */
 export const yieldsToChange = (analysis: AnalysisResult): boolean =>
-  getCause(analysis.analyzer)?.yieldsToChanges ??
-  (isSymptom(analysis) && listDerivableActions(analysis.analyzer).length === 0);
+  getCause(analysis.analyzer)?.yieldsToChanges ?? (isSymptom(analysis) && !hasFixes(analysis));
 
-function addComparison(cluster: ClusterState, analysis: AnalysisResult): AnalysisResult {
-  const found = isSymptom(analysis) ? findTarget({ cluster, target: analysis.object }) : undefined;
-  const evidence = found && 'object' in found ? compareWithPeers(cluster, found.object) : [];
-  return evidence.length === 0 ? analysis : { ...analysis, evidence: [...analysis.evidence, ...evidence] };
+const hasFixes = ({ analyzer }: AnalysisResult): boolean => listDerivableActions(analyzer).length > 0;
+
+function blameFailure(cluster: ClusterState, hypothesis: Hypothesis): Blame | undefined {
+  const found = explainResult(cluster, hypothesis.analysis);
+  return found && { ...found, change: { analysis: found.analysis, affected: [] }, hypotheses: [hypothesis] };
 }
 
-/** Lists distinct objects, apart from that of the finding. */
-function listOthers(targets: readonly Target[], { object }: AnalysisResult): Target[] {
-  const distinct = new Map(targets.map(({ container: _, ...target }) => [toTargetKey(target), target]));
-  distinct.delete(toTargetKey(object));
-  return [...distinct.values()];
-}
-
-function explainFinding(cluster: ClusterState, analysis: AnalysisResult): Explanation | undefined {
+/** It depends on no alert, so the incidents of a storm share it. */
+const explainResult = memoizeByState((cluster, analysis: AnalysisResult) => {
   const target = toTarget({ namespace: undefined, ...analysis.object });
-  const found = findTarget({ cluster, target });
+  const object = findTarget({ cluster, target });
   // Evidence from a revision lists changes, which would then seem to be mentioned.
   const text = analysis.evidence.map(({ from, message }) => (from.startsWith('replicaset/') ? '' : message)).join('\n');
-  const explanation = explain(cluster, ['object' in found ? found.object : target], {
+  const found = explain(cluster, ['object' in object ? object.object : target], {
     text,
     knownCause: classifyCause(analysis),
   });
   // Errors in the log of a ready workload may be noise that has always been there.
-  return explanation && (explanation.failing.length > 0 || !(isSymptom(analysis) || isWorkloadKind(target.kind)))
-    ? explanation
-    : undefined;
-}
+  if (found === undefined || (found.failing.length === 0 && (isSymptom(analysis) || isWorkloadKind(target.kind))))
+    return undefined;
+  const [{ difference }] = found.changes;
+  return { difference, analysis: toFinding(cluster, found, analysis), lines: describeChanges(found) };
+});
 
-/** Says whether a finding names a cause, and whether a release can bring it. */
-export function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
+/** Says whether a result names a cause, and whether a release can bring it. */
+function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
   if (isSymptom(analysis)) return undefined;
   const canComeFromRelease =
     getCause(analysis.analyzer)?.canComeFromRelease?.(analysis) ??
@@ -134,63 +161,56 @@ export function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
   return canComeFromRelease ? 'release' : 'elsewhere';
 }
 
-/** What an alert says about a failure. */
-export interface AlertClues extends Omit<Clues, 'text'> {
-  /** Whether it is severe enough to undo a change for, even if nothing in the cluster shows a failure. */
-  isSevere: boolean;
-  /** What it is about, which may no longer exist. */
-  resources: readonly Resource[];
+/** Looks for a change from the side of firing alerts, unless one of the `linked` hypotheses leaves no doubt. */
+function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alerting: Alerting): Blame[] {
+  const { firing, subjects, objects } = alerting;
+  const strong = linked.filter((item) => !isWeak(item));
+  const isExplained = strong.some(
+    ({ analysis }) =>
+      // A crashing workload is often scaled to zero on purpose. Undoing that would only bring the crash back.
+      deletedPodFact in analysis.facts || (!isSymptom(analysis) && analysis.confidence >= certainConfidence),
+  );
+  if (firing.length === 0 || isExplained) return [];
+  const found = explain(cluster, [...objects, ...subjects.flatMap(({ deleted = [] }) => deleted)], {
+    text: '',
+    // An alert starts only after its rule has been violated for a while.
+    since: firing
+      .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
+      .sort()[0],
+    knownCause: linked.flatMap(({ analysis, isLastResort }) => (isLastResort ? [] : (classifyCause(analysis) ?? [])))[0],
+  });
+  if (found === undefined) return [];
+  const isSevere =
+    subjects.some(({ entry }) => entry?.isFailing) ||
+    firing.some(({ severity }) => severity === 'critical' || severity === 'high');
+  const confirmed = toFinding(cluster, found);
+  const analysis = found.failing.length > 0 ? confirmed : discountUnconfirmed(confirmed, isSevere);
+  const affected = [...objects, ...found.failing.flatMap(({ object }) => object ?? [])].map(toTarget);
+  const urgency = analysis.confidence >= likelySuspect ? 'outage' : undefined;
+  return [
+    {
+      difference: found.changes[0].difference,
+      change: { analysis, affected, urgency },
+      lines: describeChanges(found),
+      hypotheses: strong
+        .filter((item) => canHaveSuspects(item) && (hasFixes(item.analysis) || yieldsToChange(item.analysis)))
+        .sort((a, b) => Number(hasFixes(b.analysis)) - Number(hasFixes(a.analysis))),
+    },
+  ];
 }
 
-/** An alert alone is weaker evidence than errors are: it may be a false alarm, or about something outside the cluster. */
-const unconfirmedFactor = 0.6;
-
-/**
- * Looks for a change that explains an alert on some objects.
- *
- * @returns The finding, the objects that must recover, and the lines of its evidence that describe the changes.
- */
-export function explainAlert(cluster: ClusterState, objects: readonly KubeObject[], clues: AlertClues) {
-  const found = explain(cluster, [...objects, ...listDeleted(cluster, clues.resources, objects)], {
-    ...clues,
-    text: '',
-  });
-  if (found === undefined) return undefined;
-  const affected = [
-    ...objects.map(toTarget),
-    ...found.failing.flatMap(({ object }) => (object ? toTarget(object) : [])),
-  ];
-  const analysis = toFinding(cluster, found);
-  const result = { analysis, affected: listOthers(affected, analysis), changes: describeChanges(found) };
-  if (found.failing.length > 0) return result;
+/** Only a severe alert is a reason to undo a change when nothing in the cluster shows a failure. */
+function discountUnconfirmed(analysis: AnalysisResult, isSevere: boolean): AnalysisResult {
   const discount = <T extends { confidence: number }>(item: T): T => ({
     ...item,
     confidence: Math.floor(item.confidence * unconfirmedFactor * 100) / 100,
   });
   const message = 'no pod, Service or log on the way shows a failure, so only the alert points to this change';
   return {
-    ...result,
-    analysis: {
-      ...discount(analysis),
-      evidence: [...analysis.evidence, { from: 'alert', message }],
-      suspects: clues.isSevere ? analysis.suspects?.map(discount) : undefined,
-    },
+    ...discount(addEvidence(analysis, [{ from: 'alert', message }])),
+    suspects: isSevere ? analysis.suspects?.map(discount) : undefined,
   };
 }
-
-/** Lists the deleted objects that resources stand for. An alert may name a workload or application without its kind. */
-function listDeleted(cluster: ClusterState, resources: readonly Resource[], found: readonly KubeObject[]): Target[] {
-  return resources.flatMap(({ kind, name, namespace = found[0]?.metadata.namespace }) => {
-    const deleted = listDifferences(cluster, namespace)
-      .flatMap(({ type, target }) => (type === 'deleted' ? target : []))
-      .filter((target) => target.name === name && listAlertKinds(target.kind).includes(kind))
-      .filter((target) => namespace === undefined || target.namespace === namespace);
-    return new Set(deleted.map((target) => target.namespace)).size === 1 ? deleted : [];
-  });
-}
-
-const listAlertKinds = (kind: string): string[] =>
-  isWorkloadKind(kind) ? [kind, 'Workload', 'Application'] : kind === 'Service' ? [kind, 'Application'] : [kind];
 
 function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: AnalysisResult): AnalysisResult {
   const [{ difference, confidence }] = explanation.changes;
@@ -217,12 +237,6 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     suspects: listSuspects(cluster, explanation),
   };
 }
-
-const addSuspects = (cluster: ClusterState, explanation: Explanation, analysis: AnalysisResult): AnalysisResult => ({
-  ...analysis,
-  evidence: [...analysis.evidence, ...describeChanges(explanation)],
-  suspects: listSuspects(cluster, explanation),
-});
 
 /** If undoing the likely fields of the first change does not help, the last attempt undoes all of it. */
 function listSuspects(cluster: ClusterState, { changes }: Explanation): Suspect[] {

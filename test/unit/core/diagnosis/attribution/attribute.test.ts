@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   clusterRecord,
   container,
@@ -34,12 +34,12 @@ const analyze = (
   reads: RecordedQuery[] = [],
   scope: Parameters<typeof analyzeCluster>[1] = shop,
 ) => {
-  const { analyses, affected, evidenceGaps } = analyzeCluster(clusterRecord(objects, { reads }), scope);
+  const { findings, evidenceGaps } = diagnose(clusterRecord(objects, { reads }), scope);
   return {
-    findings: analyses.map((item) => `${item.object.name} ${item.cause.id}`),
-    affected: analyses.map((item) => (affected.get(item) ?? []).map((target) => target.name)),
+    findings: findings.map((item) => `${item.object.name} ${item.cause.id}`),
+    affected: findings.map((item) => item.affected.map((target) => target.name)),
     gaps: evidenceGaps.map((item) => item.source),
-    judgements: analyses,
+    judgements: findings,
   };
 };
 

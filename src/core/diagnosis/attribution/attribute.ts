@@ -11,7 +11,8 @@ import type { ClusterState } from '../../model/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 import { breakCycles, findConsequences } from './consequences.ts';
 import { collectObservations } from './observations.ts';
-import { isUnhealthy, sortFindings } from './order.ts';
+import type { Hypothesis } from '../hypothesis.ts';
+import { createUrgencyRating, isUnhealthy } from './urgency.ts';
 import { reportOtherContainers } from './other-containers.ts';
 import { findRootCauses } from './root-causes.ts';
 
@@ -36,23 +37,19 @@ function withSymptoms(analysis: AnalysisResult, others: readonly AnalysisResult[
   return additional.length === 0 ? analysis : { ...analysis, evidence: [...analysis.evidence, ...additional] };
 }
 
-/** Results in rank order, with the objects that each one affects. */
-export interface Ranking {
-  analyses: AnalysisResult[];
-  affected: Map<AnalysisResult, Target[]>;
-  /** Objects that rely on what each result is about, such as the callers of a Service. Their pods may be ready. */
-  dependents: Map<AnalysisResult, Target[]>;
+interface Attribution {
+  hypotheses: Hypothesis[];
   /** Unready workloads that share a node which could not be read. They are reported together, pointing at that node. */
   unexplained: (EvidenceGap & { object: Target })[];
 }
 
 /**
- * Separates root causes from affected objects and sorts the findings.
+ * Separates root causes from affected objects.
  *
  * An object with causes reports all of them. An object with only symptoms is listed as affected if another object
  * explains them, and otherwise reports them as one finding.
  */
-export function rankFindings(cluster: ClusterState, reports: readonly CandidateReport[]): Ranking {
+export function attributeFailures(cluster: ClusterState, reports: readonly CandidateReport[]): Attribution {
   const unhealthy = breakCycles(
     reports.filter((report) => isUnhealthy(report) || report.analyses.length > 0 || report.fallback !== undefined),
   );
@@ -124,13 +121,18 @@ export function rankFindings(cluster: ClusterState, reports: readonly CandidateR
   }
   for (const list of affected.values()) list.sort((a, b) => compareStrings(toSortKey(a), toSortKey(b)));
   const dependents = findDependents(unhealthy, reported, (report) => primaryResults.get(resolveRoot(roots, report)));
-  const findings = [...reported].map(([analysis, report]) => ({
+  const results = [...reported].map(([analysis, report]) => ({
     analysis,
     report,
     affected: affected.get(analysis) ?? [],
-    hasDependents: (dependents.get(analysis) ?? []).length > 0,
+    dependents: dependents.get(analysis) ?? [],
   }));
-  return { analyses: sortFindings(findings, cluster.at), affected, dependents, unexplained };
+  const rateUrgency = createUrgencyRating(results, cluster.at);
+  const hypotheses = results.map((result) => {
+    const { report: _, ...hypothesis } = result;
+    return { ...hypothesis, urgency: rateUrgency(result) };
+  });
+  return { hypotheses, unexplained };
 }
 
 /** Collects the objects that analyzers list as affected. Those of an unreported result belong to its root cause. */

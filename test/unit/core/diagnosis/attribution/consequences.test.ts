@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { AnalysisResult } from '../../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import type { CandidateReport } from '../../../../../src/core/diagnosis/analyze-candidate.ts';
-import { findConsequences } from '../../../../../src/core/diagnosis/rank/consequences.ts';
-import { rankFindings } from '../../../../../src/core/diagnosis/rank/rank.ts';
+import { findConsequences } from '../../../../../src/core/diagnosis/attribution/consequences.ts';
+import { rankFindings } from '../../../../../src/core/diagnosis/attribution/attribute.ts';
 import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
 import { clusterRecord } from '../../../../support/builders/objects.ts';
 

@@ -16,8 +16,9 @@ import type { ClusterState } from '../../model/types.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { runAnalyzer } from '../analyze-candidate.ts';
-import type { Ranking } from '../rank/rank.ts';
-import { hasReadyPod, isCurrentPod } from './requests.ts';
+import type { Hypothesis, SourceResult } from '../hypothesis.ts';
+import type { ClusterAnalysis } from './cluster.ts';
+import { hasReadyPod, isCurrentPod } from '../stored-logs/requests.ts';
 
 interface StoredLog {
   container: string;
@@ -35,15 +36,15 @@ const tailEntries = 5;
 /**
  * Applies the log rules to the stored logs of deleted pods.
  *
- * @returns A finding on the owner if nothing shows that it has recovered since. Otherwise, for a pod that an alert names,
+ * @returns A hypothesis on the owner if nothing shows that it has recovered since. Otherwise, for a pod that an alert names,
  * a gap that says how the pod ended.
  */
 export function analyzeDeletedPods(
   record: ClusterStateRecord,
   cluster: ClusterState,
-  workloads: readonly KubeObject[],
-) {
-  const analyses: AnalysisResult[] = [];
+  { workloads, isGapInScope }: ClusterAnalysis,
+): SourceResult {
+  const byOwner = new Map<string, Hypothesis>();
   const evidenceGaps: EvidenceGap[] = [...(record.storedLogs?.gaps ?? [])];
   for (const pod of record.storedLogs?.deletedPods ?? []) {
     const owner = workloads.find((workload) => toObjectKey(workload) === toTargetKey(pod.owner));
@@ -56,7 +57,8 @@ export function analyzeDeletedPods(
     const failed = logs.filter((log) => endsWithError(log, record.at));
     const analysis = findCause(record, pod, failed, owner);
     const recovery = owner && describeRecovery(cluster, owner, pod, endedAt);
-    if (analysis !== undefined && recovery === undefined) analyses.push(analysis);
+    if (analysis !== undefined && recovery === undefined)
+      byOwner.set(toTargetKey(pod.owner), { analysis, affected: [], explains: (other) => isVagueResult(other, pod) });
     else if (pod.isAlerting || recovery === undefined) {
       const observations = analysis?.evidence ?? (failed.length > 0 ? failed : logs).map(quoteLastLine);
       const end = analysis ? `its stored log ends with: ${analysis.cause.title}` : 'no rule explains its stored log';
@@ -67,8 +69,15 @@ export function analyzeDeletedPods(
       });
     }
   }
-  return { analyses, evidenceGaps };
+  return { hypotheses: [...byOwner.values()], evidenceGaps: evidenceGaps.filter(isGapInScope) };
 }
+
+/** Whether a hypothesis says no more than that pods of the same owner have failed. */
+const isVagueResult = ({ analysis: { object, cause, suspects }, affected }: Hypothesis, { owner }: DeletedPod) =>
+  toTargetKey(object) === toTargetKey(owner) &&
+  (cause.id === jobFailed.id || getCause(cause.id)?.category === 'unknown') &&
+  suspects === undefined &&
+  affected.length === 0;
 
 const listLogs = ({ reads, at }: ClusterStateRecord, { namespace, name }: DeletedPod): StoredLog[] =>
   reads.flatMap(({ query, result }) => {
@@ -166,25 +175,6 @@ const quoteLastLine = ({ from, text }: StoredLog) => ({
   from,
   message: `last line: ${text.trimEnd().split('\n').at(-1)?.slice(0, 300)}`,
 });
-
-/** Adds the findings about deleted pods. Each ranks behind the live causes of its workload, and before its symptoms. */
-export function mergeDeletedPodFindings(
-  live: Pick<Ranking, 'analyses' | 'affected'>,
-  added: readonly AnalysisResult[],
-) {
-  const results = [...live.analyses];
-  const distinct = new Map(added.map((analysis) => [toTargetKey(analysis.object), analysis]));
-  for (const [key, analysis] of distinct) {
-    const index = results.findIndex((other) => toTargetKey(other.object) === key && isSymptom(other));
-    const symptom = results[index];
-    // These two only say that pods failed.
-    const isVague = symptom?.cause.id === jobFailed.id || getCause(symptom?.cause.id ?? '')?.category === 'unknown';
-    if (symptom && isVague && !symptom.suspects && !live.affected.get(symptom)?.length)
-      results[index] = { ...analysis, evidence: [...analysis.evidence, ...symptom.evidence.slice(0, 1)] };
-    else results.splice(symptom ? index : results.length, 0, analysis);
-  }
-  return results;
-}
 
 /** Adds the store and its link to evidence that quotes a stored log. */
 export function withLogStore<L extends { from: string }>(cluster: ClusterState, line: L): L {

@@ -2,10 +2,10 @@ import { type Instant, secondsBetween } from '../../../contracts/common/time.ts'
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getCause, isSymptom } from '../../causes/registry.ts';
-import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { parseNodes } from '../../model/cluster-state/parse.ts';
 import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import type { Urgency } from '../hypothesis.ts';
 
 /** A problem older than this is unlikely to be related to the current incident. */
 const chronicSeconds = 24 * 3600;
@@ -22,18 +22,22 @@ const latentImpactKinds: ReadonlySet<string> = new Set([
 ]);
 
 /** A result to report, with its known impact. */
-interface RankedFinding {
+interface AttributedResult {
   analysis: AnalysisResult;
   report: CandidateReport;
   affected: readonly Target[];
-  hasDependents: boolean;
+  dependents: readonly Target[];
 }
 
-/** From most to least urgent. */
-const impacts = ['outage', 'possible-outage', 'contained', 'chronic', 'latent'] as const;
+/** Returns a function that says how urgent each of these results is. */
+export function createUrgencyRating(results: readonly AttributedResult[], at: Instant) {
+  const hasOutage = results.some(({ report, analysis }) => isDown(report) && !isChronic(report, analysis, at));
+  return (result: AttributedResult): Urgency => rateUrgency(result, at, hasOutage);
+}
 
-function classifyImpact(finding: RankedFinding, at: Instant, hasOutage: boolean): (typeof impacts)[number] {
-  const { analysis, report, affected, hasDependents } = finding;
+function rateUrgency(finding: AttributedResult, at: Instant, hasOutage: boolean): Urgency {
+  const { analysis, report, affected, dependents } = finding;
+  const hasDependents = dependents.length > 0;
   const { kind } = report.candidate;
   const isIsolated = affected.length === 0;
   const isLatent = report.latentCauses?.includes(analysis.cause.id) || (latentImpactKinds.has(kind) && !hasDependents);
@@ -48,7 +52,7 @@ function classifyImpact(finding: RankedFinding, at: Instant, hasOutage: boolean)
 }
 
 /** Nothing inside the cluster relies on a bare pod or on an entry point, so neither explains a workload's outage. */
-const isPeripheral = ({ analysis: { object, cause } }: RankedFinding): boolean =>
+const isPeripheral = ({ analysis: { object, cause } }: AttributedResult): boolean =>
   ['Pod', 'Ingress', 'HTTPRoute'].includes(object.kind) || getCause(cause.id)?.isPeripheral === true;
 
 const isDown = ({ view }: CandidateReport): boolean =>
@@ -57,29 +61,8 @@ const isDown = ({ view }: CandidateReport): boolean =>
   view.problems.length > 0 &&
   ![...view.pods, ...view.olderPods].some(isReady);
 
-const explainsNothing = ({ report, affected }: RankedFinding): boolean =>
-  report.analyses.length + affected.length === 0;
-
-/** Sorts findings by impact, then known causes first, then by confidence, number of affected objects and name. */
-export function sortFindings(findings: readonly RankedFinding[], at: Instant): AnalysisResult[] {
-  const toName = ({ object, cause }: AnalysisResult) =>
-    [object.namespace, object.name, object.kind, object.container, cause.id].join(' ');
-  const hasOutage = findings.some(({ report, analysis }) => isDown(report) && !isChronic(report, analysis, at));
-  return findings
-    .map((finding) => ({ ...finding, impact: impacts.indexOf(classifyImpact(finding, at, hasOutage)) }))
-    .sort(
-      (a, b) =>
-        a.impact - b.impact ||
-        Number(explainsNothing(a)) - Number(explainsNothing(b)) ||
-        b.analysis.confidence - a.analysis.confidence ||
-        b.affected.length - a.affected.length ||
-        compareStrings(toName(a.analysis), toName(b.analysis)),
-    )
-    .map(({ analysis }) => analysis);
-}
-
 /** Whether a node has been down for long and only its own daemons are still affected. */
-function isAbandonedNode({ report: { candidate }, affected }: RankedFinding, at: Instant): boolean {
+function isAbandonedNode({ report: { candidate }, affected }: AttributedResult, at: Instant): boolean {
   if (candidate.kind !== 'Node' || affected.some(({ kind }) => kind !== 'DaemonSet')) return false;
   const ready = findCondition(parseNodes([candidate]).valid[0]?.status?.conditions, 'Ready');
   return ready?.status !== 'True' && (ageSeconds(ready?.lastTransitionTime, at) ?? 0) > chronicSeconds;

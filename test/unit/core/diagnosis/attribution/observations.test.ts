@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import {
   clusterRecord,
   container,
@@ -51,9 +51,9 @@ function collectEvidence() {
     log(unhealthy, '', false),
     log(healthy, `${baselineError}\n`, false),
   ];
-  const { analyses } = analyzeCluster(clusterRecord(objects, { reads }), { namespace: 'shop' });
-  expect(analyses.map(({ cause }) => cause.id)).toEqual(['workload.cause-unknown']);
-  return analyses.flatMap(({ evidence }) => evidence).map(({ message }) => message);
+  const { findings } = diagnose(clusterRecord(objects, { reads }), { namespace: 'shop' });
+  expect(findings.map(({ cause }) => cause.id)).toEqual(['workload.cause-unknown']);
+  return findings.flatMap(({ evidence }) => evidence).map(({ message }) => message);
 }
 
 describe('observations about an unhealthy workload with no known cause', () => {
@@ -81,7 +81,7 @@ describe('observations about an unhealthy workload with no known cause', () => {
       ...deployment(name, [{ number: 1, template: template(name) }]),
       pod(`${name}-a`, { set: replicaSetName(name, 1) }),
     ]);
-    const { evidenceGaps } = analyzeCluster(clusterRecord(objects), { namespace: 'shop' });
+    const { evidenceGaps } = diagnose(clusterRecord(objects), { namespace: 'shop' });
     expect(evidenceGaps[0]?.observations).toEqual([
       {
         from: 'node/node-1',
@@ -97,7 +97,7 @@ describe('observations about an unhealthy workload with no known cause', () => {
       status: { reason: 'DeadlineExceeded', message: 'Pod was active on the node longer than the specified deadline' },
       statuses: [],
     });
-    const { analyses } = analyzeCluster(clusterRecord([runner]), { namespace: 'shop' });
-    expect(analyses[0]?.evidence[1]?.message).toContain('failed: DeadlineExceeded, Pod was active');
+    const { findings } = diagnose(clusterRecord([runner]), { namespace: 'shop' });
+    expect(findings[0]?.evidence[1]?.message).toContain('failed: DeadlineExceeded, Pod was active');
   });
 });

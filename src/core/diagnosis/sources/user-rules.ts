@@ -1,24 +1,25 @@
-import type { Instant } from '../../contracts/common/time.ts';
-import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { getRuleCause, type UserRule } from '../../contracts/diagnosis/user-rules.ts';
-import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { Precondition, Target } from '../../contracts/remediation/plan.ts';
-import { analyzedKinds, isSymptom } from '../causes/registry.ts';
-import { evaluateRules, getRuleFacts } from '../causes/user-rules/evaluate.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { formatObjectRef, toTarget } from '../model/finding.ts';
-import { toTargetKey } from '../model/format.ts';
-import type { ClusterState } from '../model/types.ts';
-import { findCandidates } from './candidates.ts';
-import type { RevalidationResult } from './revalidate.ts';
-import { getScopeNamespace, type Scope } from './scope.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
+import { getRuleCause, type UserRule } from '../../../contracts/diagnosis/user-rules.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Precondition, Target } from '../../../contracts/remediation/plan.ts';
+import { analyzedKinds } from '../../causes/registry.ts';
+import { evaluateRules, getRuleFacts } from '../../causes/user-rules/evaluate.ts';
+import { isJsonEqual } from '../../common/json.ts';
+import { formatObjectRef, toTarget } from '../../model/finding.ts';
+import { toTargetKey } from '../../model/format.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { findCandidates } from '../candidates.ts';
+import type { SourceResult } from '../hypothesis.ts';
+import type { RevalidationResult } from '../revalidate.ts';
+import { getScopeNamespace, type Scope } from '../scope.ts';
 
-/** Evaluates rules on the objects that `isWanted` selects. Gaps are merged by rule and reason. */
+/** Evaluates the user's rules on the objects that `isWanted` selects. They replace no other hypothesis. Gaps are merged by rule and reason. */
 export function analyzeRules(
   cluster: ClusterState,
   rules: readonly UserRule[],
   options: { scope: Scope; isWanted(object: Target): boolean; since?: Instant | undefined },
-): { analyses: AnalysisResult[]; evidenceGaps: EvidenceGap[] } {
+): SourceResult {
   const { scope, isWanted, since } = options;
   const candidates = rules.length === 0 ? [] : findCandidates(cluster, scope, analyzedKinds).candidates;
   const evidenceGaps: EvidenceGap[] = [];
@@ -40,26 +41,8 @@ export function analyzeRules(
       const others = items.length > 1 ? ` and ${items.length - 1} more` : '';
       evidenceGaps.push({ source: `rule ${rule.id}`, reason: `not checked on ${first}${others}: ${reason}` });
     }
-  return { analyses: results.flatMap(({ analyses }) => analyses), evidenceGaps };
-}
-
-/**
- * Adds the findings of rules to the ranked built-in ones, which they never replace. Each is placed before a mere symptom
- * of its object, and otherwise last.
- */
-export function mergeRuleFindings(
-  ranked: readonly AnalysisResult[],
-  added: readonly AnalysisResult[],
-): AnalysisResult[] {
-  const toKey = ({ object: { container: _container, ...object } }: AnalysisResult) => toTargetKey(object);
-  const pending = Map.groupBy(added, toKey);
-  const merged = ranked.flatMap((analysis) => {
-    if (!isSymptom(analysis)) return [analysis];
-    const explanations = pending.get(toKey(analysis)) ?? [];
-    pending.delete(toKey(analysis));
-    return [...explanations, analysis];
-  });
-  return [...merged, ...[...pending.values()].flat()];
+  const hypotheses = results.flatMap(({ analyses }) => analyses).map((analysis) => ({ analysis, affected: [] }));
+  return { hypotheses, evidenceGaps };
 }
 
 /**
@@ -78,12 +61,12 @@ export function revalidateRule(
   const rule = rules.find((item) => getRuleCause(item) === cause);
   if (rule === undefined) return absent('was deleted');
   if (!isJsonEqual(getRuleFacts(rule), facts)) return absent('was changed');
-  const { analyses, evidenceGaps } = analyzeRules(cluster, [rule], {
+  const { hypotheses, evidenceGaps } = analyzeRules(cluster, [rule], {
     scope: object.namespace === undefined ? {} : { namespace: object.namespace },
     isWanted: (item) => toTargetKey(item) === toTargetKey(object),
     since,
   });
-  if (analyses.length > 0) return { is: 'valid' };
+  if (hypotheses.length > 0) return { is: 'valid' };
   const [gap] = evidenceGaps;
   if (gap !== undefined) return { is: 'unknown', message: `${gap.source}: ${gap.reason}` };
   return absent(`no longer matches ${object.kind} ${object.name}`);

@@ -16,7 +16,7 @@ const maxOtherFaults = 3;
  * Adds to each finding that has a fix the other findings that would keep its object failing afterwards: those on the
  * same object, and those that make a Service that it calls unavailable.
  */
-export function addOtherFaults(cluster: ClusterState, findings: readonly Finding[]): Finding[] {
+export function addOtherFaults<F extends Finding>(cluster: ClusterState, findings: readonly F[]): F[] {
   const byObject = Map.groupBy(findings, ({ object }) => toTargetKey(object));
   return findings.map((finding) => {
     const fix = finding.actions.find(({ executable, inputs }) => executable || inputs !== undefined);

@@ -1,0 +1,90 @@
+import type { Pod } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { componentStoppedCauses } from '../causes/control-plane/component-stopped.ts';
+import { getCause, isSymptom } from '../causes/registry.ts';
+import { parsePods } from '../model/cluster-state/parse.ts';
+import { findDependencyPath, type Hop, isOnPath } from '../model/dependencies/dependency-path.ts';
+import { toTarget } from '../model/finding.ts';
+import { toObjectKey, toTargetKey } from '../model/format.ts';
+import { getPodOwner, isNetworkPlugin } from '../model/nodes/node-pods.ts';
+import { isReady } from '../model/pods/pod-state.ts';
+import type { ClusterState } from '../model/types.ts';
+import { getController } from '../model/workloads/ownership.ts';
+import type { Hypothesis } from './hypothesis.ts';
+import { type Alerting, isAlerting, isLinked } from './symptoms.ts';
+
+/**
+ * Links hypotheses to alerting objects that show no failure of their own. It looks further out for as long as nothing
+ * nearer names a cause: at what they call directly, along their dependency path, and at what that path runs on.
+ */
+export function linkToAlerts(
+  cluster: ClusterState,
+  hypotheses: readonly Hypothesis[],
+  { subjects, objects }: Alerting,
+): readonly Hypothesis[] {
+  const hasCause = (list: readonly Hypothesis[]) =>
+    list.some((item) => !isSymptom(item.analysis) && !item.isLastResort && isLinked(item, subjects));
+  const addLinks = (list: readonly Hypothesis[], via: 'path' | 'infrastructure', reaches: (item: Hypothesis) => boolean) =>
+    list.map((item) =>
+      // A cause that is inferred from the lack of another is too weak to explain a failure elsewhere.
+      !isLinked(item, subjects) && !getCause(item.analysis.cause.id)?.yieldsToOtherCauses && reaches(item)
+        ? { ...item, link: { via, objects: objects.map(toTarget) } }
+        : item,
+    );
+
+  const near = linkDependents(hypotheses, subjects);
+  if (near.length === 0 || hasCause(near)) return near;
+  const path = findDependencyPath(cluster, objects);
+  const onPath = addLinks(near, 'path', ({ analysis, affected }) =>
+    [analysis.object, ...affected].some((target) => isOnPath(cluster, path, target)),
+  );
+  if (hasCause(onPath)) return onPath;
+  const infrastructure = listInfrastructure(cluster, path);
+  return addLinks(onPath, 'infrastructure', ({ analysis: { object, cause }, urgency }) => {
+    if (componentStoppedCauses.some(({ id }) => id === cause.id)) return true;
+    const canHarmPods = urgency !== 'latent' && !getCause(cause.id)?.blocksNewPodsOnly;
+    return canHarmPods && infrastructure.has(toTargetKey(object));
+  });
+}
+
+/**
+ * A client whose calls fail often stays ready, so no source lists it as affected. An alert on the client that nothing
+ * else explains is the missing evidence.
+ */
+function linkDependents(hypotheses: readonly Hypothesis[], subjects: Alerting['subjects']): readonly Hypothesis[] {
+  const unexplained = subjects.filter((subject) => !hypotheses.some((item) => isLinked(item, [subject])));
+  return hypotheses.map((item) => {
+    const objects = item.dependents?.filter((target) => isAlerting(target, unexplained)) ?? [];
+    return objects.length === 0 ? item : { ...item, link: { via: 'dependents', objects } };
+  });
+}
+
+/** Lists the keys of the nodes that run pods on a path, of the daemons that fail there, and of the control plane's pods. */
+function listInfrastructure(cluster: ClusterState, path: ReadonlyMap<string, Hop>): Set<string> {
+  const namespaces = new Set([...path.values()].map(({ target }) => target.namespace));
+  // A pod that is terminating on a lost node keeps its alert firing, even after its workload has replaced it.
+  const pods = [...namespaces]
+    .flatMap((namespace) => listPods(cluster, namespace))
+    .filter((pod) => path.has(toTargetKey(getPodOwner(pod))));
+  const nodes = new Set([
+    ...pods.flatMap(({ spec }) => spec.nodeName ?? []),
+    ...[...path.values()].flatMap(({ target }) => (target.kind === 'Node' ? target.name : [])),
+  ]);
+  const all = listPods(cluster, undefined);
+  const daemons = all.filter((pod) => nodes.has(pod.spec.nodeName ?? '') && !isReady(pod) && isNodeDaemon(pod));
+  const targets: Target[] = [...[...nodes].map((name) => ({ kind: 'Node', name })), ...daemons.map(getPodOwner)];
+  return new Set([...targets.map(toTargetKey), ...all.filter(isControlPlanePod).map(toObjectKey)]);
+}
+
+function listPods(cluster: ClusterState, namespace: string | undefined): readonly Pod[] {
+  const listed = cluster.list('Pod', namespace);
+  return listed.is === 'found' ? parsePods(listed.objects).valid : [];
+}
+
+/** Other pods do not depend on a daemon that only collects their logs or metrics. */
+const isNodeDaemon = (pod: Pod): boolean =>
+  isNetworkPlugin(pod) ||
+  (pod.spec.priorityClassName === 'system-node-critical' && getController(pod)?.kind === 'DaemonSet');
+
+const isControlPlanePod = (pod: Pod): boolean =>
+  pod.metadata.namespace === 'kube-system' && getController(pod)?.kind === 'Node';

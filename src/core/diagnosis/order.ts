@@ -1,0 +1,30 @@
+import { getCause, isSymptom } from '../causes/registry.ts';
+import { compareStrings } from '../model/cluster-state/cluster-state.ts';
+import { toTargetKey } from '../model/format.ts';
+import { type Hypothesis, urgencies } from './hypothesis.ts';
+
+/**
+ * Sorts hypotheses by urgency, then those that explain anything first, then by confidence, number of affected objects
+ * and name. One without an urgency goes just before a symptom of its object, and otherwise last, in its source's order.
+ */
+export function orderHypotheses(hypotheses: readonly Hypothesis[]): Hypothesis[] {
+  const toKey = ({ analysis }: Hypothesis) => toTargetKey(analysis.object);
+  const rated = hypotheses.filter(({ urgency }) => urgency !== undefined).sort(compareRated);
+  const unrated = hypotheses.filter(({ urgency }) => urgency === undefined);
+  const byObject = Map.groupBy(unrated, toKey);
+  const placed = rated.flatMap((item) => [...((isSymptom(item.analysis) && byObject.get(toKey(item))) || []), item]);
+  return [...new Set([...placed, ...unrated])];
+}
+
+const compareRated = (a: Hypothesis, b: Hypothesis): number =>
+  urgencies.indexOf(a.urgency ?? 'latent') - urgencies.indexOf(b.urgency ?? 'latent') ||
+  Number(explainsNothing(a)) - Number(explainsNothing(b)) ||
+  b.analysis.confidence - a.analysis.confidence ||
+  b.affected.length - a.affected.length ||
+  compareStrings(toName(a), toName(b));
+
+const explainsNothing = ({ analysis, affected }: Hypothesis): boolean =>
+  getCause(analysis.analyzer)?.category === 'unknown' && affected.length === 0;
+
+const toName = ({ analysis: { object, cause } }: Hypothesis): string =>
+  [object.namespace, object.name, object.kind, object.container, cause.id].join(' ');

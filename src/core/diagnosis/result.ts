@@ -1,0 +1,134 @@
+import { formatResource, type Resource } from '../../contracts/common/resource.ts';
+import {
+  type AnalysisResult,
+  type Diagnosis,
+  type EvidenceGap,
+  type Finding,
+  isHealthyResult,
+} from '../../contracts/diagnosis/diagnosis.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { toTarget } from '../model/finding.ts';
+import { toTargetKey } from '../model/format.ts';
+import { listNewErrorGaps } from './attribution/observations.ts';
+import { addEvidence, listAffected } from './hypothesis.ts';
+import type { Selection } from './merge.ts';
+import { identifyPod } from './pod-context.ts';
+import { withLogStore } from './sources/deleted-pods.ts';
+import type { Survey } from './survey.ts';
+import { type Alerting, isAlerting } from './symptoms.ts';
+
+/** Keeps a stored diagnosis small while a whole cluster restarts. */
+const maxStarting = 50;
+const maxUnrelatedExamples = 5;
+
+/** A finding with the result that plans are built from. It has no `actions` until planning suggests them. */
+export interface AnalyzedFinding extends Finding {
+  analysis: AnalysisResult;
+}
+
+/** A diagnosis with what planning needs. `toDiagnosis` gives the part that is stored and shown. */
+export interface DiagnosisResult extends Omit<Diagnosis, 'schema' | 'findings'>, Pick<Incident, 'unrelated'> {
+  findings: AnalyzedFinding[];
+  /** The resources of alerts that the evidence does not cover. Each also has an evidence gap. */
+  unlocated: Resource[];
+}
+
+/** Returns the public form of a result. */
+export const toDiagnosis = ({ source, healthy, findings, evidenceGaps, starting }: DiagnosisResult): Diagnosis => ({
+  schema: 'mendgate.diagnosis/1',
+  source,
+  healthy,
+  findings: findings.map(({ analysis: _, ...finding }) => finding),
+  evidenceGaps,
+  ...(starting && { starting }),
+});
+
+/** Numbers the findings and their evidence, and lists what was not read, not found or not explained. */
+export function buildResult(survey: Survey, selection: Selection, alerting: Alerting | undefined): DiagnosisResult {
+  const { record, cluster } = survey;
+  const subjects = record.notExamined === undefined ? alerting?.subjects : undefined;
+  const findings = toFindings(survey, selection, alerting);
+  const reported = new Set(findings.flatMap(({ object, affected }) => [object, ...affected]).map(toTargetKey));
+  const isSymptomOf = (object: Target) => (subjects ? isAlerting(object, subjects) : survey.isInScope(object));
+  const unlocated = (subjects ?? []).filter(
+    ({ notExamined, isExplainedBy }) => notExamined !== undefined && !findings.some(isExplainedBy),
+  );
+
+  const gaps: EvidenceGap[] = unlocated.map(({ resource, notExamined }) => ({
+    source: formatResource(resource),
+    reason: `${formatResource(resource)} was not examined: ${notExamined}`,
+  }));
+  if (findings.length === 0) {
+    // Errors anywhere in the scope may be behind an alert, unless another problem accounts for them.
+    const isSuspect = selection.unrelated.length === 0 ? survey.isInScope : isSymptomOf;
+    const suspects = survey.workloads.filter((workload) => isSuspect(toTarget(workload)));
+    gaps.push(...listNewErrorGaps(cluster, suspects));
+  }
+  if (alerting && subjects) gaps.push(...listAlertGaps(alerting));
+  const { objects: clients = [], gaps: unread = [] } = record.aws?.behind ?? {};
+  if (subjects && clients.some((object) => reported.has(toTargetKey(object)) || isSymptomOf(object)))
+    gaps.push(...unread);
+
+  const starting = survey.starting
+    .filter(({ object }) => isSymptomOf(object) && !reported.has(toTargetKey(object)))
+    .slice(0, maxStarting);
+  const evidenceGaps = orderGaps(survey.evidenceGaps, gaps, alerting);
+  const result = { findings, evidenceGaps, ...(starting.length > 0 && { starting }) };
+  const examples = selection.unrelated
+    .slice(0, maxUnrelatedExamples)
+    .map(({ analysis: { object, cause } }) => ({ object, cause }));
+  return {
+    source: record.source,
+    healthy: isHealthyResult(result),
+    ...result,
+    unrelated: examples.length === 0 ? undefined : { count: selection.unrelated.length, examples },
+    unlocated: unlocated.map(({ resource }) => resource),
+  };
+}
+
+function toFindings({ record, cluster }: Survey, { findings }: Selection, alerting?: Alerting): AnalyzedFinding[] {
+  const entry = alerting?.subjects.find((subject) => subject.entry)?.entry;
+  let evidenceCount = 0;
+  return findings.map((hypothesis, index) => {
+    const analysis = addEvidence(hypothesis.analysis, hypothesis.isLastResort ? [] : (entry?.evidence ?? []));
+    const { object, cause, confidence, facts } = analysis;
+    return {
+      rank: index + 1,
+      object,
+      cause,
+      confidence,
+      // The facts of a connector probe are its fixes, which `actions` lists.
+      ...(!record.probes && Object.keys(facts).length > 0 && { facts }),
+      evidence: analysis.evidence.map(({ from, message }) => {
+        evidenceCount += 1;
+        const line = { from, message };
+        return withLogStore(cluster, { id: `e${evidenceCount}`, ...line, ...identifyPod(cluster, line) });
+      }),
+      affected: listAffected(hypothesis),
+      actions: [],
+      analysis,
+    };
+  });
+}
+
+function listAlertGaps({ subjects, firing }: Alerting): EvidenceGap[] {
+  const reason = 'the alert names no resource to examine; add the labels namespace and workload to it';
+  return [
+    ...(subjects.length === 0 ? [{ source: 'alert', reason }] : []),
+    // The evidence about an AWS resource has its own gap for an alarm, and a cluster's alarms need no access to AWS.
+    ...firing.flatMap(({ query, alarm }) =>
+      query?.gap !== undefined && query.result === undefined && alarm === undefined
+        ? { source: `query of the alert ${query.title}`, reason: query.gap }
+        : [],
+    ),
+  ];
+}
+
+/** For alerts, failed lists come first, because they may be why a resource was not found, and other objects last. */
+function orderGaps(surveyed: readonly EvidenceGap[], added: readonly EvidenceGap[], alerting: Alerting | undefined) {
+  const isFirst = ({ source }: EvidenceGap) =>
+    source.startsWith('list ') || alerting?.subjects.some(({ resource }) => source.includes(`/${resource.name}`));
+  const { first = [], last = [] } = Object.groupBy(surveyed, (gap) => (alerting && isFirst(gap) ? 'first' : 'last'));
+  return [...first, ...added, ...last];
+}

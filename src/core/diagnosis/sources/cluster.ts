@@ -1,0 +1,129 @@
+import { type ClusterStateRecord, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isSourceFailure, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import type { Cause } from '../../causes/cause.ts';
+import { customResourceCauses } from '../../causes/controllers/custom-resources.ts';
+import { analyzedKinds, getCausesForKind } from '../../causes/registry.ts';
+import { compareStrings, getClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { indexCustomResources } from '../../model/controllers/custom-resources.ts';
+import { findDependencyPath, isOnPath } from '../../model/dependencies/dependency-path.ts';
+import { toTarget } from '../../model/finding.ts';
+import { toObjectKey, toTargetKey } from '../../model/format.ts';
+import type { ClusterState } from '../../model/types.ts';
+import { isWorkloadKind } from '../../model/workloads/kinds.ts';
+import { analyzeCandidate, type CandidateReport } from '../analyze-candidate.ts';
+import { findCandidates } from '../candidates.ts';
+import { attributeFailures } from '../attribution/attribute.ts';
+import type { SourceResult } from '../hypothesis.ts';
+import { createScopeFilter, getScopeNamespace, type Scope } from '../scope.ts';
+import { describeStarting } from '../starting.ts';
+
+/** The highest confidence of a finding whose possible upstream cause could not be checked. */
+const maxIncompleteConfidence = 0.8;
+
+/** What the built-in causes make of a cluster, and the scope as it was resolved there. */
+export interface ClusterAnalysis extends SourceResult {
+  /** The top-level workloads that were read. */
+  workloads: readonly KubeObject[];
+  /** Unavailable ones first. */
+  starting: StartingWorkload[];
+  isInScope(object: Target): boolean;
+  /** Whether an object is in scope and its logs were not left out. */
+  isExamined(object: Target): boolean;
+  isGapInScope(gap: EvidenceGap): boolean;
+}
+
+/** Tests every object for the built-in causes, and attributes each failure to the object that it starts from. */
+export function analyzeCluster(record: ClusterStateRecord, scope: Scope): ClusterAnalysis {
+  const cluster = getClusterState(record);
+  const { candidates, evidenceGaps: listGaps } = findCandidates(cluster, scope, analyzedKinds);
+  const called = findCalledCandidates(cluster, candidates, record.calledNamespaces ?? []);
+  const isEnabled = ({ category }: Cause) => !scope.withoutRules || category === 'unknown';
+  const reports = [...candidates, ...called].map((item) =>
+    analyzeCandidate(cluster, item, getCausesForKind(item.kind).filter(isEnabled)),
+  );
+  for (const report of analyzeCustomResources(cluster, scope, reports)) reports.push(report);
+  const { hypotheses, unexplained } = attributeFailures(cluster, reports);
+  const incomplete = findIncomplete(cluster, reports);
+  const filter = createScopeFilter(cluster, scope, reports);
+  const skipped = new Set(record.skippedWorkloads?.map(toTargetKey));
+  const isExamined = (object: Target) => filter.has(object) && !skipped.has(toTargetKey(object));
+  return {
+    hypotheses: hypotheses.map(({ analysis, ...rest }) => {
+      const limit = incomplete.has(toResultKey(analysis)) ? maxIncompleteConfidence : 1;
+      return { ...rest, analysis: { ...analysis, confidence: Math.min(analysis.confidence, limit) } };
+    }),
+    evidenceGaps: deduplicateGaps([
+      ...[...listGaps, ...listCustomResourceGaps(record)].filter(filter.hasGap),
+      ...filter.missing,
+      ...reports.filter(({ candidate }) => isExamined(toTarget(candidate))).flatMap(({ evidenceGaps }) => evidenceGaps),
+      ...unexplained.filter(({ object }) => isExamined(object)).map(({ object: _, ...gap }) => gap),
+      ...listSourceGaps(record),
+    ]),
+    workloads: findCandidates(cluster, scope, []).candidates,
+    starting: reports
+      .flatMap((report) => describeStarting(report, cluster.at) ?? [])
+      .sort((a, b) => Number(b.unavailable) - Number(a.unavailable)),
+    isInScope: filter.has,
+    isExamined,
+    isGapInScope: filter.hasGap,
+  };
+}
+
+/** Finds what the objects in scope depend on in other namespaces. Other faults there are not theirs. */
+function findCalledCandidates(cluster: ClusterState, callers: readonly KubeObject[], namespaces: readonly string[]) {
+  if (namespaces.length === 0) return [];
+  const path = findDependencyPath(
+    cluster,
+    callers.filter(({ kind }) => isWorkloadKind(kind)),
+  );
+  return namespaces
+    .flatMap((namespace) => findCandidates(cluster, { namespace }, analyzedKinds).candidates)
+    .filter((object) => object.metadata.namespace !== undefined && isOnPath(cluster, path, toTarget(object)));
+}
+
+const toResultKey = ({ cause, object }: AnalysisResult): string => `${cause.id} ${toTargetKey(object)}`;
+
+/** Finds the keys of the results that an object which could not be read might explain. */
+function findIncomplete(cluster: ClusterState, reports: readonly CandidateReport[]): Set<string> {
+  const isUnreadable = ({ kind, namespace }: Target) =>
+    analyzedKinds.some((known) => known === kind && cluster.list(known, namespace).is === 'unknown');
+  const suspects = reports.flatMap(({ causedBy }) => [...causedBy]);
+  return new Set(suspects.filter(([, targets]) => targets.some(isUnreadable)).map(([result]) => toResultKey(result)));
+}
+
+/** Skips resources that are already reported as workloads, whose findings include their conditions. */
+function analyzeCustomResources(
+  cluster: ClusterState,
+  scope: Scope,
+  reports: readonly CandidateReport[],
+): CandidateReport[] {
+  const failing = reports.filter(({ analyses, fallback }) => analyses.length > 0 || fallback !== undefined);
+  const reported = new Set(failing.map(({ candidate }) => toObjectKey(candidate)));
+  return [...indexCustomResources(cluster, getScopeNamespace(scope))]
+    .filter(([key]) => !reported.has(key))
+    .map(([, resource]) => analyzeCandidate(cluster, resource, customResourceCauses));
+}
+
+function listCustomResourceGaps({ reads }: ClusterStateRecord): EvidenceGap[] {
+  const result = reads.find(({ query }) => query.verb === 'custom-resources')?.result;
+  if (result?.is === 'objects') return result.unreadable ?? [];
+  if (result?.is !== 'unknown' || parseGapReason(result.reason).is === 'not_served') return [];
+  return [{ source: 'custom resources', reason: result.reason }];
+}
+
+/** A source may lack the signals of any object, so its gap applies to every scope. */
+const listSourceGaps = ({ reads }: ClusterStateRecord): EvidenceGap[] =>
+  reads.flatMap(({ query, result }) => {
+    if (query.verb !== 'signals' || query.of === 'changes') return [];
+    const reasons =
+      result.is === 'unknown' ? [result.reason].filter(isSourceFailure) : 'gaps' in result ? result.gaps : [];
+    return (reasons ?? []).map((reason) => ({ source: formatQuery(query), reason }));
+  });
+
+function deduplicateGaps(gaps: readonly EvidenceGap[]): EvidenceGap[] {
+  const byKey = new Map(gaps.map((gap) => [`${gap.source}\n${gap.reason}`, gap]));
+  return [...byKey.values()].sort((a, b) => compareStrings(a.source, b.source) || compareStrings(a.reason, b.reason));
+}

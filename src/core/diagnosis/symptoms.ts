@@ -1,0 +1,72 @@
+import type { Alert } from '../../contracts/alerts/alert.ts';
+import type { AlertQuery } from '../../contracts/alerts/query.ts';
+import type { Resource } from '../../contracts/common/resource.ts';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { toTargetKey } from '../model/format.ts';
+import { type Hypothesis, listAffected } from './hypothesis.ts';
+import type { Scope } from './scope.ts';
+import { locateSubject, type Subject } from './subjects.ts';
+import type { Survey } from './survey.ts';
+
+type AlertLocation = Pick<Alert, 'resource' | 'namespace' | 'workload' | 'service'>;
+
+/** An alert, and what its own query showed. A resolved one says what to examine, but is no sign of a failure. */
+export interface ObservedAlert extends AlertLocation, Pick<Alert, 'severity' | 'startedAt' | 'alarm'> {
+  query?: AlertQuery | undefined;
+  isResolved?: boolean;
+}
+
+/** What to explain: some alerts or, without `alerts`, every unhealthy object in the scope. */
+export interface Symptoms extends Scope {
+  alerts?: readonly ObservedAlert[] | undefined;
+}
+
+/** Alerts, located in the evidence. */
+export interface Alerting {
+  firing: readonly ObservedAlert[];
+  /** One for each distinct resource. */
+  subjects: readonly (Subject & { resource: Resource })[];
+  /** The objects that the resources stand for. */
+  objects: readonly KubeObject[];
+}
+
+/** Returns what an alert is about. An alert with only a namespace is about everything in it. */
+export function getAlertResource(alert: AlertLocation): Resource | undefined {
+  const { resource, namespace, workload, service } = alert;
+  if (resource !== undefined) return resource;
+  if (workload !== undefined) return { kind: 'Workload', namespace, name: workload };
+  if (service !== undefined) return { kind: 'Application', namespace, name: service };
+  return namespace === undefined ? undefined : { kind: 'Namespace', name: namespace };
+}
+
+/** Returns the scope to survey. The cause of an alert may be anywhere in what was read for it. */
+export function resolveScope({ reads }: ClusterStateRecord, { alerts, ...scope }: Symptoms): Scope {
+  if (alerts === undefined) return scope;
+  const namespace = reads.find(({ query }) => query.verb === 'list' && query.kind === 'Pod')?.query.namespace;
+  return { ...(namespace !== undefined && { namespace }), ...(scope.withoutRules && { withoutRules: true }) };
+}
+
+/** Finds the resources of alerts in the evidence. */
+export function locateAlerts(survey: Survey, alerts: readonly ObservedAlert[]): Alerting {
+  const resources = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
+  const distinct = new Map(resources.map((resource) => [toTargetKey(resource), resource]));
+  const subjects = [...distinct.values()].map((resource) => ({ resource, ...locateSubject(survey, resource) }));
+  return {
+    firing: alerts.filter(({ isResolved }) => !isResolved),
+    subjects,
+    objects: [...new Set(subjects.flatMap(({ objects = [] }) => objects))],
+  };
+}
+
+/** Whether a hypothesis is on, affects or is linked to one of the subjects. */
+export function isLinked(hypothesis: Hypothesis, subjects: readonly Subject[]): boolean {
+  const { object, evidence } = hypothesis.analysis;
+  const explanation = { object, evidence, affected: listAffected(hypothesis) };
+  return subjects.some(({ isExplainedBy }) => isExplainedBy(explanation));
+}
+
+/** Whether one of the subjects stands for an object. */
+export const isAlerting = (object: Target, subjects: readonly Subject[]): boolean =>
+  subjects.some(({ isExplainedBy }) => isExplainedBy({ object, affected: [], evidence: [] }));
