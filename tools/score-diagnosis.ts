@@ -1,22 +1,10 @@
-// Usage: npm run score:diagnosis -- [--verbose] [--write] [--llm [--no-rules]] [--limit COUNT]
+// Usage: npm run score:diagnosis -- [--verbose] [--llm [--no-rules]] [--limit COUNT]
 //          [--match REGEX] [--degraded [NAME...]]
 // Measures diagnosis accuracy on the recorded incidents.
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import * as z from 'zod';
 import { MendgateError } from '../src/contracts/common/errors.ts';
-import { ClusterStateRecord } from '../src/contracts/diagnosis/cluster-state.ts';
-import { causes } from '../src/core/causes/registry.ts';
-import { diagnose } from '../src/core/diagnosis/diagnose.ts';
-import {
-  diagnoseIncident,
-  formatTarget,
-  incidentsFolder,
-  listHeldOutIncidents,
-  listRecordedIncidents,
-} from './incidents/dataset.ts';
+import { diagnoseIncident, listHeldOutIncidents, listRecordedIncidents } from './incidents/dataset.ts';
 import { type Degradation, degradations } from './incidents/degradations.ts';
 import { investigateIncident } from './incidents/investigate.ts';
 import { aggregateScores, type Score, scoreIncident, type Totals } from './incidents/score.ts';
@@ -24,19 +12,10 @@ import { type DegradedScore, scoreDegraded, summarizeDegraded } from './incident
 
 const options = new Command('score-diagnosis.ts')
   .option('--verbose', 'list every incident in the development set', false)
-  .addOption(
-    new Option('--write', 'write the precision of each cause to src/core/diagnosis/precision.json').implies({
-      degraded: true,
-    }),
-  )
-  .addOption(new Option('--llm', 'also score the investigation agent with the model in LLM_MODEL').conflicts('write'))
+  .option('--llm', 'also score the investigation agent with the model in LLM_MODEL')
   .option('--no-rules', 'with --llm, hide the rule-based findings to score the model alone')
-  .addOption(
-    new Option('--limit <count>', 'score only this many evenly spaced incidents')
-      .argParser(parseCount)
-      .conflicts('write'),
-  )
-  .addOption(new Option('--match <regex>', 'score only incidents whose name matches').conflicts('write'))
+  .option('--limit <count>', 'score only this many evenly spaced incidents', parseCount)
+  .option('--match <regex>', 'score only incidents whose name matches')
   .addOption(
     new Option(
       '--degraded [names...]',
@@ -46,7 +25,6 @@ const options = new Command('score-diagnosis.ts')
   .parse()
   .opts<{
     verbose: boolean;
-    write?: true;
     llm?: true;
     rules: boolean;
     limit?: number;
@@ -87,7 +65,6 @@ if (options.degraded) {
   for (const degradation of selected) degradedScores.push(...(await runDegradation(degradation)));
   printTotals('All degraded runs', aggregateScores(degradedScores));
 }
-if (options.write) writePrecision();
 if (options.llm) {
   printTotals('Rules alone, both sets', aggregateScores(scores));
   printTotals(`${options.rules ? 'Rules and LLM' : 'LLM alone'}, both sets`, aggregateScores(llmScores));
@@ -168,45 +145,4 @@ function listMistakes(score: Score): string[] {
     ...score.affectedAsCause.map((item) => `affected object reported as the cause: ${item}`),
     ...score.forbidden.map((item) => `forbidden: ${item}`),
   ];
-}
-
-/** Writes the precision of each cause across all incidents, including 001-037. */
-function writePrecision(): void {
-  const measured = new Map<string, { right: number; of: number }>();
-  const count = (cause: string, correct: boolean): void => {
-    const found = measured.get(cause) ?? { right: 0, of: 0 };
-    measured.set(cause, { right: found.right + Number(correct), of: found.of + 1 });
-  };
-  for (const finding of [...scores, ...degradedScores].flatMap((item) => item.reported))
-    count(finding.cause, finding.correct);
-  for (const { cause, right: correct } of scoreFullStateIncidents()) count(cause, correct);
-  const known = new Set(causes.map((item) => item.id));
-  const lines = [...measured]
-    .filter(([cause]) => known.has(cause))
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([cause, { right: correct, of: total }]) => `  "${cause}": { "correct": ${correct}, "total": ${total} }`);
-  writeFileSync(join(import.meta.dirname, '..', 'src/core/diagnosis/precision.json'), `{\n${lines.join(',\n')}\n}\n`);
-}
-
-function scoreFullStateIncidents(): { cause: string; right: boolean }[] {
-  const ExpectedDiagnosis = z.object({
-    findings: z.array(
-      z.object({ object: z.object({ kind: z.string(), namespace: z.string(), name: z.string() }), cause: z.string() }),
-    ),
-    scope: z.record(z.string(), z.unknown()).optional(),
-  });
-  const read = (...path: string[]): unknown => JSON.parse(readFileSync(join(incidentsFolder, ...path), 'utf8'));
-  return readdirSync(incidentsFolder)
-    .filter(
-      (folder) => /^\d{3}-/.test(folder) && readdirSync(join(incidentsFolder, folder)).includes('cluster-state.json'),
-    )
-    .flatMap((folder) => {
-      const { findings, scope = {} } = ExpectedDiagnosis.parse(read(folder, 'answer.json'));
-      const expected = new Set(findings.map(({ object, cause }) => `${cause} ${formatTarget(object)}`));
-      const { diagnosis } = diagnose(ClusterStateRecord.parse(read(folder, 'cluster-state.json')), scope, () => []);
-      return diagnosis.findings.map(({ cause, object }) => ({
-        cause: cause.id,
-        right: expected.has(`${cause.id} ${formatTarget(object)}`),
-      }));
-    });
 }

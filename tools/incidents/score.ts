@@ -6,7 +6,7 @@ import type { RecordedIncident } from './schemas.ts';
 export interface Score {
   name: string;
   causes: { group: string; top1: boolean; top3: boolean; object: string; modes: readonly number[] }[];
-  /** Every reported finding and whether it was correct. Used for calibration and per-analyzer precision. */
+  /** Every reported finding and whether it was correct. Used for calibration. */
   reported: { cause: string; object: string; confidence: number; correct: boolean }[];
   /** Number of findings when none were expected. */
   falsePositives: number;

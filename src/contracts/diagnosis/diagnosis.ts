@@ -26,14 +26,6 @@ export const SuggestedAction = z.strictObject({
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
 nameSchema({ SuggestedAction }, 'A suggested fix, either executable after approval or manual.');
 
-/** Correct findings of a cause on the incidents that the rules were developed on. It overstates real accuracy. */
-export const MeasuredPrecision = z.strictObject({ correct: z.int().min(0), total: z.int().min(1) });
-export type MeasuredPrecision = z.infer<typeof MeasuredPrecision>;
-nameSchema(
-  { MeasuredPrecision },
-  'Correct findings of a cause on the incidents that the rules were developed on. It overstates real accuracy.',
-);
-
 const resolutionLine = z.string().max(400);
 /** An LLM's instructions for fixing a finding manually. They are not verified, and Mendgate never runs the commands. */
 export const Resolution = z.strictObject({
@@ -72,8 +64,6 @@ export const Finding = z.strictObject({
   object: Target,
   cause: z.strictObject({ id: z.string(), title: z.string() }),
   confidence: z.number().min(0).max(1),
-  /** Absent if the cause does not occur in the test corpus. */
-  measured: MeasuredPrecision.optional(),
   /** What exactly is wrong, such as the probe, resource, quota or constraint. The keys depend on the cause. */
   facts: z.record(z.string(), Json).optional(),
   evidence: z.array(FindingEvidence).min(1),

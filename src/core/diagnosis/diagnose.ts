@@ -9,7 +9,6 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import { addOtherFaults } from './other-faults.ts';
 import { identifyPod } from './pod-context.ts';
-import { getMeasuredPrecision } from './precision.ts';
 import type { Scope } from './scope.ts';
 import { withLogStore } from './stored-logs/analyze.ts';
 import { interpretEvidence } from './target-kinds.ts';
@@ -41,7 +40,6 @@ export function diagnose(
   const cluster = createClusterState(record);
   let evidenceCount = 0;
   const findings = ranked.map((analysis, index) => {
-    const measured = record.probes ? undefined : getMeasuredPrecision(analysis.cause.id);
     return {
       rank: index + 1,
       object: analysis.object,
@@ -49,7 +47,6 @@ export function diagnose(
       confidence: calibrate(analysis),
       // The facts of a connector probe are its fixes, which `actions` lists.
       ...(!record.probes && Object.keys(analysis.facts).length > 0 && { facts: analysis.facts }),
-      ...(measured && { measured }),
       evidence: analysis.evidence.map(({ from, message }) => {
         evidenceCount += 1;
         const line = { from, message };
