@@ -3,7 +3,6 @@ import { apiBackendScaledToZero } from './api-backend-scaled-to-zero.ts';
 import { apiMissing } from './api-missing.ts';
 import { deniedByPolicy, podSecurityViolation, podsRejected } from './pods-rejected.ts';
 import { quotaExceeded } from './quota-exceeded.ts';
-import { quotaNearlyFull } from './quota-nearly-full.ts';
 import { quotaObjectCount, storageQuotaExhausted } from './quota-object-count.ts';
 import { quotaTooSmall } from './quota-too-small.ts';
 import { rbacDenied } from './rbac-denied.ts';
@@ -21,7 +20,6 @@ export const admissionCauses: readonly Cause[] = [
   rbacDenied,
   quotaExceeded,
   quotaTooSmall,
-  quotaNearlyFull,
   resourcesRequired,
   outsideLimitRange,
   serviceAccountMissing,

@@ -251,7 +251,7 @@ function findKillByTiming(podContainer: PodContainer, view: WorkloadView): Probe
   const last = status.lastState?.terminated;
   const [timing, seconds] = [getProbeTiming(spec, probe), getRunSeconds(last)];
   if (timing === undefined || seconds === undefined || !matchesProbeFailure(probe, podContainer)) return undefined;
-  // `probeChanged` covers a workload with a working revision to compare with.
+  // `workload.bad-revision` covers a workload with a working revision to compare with.
   if (findLastGoodRevision(view.earlier) || !view.problems.some((problem) => problem.pod === pod)) return undefined;
   const shutdown = last?.exitCode === 137 ? Number(pod.spec.terminationGracePeriodSeconds ?? 30) : 0;
   if (Math.abs(seconds - shutdown - timing.seconds) > (spec[probe]?.periodSeconds ?? 10) + timing.timeout)

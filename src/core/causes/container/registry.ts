@@ -13,7 +13,6 @@ import { memoryLimitExceeded } from './memory-limit-exceeded.ts';
 import { nativeCrash } from './native-crash.ts';
 import { nodeOutOfMemory } from './node-out-of-memory.ts';
 import { portInUse } from './port-in-use.ts';
-import { probeChanged } from './probe-changed.ts';
 import { probeMismatch } from './probe-mismatch.ts';
 import { probeNeverPassed, probeTooAggressive } from './probe-too-aggressive.ts';
 import { probeWrongPort } from './probe-wrong-port.ts';
@@ -52,7 +51,6 @@ export const containerCauses: readonly Cause[] = [
   probeMismatch,
   probeTooAggressive,
   probeNeverPassed,
-  probeChanged,
   healthCheckFailing,
   readinessFlapping,
 ];

@@ -1,4 +1,4 @@
-import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { findCondition } from '../../model/pods/pod-state.ts';
 
 /** A leader-elected control plane component and how to observe its activity. */
@@ -20,7 +20,7 @@ const getScheduledCondition = ({ status }: Pod) => findCondition(status?.conditi
 const usesDefaultScheduler = ({ spec }: Pod): boolean =>
   (spec.schedulerName ?? 'default-scheduler') === 'default-scheduler';
 
-/** The components that are checked for outages and lost leases. */
+/** The components that are checked for outages. */
 export const controlPlaneComponents: readonly ControlPlaneComponent[] = [
   {
     id: 'scheduler.stopped',
@@ -41,10 +41,3 @@ export const controlPlaneComponents: readonly ControlPlaneComponent[] = [
     isWaiting: () => false,
   },
 ];
-
-/** Whether an object is a static pod in kube-system whose name matches the pattern. */
-export const isControlPlanePod = ({ kind, metadata }: KubeObject, name: RegExp): boolean =>
-  kind === 'Pod' &&
-  metadata.namespace === 'kube-system' &&
-  (metadata.ownerReferences ?? []).some((owner) => owner.kind === 'Node') &&
-  name.test(metadata.name);

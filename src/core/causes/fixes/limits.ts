@@ -38,7 +38,7 @@ function getPeakDemand({ view, rejection }: RejectedWorkload, resource: string):
 }
 
 /** Raises each limit of a quota to its usage plus the demand, if that is higher. */
-export function raiseToFit(
+function raiseToFit(
   quota: EditableQuota,
   getDemand: (resource: string) => number,
   reason: string,
@@ -54,10 +54,7 @@ export function raiseToFit(
 }
 
 /** Returns the most quota that one pod of any workload in the namespace uses. */
-export function getLargestPodUsage(
-  { analysis, cluster }: Pick<FixContext, 'analysis' | 'cluster'>,
-  resource: string,
-): number {
+function getLargestPodUsage({ analysis, cluster }: Pick<FixContext, 'analysis' | 'cluster'>, resource: string): number {
   const workloads = listWorkloadSummaries(cluster, analysis.object.namespace).filter(({ hasReplicas }) => hasReplicas);
   return Math.max(0, ...workloads.map(({ template }) => quantityToNumber(getQuotaUsagePerPod(template, resource))));
 }
@@ -65,7 +62,7 @@ export function getLargestPodUsage(
 /**
  * Raises a quota until the pods that it rejects fit.
  *
- * @param needsSurge - Also leaves room for a rollout. Otherwise the quota would next be reported as nearly full.
+ * @param needsSurge - Also leaves room for a rollout. Otherwise the quota would block the next one.
  */
 export function admitRejectedPods(context: FixContext, name: string, needsSurge: boolean): FixValues | undefined {
   const { analysis, cluster } = context;

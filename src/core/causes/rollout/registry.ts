@@ -1,9 +1,7 @@
 import type { Cause } from '../cause.ts';
-import { rolloutAllUnavailable } from './all-unavailable.ts';
 import { badRevision } from './bad-revision.ts';
 import { blockedByOldPod } from './blocked-by-old-pod.ts';
 import { matchesNoNode } from './matches-no-node.ts';
-import { misscheduled } from './misscheduled.ts';
 import { notReconciled } from './not-reconciled.ts';
 import { rolloutPaused } from './paused.ts';
 import { rolloutStuck } from './stuck.ts';
@@ -11,9 +9,7 @@ import { unknownCause } from './unknown-cause.ts';
 
 /** Causes for revisions, rollouts and workload controllers. */
 export const rolloutCauses: readonly Cause[] = [
-  misscheduled,
   matchesNoNode,
-  rolloutAllUnavailable,
   rolloutStuck,
   badRevision,
   blockedByOldPod,

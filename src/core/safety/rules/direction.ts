@@ -43,7 +43,7 @@ const needs: { causes: string[]; symptom: string; field: RegExp; needsLess?: tru
     field: /\.(?:active|starting)DeadlineSeconds$/,
   },
   {
-    causes: ['workload.quota-exceeded', 'quota.too-small', 'quota.nearly-full'],
+    causes: ['workload.quota-exceeded', 'quota.too-small'],
     symptom: 'has no room left',
     field: /^spec\.hard\./,
   },

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { RuleSettings, type UserRule } from '../../../../src/contracts/diagnosis/user-rules.ts';
@@ -9,7 +10,7 @@ import { revalidateRule } from '../../../../src/core/diagnosis/user-rules.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { app, configMap } from '../../../support/builders/network.ts';
 import { node } from '../../../support/builders/nodes.ts';
-import { ago, collectedAt, event } from '../../../support/builders/objects.ts';
+import { ago, collectedAt, event, pod, running } from '../../../support/builders/objects.ts';
 
 const rule = (fields: Partial<UserRule>): UserRule => ({ id: 'mine', title: 'Mine', advice: 'Thaw it.', ...fields });
 const frozen = rule({ log: 'ledger \\S+ is frozen', runbook: 'thaw' });
@@ -195,4 +196,24 @@ test('a precondition holds until the rule or the evidence changes, and after a f
   });
   expect(check([frozen], '2020-01-01T00:00:00.000Z')).toEqual({ is: 'valid' });
   expect(check([frozen], collectedAt)).toMatchObject({ is: 'gone' });
+});
+
+describe('the example rules for a control plane', () => {
+  const file = new URL('../../../../examples/control-plane/rules.json', import.meta.url);
+  const { rules } = RuleSettings.parse(JSON.parse(readFileSync(file, 'utf8')));
+  const staticPod = pod('etcd-node-1', {
+    namespace: 'kube-system',
+    owner: { kind: 'Node', name: 'node-1', controller: true },
+    ready: true,
+    statuses: [running('app')],
+  });
+
+  test('can be saved', () => {
+    expect(() => assertValidRules({ rules })).not.toThrow();
+  });
+
+  test.each(rules)('$id reports a ready static pod', async ({ id, examples }) => {
+    const { causes } = await run([node('node-1'), staticPod], rules, () => String(examples[0]));
+    expect(causes.filter((cause) => cause.startsWith('rule.'))).toEqual([`rule.${id} etcd-node-1`]);
+  });
 });

@@ -1,5 +1,5 @@
 import { object } from '../../../../support/builders/network.ts';
-import { serviceFixture, workloadFixtures } from '../../diagnosis/scenarios/fixtures.ts';
+import { workloadFixtures } from '../../diagnosis/scenarios/fixtures.ts';
 import { cart, crashing, forbidden, rollBack, unscheduled, withPvc } from './cart.ts';
 import { type Example, fromNamespace } from './example.ts';
 
@@ -90,16 +90,6 @@ export const admissionExamples: Example[] = [
     action: 'limit-range.set-bounds',
     params: { max: { memory: '256Mi' } },
     target: 'LimitRange bounds',
-  },
-  {
-    cause: 'quota.nearly-full',
-    evidence: [
-      ...workloadFixtures('shop/cart', { nodes: ['node-1', 'node-2'] }),
-      serviceFixture('shop/cart', 80),
-      quota('pods', '2', '2'),
-    ],
-    action: 'quota.set-limits',
-    params: { hard: { pods: '3' } },
   },
   {
     cause: 'quota.too-small',

@@ -294,13 +294,6 @@ export const containerExamples: Example[] = [
     ...rollBack,
   },
   {
-    cause: 'pod.probe-changed',
-    evidence: cart(unready(''), {
-      change: { container: { readinessProbe: { exec: { command: ['test', '-f', '/run/ready'] } } } },
-    }),
-    ...rollBack,
-  },
-  {
     cause: 'pod.local-storage-exceeded',
     evidence: cart(
       {

@@ -1,10 +1,9 @@
 import { object } from '../../../../support/builders/network.ts';
-import { condition } from '../../../../support/builders/nodes.ts';
-import { ago, event, owner, pod, replicaSetName, running, template } from '../../../../support/builders/objects.ts';
+import { ago, event, owner, pod, replicaSetName, template } from '../../../../support/builders/objects.ts';
 import { daemonSetWithoutNodes } from '../../../../support/builders/platform.ts';
 import { workerNode } from '../../../../support/builders/scheduling.ts';
 import { type Fixture, isObject, type UnknownRecord, workloadFixtures } from '../../diagnosis/scenarios/fixtures.ts';
-import { cart, newImage, rollBack, unready } from './cart.ts';
+import { cart, rollBack } from './cart.ts';
 import type { Example } from './example.ts';
 
 /** Merges overrides into the sections, such as `spec`, of the objects of a kind. */
@@ -28,7 +27,6 @@ const eventsOfDeletedPods = (reason: string, message: string) =>
   ['c2v6h', 'd9s4j'].map((suffix) =>
     event(pod(`${replicaSetName('cart', 2)}-${suffix}`), reason, message, { count: 1 }),
   );
-const gate = 'target-health.elbv2.k8s.aws/cart';
 const agent = (pool: string) => template('agent', undefined, { nodeSelector: { pool } });
 const agentRevision = (revision: number, pool: string) =>
   object('ControllerRevision', `agent-${revision}`, {
@@ -57,51 +55,11 @@ export const workloadExamples: Example[] = [
     params: { nodeSelector: { pool: 'general' } },
   },
   {
-    cause: 'daemonset.misscheduled',
-    evidence: [
-      workerNode('node-1', { taints: [{ key: 'team', value: 'data', effect: 'NoSchedule' }] }),
-      ...patch(workloadFixtures('shop/agent', { kind: 'DaemonSet', nodes: ['node-1', 'node-2'] }), 'DaemonSet', {
-        status: { numberMisscheduled: 1, desiredNumberScheduled: 1, currentNumberScheduled: 1, numberReady: 1 },
-      }),
-    ],
-  },
-  {
     cause: 'workload.not-reconciled',
     evidence: patch(workloadFixtures('shop/cart'), 'Deployment', {
       metadata: { generation: 3 },
       spec: { replicas: 3 },
     }),
-  },
-  {
-    cause: 'pod.readiness-gate-unmet',
-    evidence: cart(
-      {
-        status: {
-          containerStatuses: [running('app')],
-          conditions: [
-            condition('ContainersReady', 'True', '', '', 1180),
-            condition(
-              'Ready',
-              'False',
-              'ReadinessGatesNotReady',
-              `corresponding condition of pod readiness gate "${gate}" does not exist.`,
-              1190,
-            ),
-          ],
-        },
-      },
-      { change: { spec: { readinessGates: [{ conditionType: gate }] } } },
-    ),
-    ...rollBack,
-  },
-  {
-    cause: 'rollout.all-unavailable',
-    evidence: patch(
-      cart(unready('HTTP probe failed with statuscode: 503'), { change: newImage, isOldPodGone: true }),
-      'Deployment',
-      { spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '100%', maxSurge: 0 } } } },
-    ),
-    ...rollBack,
   },
   {
     cause: 'pod.pre-stop-hook-failed',

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { analyzeCluster } from '../../../../../src/core/diagnosis/analyze-cluster.ts';
-import { ago, clusterRecord, pod, template } from '../../../../support/builders/objects.ts';
+import { ago, clusterRecord, template } from '../../../../support/builders/objects.ts';
 
 type Fields = Record<string, unknown>;
 const diagnose = (objects: KubeObject[]) =>
@@ -14,11 +14,11 @@ const daemonSet = (spec: Fields, status: Fields, generation = 2): KubeObject => 
   spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent', undefined, spec) },
   status: { observedGeneration: generation, desiredNumberScheduled: 1, ...status },
 });
-const node = (labels: Record<string, string>, taints: Fields[] = []): KubeObject => ({
+const node = (labels: Record<string, string>): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Node',
   metadata: { name: 'node-1', labels },
-  spec: { taints },
+  spec: {},
   status: { conditions: [{ type: 'Ready', status: 'True' }] },
 });
 const revision = (number: number, nodeSelector: Fields, age: number): KubeObject => ({
@@ -61,43 +61,6 @@ describe('a DaemonSet without nodes', () => {
         revision(1, { disk: 'tpu' }, 800_000),
         revision(2, { disk: 'gpu' }, 900),
       ],
-      [],
-    ],
-  ];
-  test.each(cases)('%s', (_, objects, expected) => {
-    expect(diagnose(objects)).toEqual(expected);
-  });
-});
-
-describe('a misscheduled DaemonSet', () => {
-  const agentPod = pod('agent-x', {
-    ready: true,
-    metadata: { ownerReferences: [{ kind: 'DaemonSet', name: 'agent', controller: true }] },
-  });
-  const taint = (key: string) => [{ key, effect: 'NoSchedule' }];
-  const cases: [string, KubeObject[], string[]][] = [
-    [
-      'detects: a taint added after scheduling',
-      [daemonSet({}, { numberMisscheduled: 1 }), agentPod, node({}, taint('team'))],
-      ['daemonset.misscheduled'],
-    ],
-    [
-      'ignores: a tolerated taint',
-      [
-        daemonSet({ tolerations: [{ key: 'team', operator: 'Exists' }] }, { numberMisscheduled: 1 }),
-        agentPod,
-        node({}, taint('team')),
-      ],
-      [],
-    ],
-    [
-      'ignores: a control plane taint',
-      [daemonSet({}, { numberMisscheduled: 1 }), agentPod, node({}, taint('node-role.kubernetes.io/control-plane'))],
-      [],
-    ],
-    [
-      'ignores: no misscheduled pods',
-      [daemonSet({}, { numberMisscheduled: 0 }), agentPod, node({}, taint('team'))],
       [],
     ],
   ];

@@ -69,7 +69,7 @@ const cases: [string, KubeObject[], string[]][] = [
   [
     'detects: a hung init container with no old pods left',
     [...cart(0, [down, progressing], replaceAll), inInit],
-    ['rollout.all-unavailable'],
+    ['pod.init-container-stuck'],
   ],
   ['detects: the new revision fails', [...cart(2, [up, deadlineExceeded]), crash, old], ['workload.bad-revision']],
   ['detects: old pods remain long after the new pods are ready', stalled(5000), ['rollout.stuck']],
@@ -79,11 +79,6 @@ const cases: [string, KubeObject[], string[]][] = [
     'ignores: a successful rollout with maxUnavailable 100%',
     [...cart(0, [up, progressing], replaceAll), pod('cart-b', { set: replicaSetName('cart', 2), ready: true })],
     [],
-  ],
-  [
-    'edge case: down for a minute is not yet blamed on the strategy',
-    [...cart(0, [{ ...down, lastTransitionTime: ago(60) }, progressing], replaceAll), inInit],
-    ['pod.init-container-stuck'],
   ],
 ];
 test.each(cases)('%s', (_, objects, expected) => {

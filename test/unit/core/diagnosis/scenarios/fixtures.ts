@@ -141,22 +141,6 @@ export function policy(qualifiedName: string, spec: UnknownRecord, age = 86_400 
   return object('NetworkPolicy', name, { metadata: { creationTimestamp: ago(age) }, spec }, namespace);
 }
 
-/** A static control plane pod and its logs. */
-export function controlPlanePod(
-  name: string,
-  options: { logs?: string; previousLogs?: string; status?: UnknownRecord } = {},
-): Fixture[] {
-  const staticPod = pod(`${name}-node-1`, {
-    namespace: 'kube-system',
-    owner: { kind: 'Node', name: 'node-1', uid: 'node-1-uid', controller: true },
-    ready: true,
-    readySince: 800_000,
-    statuses: [running('app', options.status)],
-    metadata: { creationTimestamp: ago(900_000) },
-  });
-  return [staticPod, log(staticPod, options.logs ?? '', false), log(staticPod, options.previousLogs ?? '', true)];
-}
-
 /** A healthy CoreDNS Deployment and its Service. */
 export const coreDnsFixtures = (): Fixture[] => [
   ...workloadFixtures('kube-system/coredns', { nodes: ['node-1', 'node-2'], labels: { 'k8s-app': 'kube-dns' } }),

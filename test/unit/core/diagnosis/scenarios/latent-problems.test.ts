@@ -13,11 +13,6 @@ import {
   workloadFixtures,
 } from './fixtures.ts';
 
-const quota = (used: string): Fixture =>
-  object('ResourceQuota', 'team', {
-    spec: { hard: { 'requests.cpu': '4' } },
-    status: { hard: { 'requests.cpu': '4' }, used: { 'requests.cpu': used } },
-  });
 /** A workload whose pods were OOMKilled `restartCount` times, most recently `since` seconds ago. */
 const killed = (restartCount: number, since: number): Fixture[] =>
   workloadFixtures('shop/web', { nodes: ['node-1', 'node-2'] }).map((fixture) => {
@@ -34,16 +29,6 @@ const denied = (count: number) =>
 const hung = (count: number) =>
   event(node('node-2'), 'TaskHung', 'task java:4121 blocked for more than 120 s', { count });
 const watch = (error: string) => `E0303 reflector.go:147] failed to list *v1beta1.PodDisruptionBudget: ${error}`;
-const agents = workloadFixtures('ops/agent', {
-  kind: 'DaemonSet',
-  nodes: ['node-1', 'node-2'],
-  spec: { nodeSelector: { logs: 'yes' } },
-});
-const misscheduled = agents.map((fixture) =>
-  isObject(fixture) && fixture.kind === 'DaemonSet'
-    ? { ...fixture, status: { ...(fixture.status as UnknownRecord), numberMisscheduled: 1, desiredNumberScheduled: 1 } }
-    : fixture,
-);
 
 /** A Deployment that has had one of three pods for `since` seconds, with no failure event. */
 const underReplicated = (since: number): Fixture[] =>
@@ -151,14 +136,6 @@ describeScenarios('problems while all pods are ready', {
     expected: [],
     fixtures: [...coreDnsFixtures(), ...workloadFixtures('shop/web'), ...reboots(1)],
   },
-  'remaining quota is too small for the next rollout': {
-    expected: ['ResourceQuota/team quota.nearly-full'],
-    fixtures: [...coreDnsFixtures(), ...workloadFixtures('shop/web'), quota('3970m')],
-  },
-  'healthy: remaining quota fits the next rollout': {
-    expected: [],
-    fixtures: [...coreDnsFixtures(), ...workloadFixtures('shop/web'), quota('3900m')],
-  },
   'OOMKilled every few hours': {
     expected: ['Deployment/web workload.memory-leak'],
     fixtures: [...coreDnsFixtures(), ...killed(9, 5400)],
@@ -202,10 +179,6 @@ describeScenarios('problems while all pods are ready', {
         ),
       }),
     ],
-  },
-  'a DaemonSet pod runs on a node that no longer matches': {
-    expected: ['DaemonSet/agent daemonset.misscheduled'],
-    fixtures: [...coreDnsFixtures(), ...misscheduled, node('node-1', [], { labels: { logs: 'yes' } }), node('node-2')],
   },
 });
 

@@ -14,7 +14,6 @@ import { job } from '../../../../support/builders/platform.ts';
 import { persistentVolumeClaim, storageClass } from '../../../../support/builders/storage.ts';
 import { describeScenarios } from './describe-scenarios.ts';
 import {
-  controlPlanePod,
   coreDnsFixtures,
   type Fixture,
   repeatEveryMinute,
@@ -24,8 +23,6 @@ import {
 } from './fixtures.ts';
 
 const api = serviceFixture('default/kubernetes', 443, 6443, { selector: undefined });
-const expired = (serial: number): string =>
-  `E0303 authentication.go:73] "Unable to authenticate the request" err="[x509: certificate has expired or is not yet valid: current time is after 2026-03-01, verifying certificate SN=${serial}, SKID=, AKID=A0:E6 failed]"`;
 
 /** Events of two pods that were deleted while the network plugin restarted. */
 const sandboxTeardownEvents = ['aaaaa', 'bbbbb'].map((suffix) =>
@@ -131,17 +128,6 @@ describeScenarios('managed clusters and common add-ons', {
       }),
     ],
   },
-  'healthy: one client uses an expired kubeconfig': {
-    expected: [],
-    fixtures: [...coreDnsFixtures(), ...controlPlanePod('kube-apiserver', { logs: repeatEveryMinute(expired(57)) })],
-  },
-  'several component certificates have expired': {
-    expected: ['Pod/kube-apiserver-node-1 control-plane.certificate-expired'],
-    fixtures: [
-      ...coreDnsFixtures(),
-      ...controlPlanePod('kube-apiserver', { logs: repeatEveryMinute(expired(57)) + repeatEveryMinute(expired(58)) }),
-    ],
-  },
   'healthy: the network plugin restarted during pod deletion': {
     expected: [],
     fixtures: [...coreDnsFixtures(), ...workloadFixtures('shop/cart'), ...sandboxTeardownEvents],
@@ -151,7 +137,7 @@ describeScenarios('managed clusters and common add-ons', {
     fixtures: [...coreDnsFixtures(), ...registering(150)],
   },
   'load balancer registration never completes': {
-    expected: ['Deployment/cart pod.readiness-gate-unmet'],
+    expected: ['Deployment/cart workload.cause-unknown'],
     fixtures: [...coreDnsFixtures(), ...registering(900)],
   },
   'healthy: a later Job with a timestamp suffix succeeded': {
