@@ -19,7 +19,7 @@ import { createClusterState } from '../../../../src/core/model/cluster-state/clu
 import { toTarget } from '../../../../src/core/model/finding.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestRemediations, toPlanningFields } from '../../../../src/core/planning/suggestions.ts';
-import { analyzeRecord, selectFindings } from '../../../../src/core/targets/findings.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';

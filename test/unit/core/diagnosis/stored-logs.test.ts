@@ -8,7 +8,7 @@ import { addAlertingPodLogs } from '../../../../src/core/diagnosis/stored-logs/r
 import { listAlertingPods } from '../../../../src/core/diagnosis/stored-logs/requests.ts';
 import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
 import type { EvidenceClient, LogSearch } from '../../../../src/core/ports.ts';
-import { analyzeRecord, selectFindings } from '../../../../src/core/targets/findings.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { object } from '../../../support/builders/network.ts';
 import {

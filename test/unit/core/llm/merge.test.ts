@@ -1,3 +1,4 @@
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
@@ -9,7 +10,7 @@ import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { applyInvestigation, needsInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
 import { selectRuleFindings } from '../../../../src/core/planning/finding-parts.ts';
 import { isRecordOf, selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';
-import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
+import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import { buildFinding, unknownError } from '../../../support/llm/agent-script.ts';
 
 const folder = join(import.meta.dirname, '../../../../layers/default-config');
@@ -25,9 +26,7 @@ const clusterState = await collectClusterState({
   settings,
 });
 demo.close();
-const { diagnosis: found } = diagnose(clusterState, scope, (analysis) =>
-  suggestRemediations(analysis, guardrails, clusterState),
-);
+const found = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
 const symptom = found.findings[0] ?? expect.unreachable();
 const rule = { ...symptom, cause: { id: 'pod.variable-missing', title: 'A variable is missing' }, confidence: 0.9 };
 const diagnosis = { ...found, findings: [rule] };

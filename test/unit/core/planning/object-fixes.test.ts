@@ -10,7 +10,7 @@ import { canRollBack } from '../../../../src/core/actions/patch.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { validateRollback } from '../../../../src/core/planning/dry-run.ts';
 import { checkGuardrails } from '../../../../src/core/planning/guardrails.ts';
-import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
+import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import { evaluatePolicy } from '../../../../src/core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../../../src/core/policy/facts.ts';
 import { incidentsFolder, listRecordedIncidents } from '../../../../tools/incidents/dataset.ts';
@@ -92,7 +92,7 @@ test('a policy is not opened for a healthy client that has the same name in anot
     }),
   ]);
   const guardrails = Guardrails.parse(readDefault('guardrails'));
-  const { findings } = diagnose(record, {}, (analysis) => suggestRemediations(analysis, guardrails, record)).diagnosis;
+  const { findings } = suggestFixes(diagnose(record, {}), record, guardrails);
   expect(findings[0]?.actions[0]).toMatchObject({
     params: { allow: [{ peer: { namespace: 'shop' } }] },
     reason: expect.stringContaining('stay blocked: web'),

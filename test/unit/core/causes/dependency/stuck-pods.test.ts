@@ -4,7 +4,6 @@ import type { Proposal } from '../../../../../src/contracts/remediation/remediat
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { checkPrecondition, createCheckContext } from '../../../../../src/core/execution/verification/registry.ts';
 import type { CheckContext } from '../../../../../src/core/execution/verification/verifier.ts';
-import { analyzeRecord, selectFindings } from '../../../../../src/core/targets/findings.ts';
 import { loadConfig } from '../../../../../src/runtime/local/offline-diagnosis.ts';
 import { type Repeated, timedLog } from '../../../../support/builders/logs.ts';
 import { ago, collectedAt, event, running } from '../../../../support/builders/objects.ts';
