@@ -5,6 +5,7 @@ import type { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-s
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../src/core/diagnosis/result.ts';
 import { type IncidentReplay, loadIncident } from './replay.ts';
 import type { ExpectedFinding } from './schemas.ts';
 
@@ -38,7 +39,7 @@ export function collectIncident({ incident, cluster }: IncidentReplay): Promise<
 
 /** Diagnoses a loaded incident. */
 export const diagnoseReplay = async (replay: IncidentReplay): Promise<Diagnosis> =>
-  diagnose(await collectIncident(replay), {});
+  toDiagnosis(diagnose(await collectIncident(replay), {}));
 
 /** Loads and diagnoses an incident by directory name. */
 export async function diagnoseIncident(

@@ -4,6 +4,7 @@ import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../src/core/diagnosis/result.ts';
 import type { Cluster } from '../../src/core/ports.ts';
 import { belongsToInstance } from './recorder/dump.ts';
 import type { RecordingEnvironment } from './recorder/environment.ts';
@@ -67,7 +68,7 @@ export async function diagnoseInstance(
     },
   };
   const record = await collectClusterState({ cluster, source: 'live', at: toInstant(at), scope: {}, settings });
-  return diagnose(record, {});
+  return toDiagnosis(diagnose(record, {}));
 }
 
 /** Whether an event dates from installation. The simulated cluster is days old, so it would have expired. */

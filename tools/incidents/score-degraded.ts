@@ -1,6 +1,7 @@
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { type KubeObject, Pod } from '../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../src/core/diagnosis/result.ts';
 import { collectIncident, incidentsFolder } from './dataset.ts';
 import { type Degradation, degradations } from './degradations.ts';
 import { createReplay, type Recording, readRecording } from './replay.ts';
@@ -26,7 +27,7 @@ export interface DegradedScore extends Score {
 export async function scoreDegraded(complete: Score, degradation: Degradation): Promise<DegradedScore> {
   const recording = degradations[degradation](readRecording(incidentsFolder, complete.name));
   const record = await collectIncident(createReplay(recording));
-  const diagnosis = diagnose(record, {});
+  const diagnosis = toDiagnosis(diagnose(record, {}));
   const score = scoreIncident(complete.name, recording, diagnosis);
   const isTooEarly = listUnreportedPods(recording, diagnosis, []).length > 0;
   const starting = (diagnosis.starting ?? []).map(({ message }) => message);

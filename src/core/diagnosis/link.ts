@@ -24,7 +24,11 @@ export function linkToAlerts(
 ): readonly Hypothesis[] {
   const hasCause = (list: readonly Hypothesis[]) =>
     list.some((item) => !isSymptom(item.analysis) && !item.isLastResort && isLinked(item, subjects));
-  const addLinks = (list: readonly Hypothesis[], via: 'path' | 'infrastructure', reaches: (item: Hypothesis) => boolean) =>
+  const addLinks = (
+    list: readonly Hypothesis[],
+    via: 'path' | 'infrastructure',
+    reaches: (item: Hypothesis) => boolean,
+  ) =>
     list.map((item) =>
       // A cause that is inferred from the lack of another is too weak to explain a failure elsewhere.
       !isLinked(item, subjects) && !getCause(item.analysis.cause.id)?.yieldsToOtherCauses && reaches(item)

@@ -1,26 +1,26 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import { formatAwsRef, leadsToCluster } from '../../contracts/aws/resources.ts';
-import { hasCluster } from '../../contracts/diagnosis/cluster-state.ts';
-import { findServerErrors, formatServerErrors } from '../model/aws/server-errors.ts';
-import { findAwsView, listReached } from '../model/aws/view.ts';
-import { listEntries, listLinksTo } from './aws/links.ts';
-import { listDifferences } from './changes/differences.ts';
-import { isWorkloadKind } from '../model/workloads/kinds.ts';
-import type { Target } from '../../contracts/remediation/plan.ts';
-import { isGroupFailing } from './aws/target-groups.ts';
-import { describeAlarms } from './sources/aws.ts';
-import type { Survey } from './survey.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { hasCluster } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
 import { generatedNameOwners, isGeneratedFor } from '../alerts/load-balancers.ts';
 import { inferWorkloadName } from '../alerts/workload-names.ts';
+import { findServerErrors, formatServerErrors } from '../model/aws/server-errors.ts';
+import { findAwsView, listReached } from '../model/aws/view.ts';
 import { asRecord, parseServices } from '../model/cluster-state/parse.ts';
 import { toObjectKey, toTargetKey } from '../model/format.ts';
 import { getRouteBackends } from '../model/network/routes.ts';
 import { listBackendWorkloads } from '../model/network/services.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { matchesLabelSelector } from '../model/workloads/label-selector.ts';
 import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
+import { listEntries, listLinksTo } from './aws/links.ts';
+import { isGroupFailing } from './aws/target-groups.ts';
+import { listDifferences } from './changes/differences.ts';
+import { describeAlarms } from './sources/aws.ts';
+import type { Survey } from './survey.ts';
 
 type Explanation = Pick<AnalysisResult, 'object' | 'evidence'> & Pick<Finding, 'affected'>;
 type Objects = Pick<Survey, 'cluster' | 'namespace' | 'workloads'>;
@@ -48,7 +48,8 @@ export function locateSubject(survey: Survey, resource: Resource): Subject {
       isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ name }) => name === resource.name),
       ...(!probes.services.some(({ name }) => name === resource.name) && { notExamined: 'it is not in the manifest' }),
     };
-  if (isAwsResource(resource)) return aws ? locateInAws(survey, aws, resource) : locateOutside('the Kubernetes cluster');
+  if (isAwsResource(resource))
+    return aws ? locateInAws(survey, aws, resource) : locateOutside('the Kubernetes cluster');
   if (resource.kind !== 'Namespace') return locateInCluster(survey, resource);
   // The API server lists nothing in a namespace that does not exist, which would look healthy.
   const isEmpty = !survey.workloads.some(({ metadata }) => metadata.namespace === resource.name);

@@ -14,13 +14,13 @@ import { findWorkload, getRevisions, getTemplatePath } from '../actions/workload
 import { deriveActionCalls, type FindingContext } from '../causes/derive.ts';
 import { getCause } from '../causes/registry.ts';
 import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';
-import { addOtherFaults } from './other-faults.ts';
 import { getClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { findLastGoodRevision } from '../model/workloads/revisions.ts';
 import { checkSafety } from '../safety/check-safety.ts';
 import { buildPlan, toStep } from './build-plan.ts';
 import { appendManualCommand } from './manual-commands.ts';
+import { addOtherFaults } from './other-faults.ts';
 
 /** Adds to each finding its actions, and the faults that would remain after its fix. */
 export function suggestFixes(

@@ -6,8 +6,8 @@ import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';
 import { loadSharedState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
-import { type AnalyzedFinding, type DiagnosisResult, toDiagnosis } from '../diagnosis/result.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
+import { type AnalyzedFinding, type DiagnosisResult, toDiagnosis } from '../diagnosis/result.ts';
 import { buildChangeReportWrites } from '../incidents/changes.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
@@ -79,7 +79,12 @@ async function prepareDiagnosis(
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
   const result = await reviseDiagnosis({ store, settings }, located, suggested, now);
   const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
-  const next = applyDiagnosis({ ...located, notExamined: evidence.notExamined, unrelated: result.unrelated }, toDiagnosis(result), isFiring, now);
+  const next = applyDiagnosis(
+    { ...located, notExamined: evidence.notExamined, unrelated: result.unrelated },
+    toDiagnosis(result),
+    isFiring,
+    now,
+  );
   const { correlationWindowSeconds } = (await settings.read(tenant, 'workflow')).value;
   const { owner = null, writes } = await findRootCauseOwner(store, next, alerts, now, correlationWindowSeconds);
   const { health, diagnosis } = next;
@@ -111,12 +116,7 @@ const truncate = (result: DiagnosisResult): DiagnosisResult => ({
   evidenceGaps: result.evidenceGaps.slice(0, maxGaps),
 });
 
-function applyDiagnosis(
-  incident: Incident,
-  diagnosis: Diagnosis,
-  isFiring: boolean,
-  now: string,
-) {
+function applyDiagnosis(incident: Incident, diagnosis: Diagnosis, isFiring: boolean, now: string) {
   const health: HealthStatus = diagnosis.findings.length > 0 ? 'unhealthy' : diagnosis.healthy ? 'healthy' : 'unknown';
   // A gap with observations is about a resource that was examined.
   const [gap] = diagnosis.evidenceGaps;

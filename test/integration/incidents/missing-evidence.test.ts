@@ -5,6 +5,7 @@ import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import {
   collectOfflineState,
   diagnoseOffline,
@@ -98,7 +99,7 @@ describe('incomplete snapshots', () => {
     };
     const diagnosis = diagnoseAll(record);
     expect(diagnosis).toMatchObject({ healthy: false, findings: [], starting: [{ unavailable: true }] });
-    expect(formatDiagnosis(diagnosis, { at: record.at, width: 200, verbose: false })).toMatch(
+    expect(formatDiagnosis(toDiagnosis(diagnosis), { at: record.at, width: 200, verbose: false })).toMatch(
       /^Too early to tell.*\n\nStill starting: Deployment library\/loans .*2 min.*await-members/,
     );
   });

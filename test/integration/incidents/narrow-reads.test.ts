@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { Resource } from '../../../src/contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
-import { isWorkloadKind } from '../../../src/core/model/workloads/kinds.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
+import { isWorkloadKind } from '../../../src/core/model/workloads/kinds.ts';
 import { collectionSettings, incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../tools/incidents/replay.ts';
 import { revalidateBothWays } from '../../support/builders/revalidation.ts';
@@ -13,25 +13,23 @@ import { revalidateBothWays } from '../../support/builders/revalidation.ts';
 async function replay(name: string) {
   const { cluster, incident } = loadIncident(incidentsFolder, name);
   const options = { cluster, source: name, at: incident.evidence.at, settings: collectionSettings };
-  const namespace = analyzeRecord(await collectClusterState({ ...options, scope: {} })).analyses[0]?.object.namespace;
-  const collect = (alerting?: Resource[]) =>
-    collectClusterState({ ...options, scope: namespace === undefined ? {} : { namespace }, alerting });
-  return { cluster, collect, state: analyzeRecord(await collect()) };
+  const namespace = diagnose(await collectClusterState({ ...options, scope: {} }), {}).findings[0]?.object.namespace;
+  const scope = namespace === undefined ? {} : { namespace };
+  const collect = (alerting?: Resource[]) => collectClusterState({ ...options, scope, alerting });
+  const record = await collect();
+  return { cluster, collect, record, findings: diagnose(record, scope).findings };
 }
 
 const explain = (record: ClusterStateRecord, resource: Resource) =>
-  selectFindings(analyzeRecord(record), [resource], () => []).diagnosis.findings.map(
-    ({ cause, object }) => `${cause.id} ${object.name}`,
-  );
+  diagnose(record, { alerts: [{ resource }] }).findings.map(({ cause, object }) => `${cause.id} ${object.name}`);
 
 test.for(listRecordedIncidents())('%s has the same findings if only the needed evidence is read', async (name) => {
-  const { cluster, collect, state } = await replay(name);
-  for (const [index, analysis] of state.analyses.entries()) {
-    const { affected = [] } = state.diagnosis.findings[index] ?? {};
-    const { onDemand, collected } = await revalidateBothWays(analysis, { cluster, at: state.record.at });
+  const { cluster, collect, record, findings } = await replay(name);
+  for (const { analysis, affected } of findings) {
+    const { onDemand, collected } = await revalidateBothWays(analysis, { cluster, at: record.at });
     expect(onDemand, analysis.cause.id).toEqual(collected);
 
     const alerting = affected.findLast(({ kind }) => isWorkloadKind(kind)) ?? analysis.object;
-    expect(explain(await collect([alerting]), alerting)).toEqual(explain(state.record, alerting));
+    expect(explain(await collect([alerting]), alerting)).toEqual(explain(record, alerting));
   }
 });

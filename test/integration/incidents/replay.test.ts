@@ -78,7 +78,7 @@ describe.each(folders)('%s', (folder) => {
 
   test('produces identical output regardless of object order', () => {
     const reordered = diagnose(reversed(record), scope);
-    expect(JSON.stringify(reordered.diagnosis)).toBe(JSON.stringify(diagnosis));
+    expect(JSON.stringify(reordered)).toBe(JSON.stringify(diagnosis));
   });
 
   test('reports evidence gaps and no findings when nothing can be read', () => {

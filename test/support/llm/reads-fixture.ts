@@ -1,6 +1,6 @@
-import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import { type Background, collectInitialObservations } from '../../../src/core/llm/investigation/context.ts';
 import { type Ownership, resolveReadScope } from '../../../src/core/llm/investigation/reads/scope.ts';
 import { createReadTools, type ToolContext } from '../../../src/core/llm/investigation/tools.ts';

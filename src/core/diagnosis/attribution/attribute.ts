@@ -9,12 +9,12 @@ import { type Evidence, toTarget } from '../../model/finding.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import type { Hypothesis } from '../hypothesis.ts';
 import { breakCycles, findConsequences } from './consequences.ts';
 import { collectObservations } from './observations.ts';
-import type { Hypothesis } from '../hypothesis.ts';
-import { createUrgencyRating, isUnhealthy } from './urgency.ts';
 import { reportOtherContainers } from './other-containers.ts';
 import { findRootCauses } from './root-causes.ts';
+import { createUrgencyRating, isUnhealthy } from './urgency.ts';
 
 /** Adds the revision that introduced the problem to a specific cause, and the rollback target if one applies. */
 function withRevision(analysis: AnalysisResult, revision: AnalysisResult): AnalysisResult {

@@ -9,12 +9,12 @@ import { findTarget } from '../../actions/edit.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
 import { deletedPodFact, listDerivableActions } from '../../causes/derive.ts';
 import { getCause, isSymptom } from '../../causes/registry.ts';
+import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
 import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { addEvidence, type Hypothesis, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
@@ -177,7 +177,9 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     since: firing
       .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
       .sort()[0],
-    knownCause: linked.flatMap(({ analysis, isLastResort }) => (isLastResort ? [] : (classifyCause(analysis) ?? [])))[0],
+    knownCause: linked.flatMap(({ analysis, isLastResort }) =>
+      isLastResort ? [] : (classifyCause(analysis) ?? []),
+    )[0],
   });
   if (found === undefined) return [];
   const isSevere =

@@ -5,8 +5,8 @@ import { findDependencyPath } from '../../model/dependencies/dependency-path.ts'
 import { toObjectKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { analyzeCandidate } from '../analyze-candidate.ts';
-import { findCandidates } from '../candidates.ts';
 import { attributeFailures } from '../attribution/attribute.ts';
+import { findCandidates } from '../candidates.ts';
 import { blameChanges } from '../changes/blame.ts';
 import { mergeHypotheses } from '../merge.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';

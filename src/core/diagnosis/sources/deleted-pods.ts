@@ -17,8 +17,8 @@ import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { runAnalyzer } from '../analyze-candidate.ts';
 import type { Hypothesis, SourceResult } from '../hypothesis.ts';
-import type { ClusterAnalysis } from './cluster.ts';
 import { hasReadyPod, isCurrentPod } from '../stored-logs/requests.ts';
+import type { ClusterAnalysis } from './cluster.ts';
 
 interface StoredLog {
   container: string;

@@ -23,7 +23,9 @@ const isAbsentKind = (kind: Kind, reason: string): boolean =>
   optionalApiGroups.has(kinds[kind].group) && parseGapReason(reason).is === 'not_served';
 
 /** Returns the same view for the same record, so that its users share what is memoized for it. */
-export const getClusterState = memoizeByObject((record: ClusterStateRecord): ClusterState => createClusterState(record));
+export const getClusterState = memoizeByObject(
+  (record: ClusterStateRecord): ClusterState => createClusterState(record),
+);
 
 /**
  * Creates a queryable view of a stored record. Lists are sorted so that response order cannot affect a diagnosis.

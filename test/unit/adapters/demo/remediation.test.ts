@@ -20,7 +20,9 @@ type DemoFixture = ReturnType<typeof setUpDemo>;
 async function remediate(fixture: DemoFixture, name: string, ops: PatchOp[]): Promise<Verification> {
   const { reader, executor, clock } = fixture;
   const record = await collectState(reader, clock);
-  const analysis = diagnose(record, { namespace: 'shop' }).findings.find(({ object }) => object.name === name);
+  const analysis = diagnose(record, { namespace: 'shop' }).findings.find(
+    ({ object }) => object.name === name,
+  )?.analysis;
   if (analysis === undefined) throw new Error(`${name} is healthy`);
   const precondition: Precondition = {
     analyzer: analysis.cause.id,

@@ -183,7 +183,7 @@ describe('matching', () => {
 test('a precondition holds until the rule or the evidence changes, and after a fix only new pods count', async () => {
   const cart = app('cart');
   const record = await collect(cart, [frozen], () => line);
-  const [analysis] = diagnose(record, {}).analyses;
+  const analysis = diagnose(record, {}).findings[0]?.analysis;
   if (analysis === undefined) throw new Error('no finding');
   const precondition = { ...analysis, cause: analysis.cause.id };
   const check = (rules: UserRule[], since?: string) =>

@@ -5,7 +5,7 @@ import { collectIncident, incidentsFolder } from '../../../../tools/incidents/da
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
 import { clusterRecord, crashLoopStatus, pod } from '../../../support/builders/objects.ts';
 
-const lostNode = analyzeRecord(await collectIncident(loadIncident(incidentsFolder, '337-database-node-lost')));
+const lostNode = await collectIncident(loadIncident(incidentsFolder, '337-database-node-lost'));
 
 test.for<[Resource, boolean]>([
   [{ kind: 'Node', name: 'kis-db-1' }, true],
@@ -19,7 +19,7 @@ test.for<[Resource, boolean]>([
   [{ kind: 'Host', name: 'oracle' }, false],
   [{ kind: 'AWS::RDS::DBInstance', name: 'oracle' }, false],
 ])('a lost node explains %j: %s', ([resource, isExplained]) => {
-  const { findings, evidenceGaps } = selectFindings(lostNode, [resource], () => []).diagnosis;
+  const { findings, evidenceGaps } = diagnose(lostNode, { alerts: [{ resource }] });
   expect(findings.map(({ object }) => object.name)).toEqual(isExplained ? ['kis-db-1'] : []);
   expect(evidenceGaps.some(({ reason }) => reason.includes('was not examined'))).toBe(!isExplained);
 });
@@ -29,11 +29,10 @@ test('each of many failing workloads gets its own finding', () => {
   const pods = names.map((name) =>
     pod(name, { metadata: { ownerReferences: [] }, statuses: [crashLoopStatus('app', 137, 'OOMKilled')] }),
   );
-  const state = analyzeRecord(clusterRecord(pods));
+  const record = clusterRecord(pods);
   for (const name of names)
-    expect(selectFindings(state, [{ kind: 'Pod', namespace: 'shop', name }], () => [])).toMatchObject({
-      diagnosis: { findings: [{ rank: 1, object: { name } }] },
-      analyses: [{ object: { name } }],
+    expect(diagnose(record, { alerts: [{ resource: { kind: 'Pod', namespace: 'shop', name } }] })).toMatchObject({
+      findings: [{ rank: 1, object: { name } }],
       unrelated: { count: 29 },
     });
 });

@@ -1,4 +1,3 @@
-import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { expect, test } from 'vitest';
 import guardrails from '../../../../layers/default-config/guardrails.json' with { type: 'json' };
 import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
@@ -7,7 +6,8 @@ import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { Guardrails } from '../../../../src/contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-import { filterPlannable, suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
+import { filterPlannable, suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import {
   at,
   database,

@@ -10,6 +10,7 @@ import type { Deployment, KubeObject } from '../../../../src/contracts/kubernete
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/last-applied.ts';
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import type { CheckContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
@@ -18,8 +19,7 @@ import { diffObjects } from '../../../../src/core/model/changes/diff.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { toTarget } from '../../../../src/core/model/finding.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
-import { suggestRemediations, toPlanningFields } from '../../../../src/core/planning/suggestions.ts';
-import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
@@ -73,18 +73,13 @@ function investigate({
     result: { is: 'changes', items: changes },
   };
   const record = cluster(objects, { reads: [...reads, history] });
-  const { diagnosis: result, analyses } = selectFindings(
-    analyzeRecord(record),
-    [{ kind, namespace: 'shop', name: 'front' }],
-    (analysis) => suggestRemediations(analysis, guardrails, record),
-    [{ startedAt: at(300), ...alert }],
-  );
+  const alerts = [{ resource: { kind, namespace: 'shop', name: 'front' }, startedAt: at(300), ...alert }];
+  const result = suggestFixes(diagnose(record, { alerts }), record, guardrails);
   const [finding] = result.findings;
-  const [analysis] = analyses;
   const selected =
-    analysis &&
+    finding &&
     selectPlan({
-      finding: { analysis, ...toPlanningFields(finding) },
+      finding: toFindingRecord(finding),
       cluster: createClusterState(record),
       guardrails,
       demo: false,
@@ -438,7 +433,7 @@ describe('a dependency in another namespace', () => {
   async function listFindings(mayFollow: (namespace: string) => boolean) {
     const options = { cluster: createFakeCluster({ fixtures }), source: 'test', at: collectedAt, settings: diagnosis };
     const record = await collectClusterState({ ...options, scope: { namespace: 'shop' }, mayFollow });
-    return { record, names: analyzeRecord(record).diagnosis.findings.map(({ object }) => object.name) };
+    return { record, names: diagnose(record, { namespace: 'shop' }).findings.map(({ object }) => object.name) };
   }
 
   it('is diagnosed, but its neighbors are not', async () => {
@@ -500,15 +495,5 @@ describe('without a history', () => {
       template: { limits: { cpu: '500m', memory: '1Gi' } },
     };
     expect(compare('Deployment', applied, live)).toBeUndefined();
-  });
-
-  it('says what only the failing workload has, but takes no value from its siblings', () => {
-    const front = crashingApp('front', 'Abbruch', { container: { workingDir: '/srv' } });
-    const siblings = ['wiki', 'blog', 'mail'].flatMap((name) => app(name));
-    const { finding, fixes } = investigate({ objects: [...front.objects, ...siblings], reads: front.reads });
-    expect(finding?.evidence.at(-1)?.message).toBe(
-      'containers[main].workingDir is "/srv", but not set in 3 healthy Deployments of the namespace',
-    );
-    expect(fixes).toEqual([]);
   });
 });

@@ -8,8 +8,8 @@ test('the graph leads from the cause through its Service to a limited number of 
   const message = 'FATAL: sorry, too many clients already';
   const record = buildDatabaseScenario(Array.from({ length: 25 }, (_, index) => ({ name: `app${index}`, message })));
   const { findings } = diagnose(record, { namespace: 'shop' });
-  const analysis = findings[0] ?? expect.unreachable();
-  const { graph, chart } = describeImpact(createClusterState(record), analysis, analysis.affected);
+  const { analysis, affected } = findings[0] ?? expect.unreachable();
+  const { graph, chart } = describeImpact(createClusterState(record), analysis, affected);
 
   expect(graph?.nodes.slice(0, 3).map(({ object, role }) => `${object.kind} ${object.name} ${role}`)).toEqual([
     'Deployment ledger-db cause',

@@ -6,6 +6,7 @@ import { Diagnosis } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { planFollowUpQueries } from '../../../../src/core/diagnosis/collect/follow-up-queries.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import {
@@ -109,10 +110,10 @@ describe('arbitrary cluster data', () => {
     fc.assert(
       fc.property(arbitraryInput, fc.boolean(), ([objects, text], all) => {
         const record = toRecord(all ? [...objects, ...validObjects] : objects, text);
-        const { diagnosis, findings } = diagnose(record, shop);
-        expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
+        const result = diagnose(record, shop);
+        expect(Diagnosis.safeParse(toDiagnosis(result)).success).toBe(true);
         planFollowUpQueries(createClusterState(record), shop);
-        for (const { analyzer, version, object, cause, facts } of findings) {
+        for (const { analyzer, version, object, cause, facts } of result.findings.map(({ analysis }) => analysis)) {
           // Every finding must revalidate against the record it came from.
           expect(
             revalidatePrecondition({ analyzer, version, object, cause: cause.id, facts }, createClusterState(record)),
@@ -132,8 +133,7 @@ describe('arbitrary cluster data', () => {
         const shuffled = original
           .map((object, position) => ({ object, key: (position * 7919 + seed) % 104729 }))
           .sort((a, b) => a.key - b.key);
-        const serialize = (all: readonly KubeObject[]) =>
-          JSON.stringify(diagnose(toRecord(all, text), shop));
+        const serialize = (all: readonly KubeObject[]) => JSON.stringify(diagnose(toRecord(all, text), shop));
         expect(serialize(shuffled.map((item) => item.object))).toBe(serialize(original));
       }),
       { numRuns: 150 },

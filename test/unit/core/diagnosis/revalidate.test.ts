@@ -28,7 +28,7 @@ const withContainerStatus = (
 ];
 const unhealthy = withContainerStatus(crashLoopStatus('app', 137, 'OOMKilled'));
 const precondition = ((): Precondition => {
-  const [analysis] = diagnose(clusterRecord(unhealthy), { namespace: 'shop' }).findings;
+  const analysis = diagnose(clusterRecord(unhealthy), { namespace: 'shop' }).findings[0]?.analysis;
   if (analysis === undefined) throw new Error('expected a finding');
   const { analyzer, version, object, cause, facts } = analysis;
   return { analyzer, version, object, cause: cause.id, facts };

@@ -2,10 +2,10 @@ import { assert, expect, test } from 'vitest';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { kubernetesVerifier, needsAllLogs } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
 import type { ClusterState } from '../../../../src/core/model/types.ts';
-import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
 import { collectedAt, crashLoopStatus } from '../../../support/builders/objects.ts';
@@ -68,8 +68,9 @@ async function diagnoseShop(fixtures: Fixture[], alerting?: Resource[]) {
     at: collectedAt,
     settings: collectionSettings,
   };
+  const scope = { namespace: 'shop' };
   return {
-    ...analyzeRecord(await collectClusterState({ ...options, scope: { namespace: 'shop' }, alerting })),
+    ...diagnose(await collectClusterState({ ...options, scope, alerting }), scope),
     client: options.cluster,
   };
 }
@@ -83,10 +84,8 @@ test('a finding that only the log of an unlinked workload shows stays valid, and
       logs: "ERROR ReplyError: READONLY You can't write against a read only replica.\n".repeat(20),
     }),
   ];
-  const {
-    client,
-    analyses: [finding],
-  } = await diagnoseShop(fixtures);
+  const { client, findings } = await diagnoseShop(fixtures);
+  const finding = findings[0]?.analysis;
   assert(finding?.cause.id === 'database.read-only');
   const { onDemand, context } = await revalidateBothWays(finding, { cluster: client, at: collectedAt });
   expect(onDemand).toEqual({ is: 'valid' });
@@ -104,7 +103,7 @@ test('an alert leads to the whole group of a shared cause, also without a known 
   const failing = ['cart', 'mail'].flatMap((name) =>
     workloadFixtures(`shop/${name}`, { unhealthy: { 0: crashLoopStatus('app', 1, 'Error', 12) }, logs }),
   );
-  const { diagnosis } = await diagnoseShop(
+  const diagnosis = await diagnoseShop(
     [...unrelated, ...failing],
     [{ kind: 'Deployment', namespace: 'shop', name: 'mail' }],
   );

@@ -4,11 +4,11 @@ import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { extractAlertContext } from '../../../../src/core/alerts/labels.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { addAlertingPodLogs } from '../../../../src/core/diagnosis/stored-logs/read.ts';
 import { listAlertingPods } from '../../../../src/core/diagnosis/stored-logs/requests.ts';
-import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
+import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import type { EvidenceClient, LogSearch } from '../../../../src/core/ports.ts';
-import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { object } from '../../../support/builders/network.ts';
 import {
@@ -61,10 +61,8 @@ async function investigate(
   const shared = await collectClusterState({ cluster, source: 'test', at: collectedAt, scope, settings });
   const collected = await addAlertingPodLogs({ cluster, settings }, shared, listAlertingPods([alert]));
   const record = ClusterStateRecord.parse(JSON.parse(JSON.stringify(collected)));
-  const resources = alert.resource ? [alert.resource] : [];
-  const suggest = (analysis: Parameters<typeof suggestRemediations>[0]) =>
-    suggestRemediations(analysis, guardrails, record);
-  return { ...selectFindings(analyzeRecord(record), resources, suggest, [{ severity: 'critical' }]).diagnosis, record };
+  const result = diagnose(record, { alerts: [{ resource: alert.resource, severity: 'critical' }] });
+  return { ...suggestFixes(result, record, guardrails), record };
 }
 
 const env = [{ name: 'DB_PASSWORD', value: 'correct-horse-battery' }];

@@ -1,4 +1,3 @@
-import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
@@ -7,6 +6,7 @@ import { Resolution } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { Observation, ProposedAction, ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { applyInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
 import { selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';
 import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';

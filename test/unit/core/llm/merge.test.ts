@@ -1,4 +1,3 @@
-import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
@@ -7,6 +6,7 @@ import type { Diagnosis, Finding } from '../../../../src/contracts/diagnosis/dia
 import type { Observation, ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { applyInvestigation, needsInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
 import { selectRuleFindings } from '../../../../src/core/planning/finding-parts.ts';
 import { isRecordOf, selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';

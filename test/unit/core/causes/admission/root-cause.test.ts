@@ -19,10 +19,7 @@ const rejected = (name: string, message: string, age = 86400): KubeObject[] =>
     status: { conditions: [{ type: 'ReplicaFailure', status: 'True', message, lastTransitionTime: ago(300) }] },
   });
 const listFindings = (objects: KubeObject[], collected: ('Namespace' | 'ResourceQuota')[] = []) => {
-  const { findings } = diagnose(
-    clusterRecord(objects, { allNamespaces: true, extraKinds: collected }),
-    {},
-  );
+  const { findings } = diagnose(clusterRecord(objects, { allNamespaces: true, extraKinds: collected }), {});
   return findings.map((finding) => [
     `${finding.object.kind}/${finding.object.name} ${finding.cause.id}`,
     ...finding.affected.map((workload) => workload.name),
@@ -149,7 +146,7 @@ describe('an admission webhook', () => {
       clusterRecord([webhook(), ...backend(true), ...rejected('cart', message)], { allNamespaces: true }),
       {},
     );
-    expect(findings.map(({ cause, recommendations }) => [cause.id, recommendations?.[0]?.id])).toEqual([
+    expect(findings.map(({ cause, analysis: { recommendations } }) => [cause.id, recommendations?.[0]?.id])).toEqual([
       ['webhook.unreachable', 'secret.rotate'],
     ]);
   });

@@ -317,7 +317,7 @@ describe('an alert on the front', () => {
   const findObjects = async (fixtures: Fixture[]) => {
     const { record } = await fromCluster({ fixtures })();
     const resource = { kind: 'Deployment', namespace: 'shop', name: 'front' };
-    const { findings } = selectFindings(analyzeRecord(record), [resource]);
+    const { findings } = diagnose(record, { alerts: [{ resource }] });
     return findings.map(({ cause, object }) => `${object.name} ${cause.id}`);
   };
 
@@ -363,7 +363,7 @@ describe('new log errors that nothing explains', () => {
     ];
     const { record } = await fromCluster({ fixtures })();
     const resource = { kind: 'Deployment', namespace: 'shop', name: 'orders' };
-    const { diagnosis } = selectFindings(analyzeRecord(record), [resource], () => []);
+    const diagnosis = diagnose(record, { alerts: [{ resource }] });
     expect(diagnosis).toMatchObject({ healthy: false, findings: [], evidenceGaps: [gap] });
   });
 });

@@ -11,7 +11,7 @@ import type { Scope } from '../../../../../src/core/diagnosis/scope.ts';
 import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
 import { buildPlan } from '../../../../../src/core/planning/build-plan.ts';
 import { fetchPlanningState } from '../../../../../src/core/planning/live-state.ts';
-import { filterPlannable, suggestRemediations } from '../../../../../src/core/planning/suggestions.ts';
+import { filterPlannable, suggestFixes } from '../../../../../src/core/planning/suggestions.ts';
 import type { Cluster } from '../../../../../src/core/ports.ts';
 import { loadConfig } from '../../../../../src/runtime/local/offline-diagnosis.ts';
 import { incidentsFolder } from '../../../../../tools/incidents/dataset.ts';
@@ -84,11 +84,11 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
   const guardrails = { ...config.guardrails, ...example.guardrails };
   const source = typeof evidence === 'function' ? evidence : fromCluster({ fixtures: evidence });
   const { record, cluster, scope = {} } = await source();
-  const { diagnosis, analyses } = diagnose(record, scope, (item) => suggestRemediations(item, guardrails, record));
-  const suggestions = diagnosis.findings[0]?.actions ?? [];
+  const { findings } = suggestFixes(diagnose(record, scope), record, guardrails);
+  const analysis = findings[0]?.analysis;
+  const suggestions = findings[0]?.actions ?? [];
 
   async function plan(id: string, answers?: Example['answers']): Promise<Plan | undefined> {
-    const [analysis] = analyses;
     const suggested = filterPlannable(suggestions).find((call) => call.id === id);
     if (analysis === undefined || suggested === undefined) return undefined;
     const { inputs: _, ...call } = suggested;
@@ -99,7 +99,7 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
     const result = buildPlan({
       analysis,
       action,
-      otherFaults: diagnosis.findings[0]?.otherFaults,
+      otherFaults: findings[0]?.otherFaults,
       cluster: state,
       guardrails,
       demo: false,
@@ -108,10 +108,10 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;
   }
-  const revalidate = () => cluster && analyses[0] && revalidateBothWays(analyses[0], { cluster, at: record.at });
+  const revalidate = () => cluster && analysis && revalidateBothWays(analysis, { cluster, at: record.at });
   return {
-    causes: diagnosis.findings.map(({ cause }) => cause.id),
-    facts: analyses[0]?.facts,
+    causes: findings.map(({ cause }) => cause.id),
+    facts: analysis?.facts,
     suggestions,
     plan,
     revalidate,

@@ -490,5 +490,5 @@ test.each<[string, (object: KubeObject) => KubeObject[], string[]]>([
     namespace: 'shop',
   }).findings;
   expect(first?.cause.id).toBe('workload.cpu-throttled');
-  expect(first?.recommendations?.map(({ id }) => id)).toEqual(expected);
+  expect(first?.analysis.recommendations?.map(({ id }) => id)).toEqual(expected);
 });

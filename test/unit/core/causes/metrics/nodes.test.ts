@@ -27,8 +27,7 @@ const listFindings = (objects: readonly KubeObject[], metrics: readonly MetricSe
   ];
   const { findings } = diagnose(clusterRecord(objects, { allNamespaces: true, reads }), {});
   return findings.map(
-    (finding) =>
-      `${finding.object.name}: ${finding.cause.id} > ${finding.affected.map(({ name }) => name).join(' ')}`,
+    (finding) => `${finding.object.name}: ${finding.cause.id} > ${finding.affected.map(({ name }) => name).join(' ')}`,
   );
 };
 const slow = (...services: string[]) =>

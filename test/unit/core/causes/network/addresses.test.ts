@@ -140,9 +140,12 @@ table(addressPortNotServed, [
 
 const web = app('web', { env: { CART_HOST: 'cart' } });
 const listFindings = (objects: KubeObject[], reads: RecordedQuery[] = []) =>
-  diagnose(cluster(objects, { reads }), {}).findings.map(
-    ({ cause, object: { kind, name }, affected }) => [cause.id, kind, name, affected.map((item) => item.name)],
-  );
+  diagnose(cluster(objects, { reads }), {}).findings.map(({ cause, object: { kind, name }, affected }) => [
+    cause.id,
+    kind,
+    name,
+    affected.map((item) => item.name),
+  ]);
 describe(serviceMissing.id, () => {
   const nxdomainLog = (name: string) => appLog(name, 'ERROR getaddrinfo ENOTFOUND cart');
   const unhealthy = (name: string) => app(name, { env: { CART_HOST: 'cart' }, pod: 'unhealthy' });
@@ -208,8 +211,8 @@ describe(serviceMissing.id, () => {
 
   test('revalidates until the Service is created', () => {
     const record = cluster([...app('cart'), ...web]);
-    const [precondition] = diagnose(record, {}).analyses.map(
-      ({ analyzer, version, object: target, cause, facts: findingFacts }) => ({
+    const [precondition] = diagnose(record, {}).findings.map(
+      ({ analysis: { analyzer, version, object: target, cause, facts: findingFacts } }) => ({
         analyzer,
         version,
         object: target,

@@ -71,9 +71,7 @@ test('reports one finding for a missing Service that both a workload and a route
   const route = object('Ingress', 'shop', {
     spec: { defaultBackend: { service: { name: 'cart', port: { number: 80 } } } },
   });
-  const diagnosis = diagnose(
-    cluster([...app('cart'), ...app('web', { env: { CART_HOST: 'cart' } }), route]),
-    {});
+  const diagnosis = diagnose(cluster([...app('cart'), ...app('web', { env: { CART_HOST: 'cart' } }), route]), {});
   expect(
     diagnosis.findings.map(({ cause, affected }) => [cause.id, affected.map((workload) => workload.name)]),
   ).toEqual([['service.missing', ['shop']]]);

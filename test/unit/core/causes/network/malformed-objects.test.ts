@@ -4,6 +4,7 @@ import { Diagnosis } from '../../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { planFollowUpQueries } from '../../../../../src/core/diagnosis/collect/follow-up-queries.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../../../src/core/diagnosis/result.ts';
 import { revalidatePrecondition } from '../../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
 import { app, appLog, cluster, configMap, object } from '../../../../support/builders/network.ts';
@@ -82,10 +83,12 @@ test('malformed network objects produce a valid diagnosis whose findings revalid
         const record = cluster([...objects, ...validObjects], {
           reads: [appLog('web', `ERROR dial tcp: lookup catr: no such host ${text}`)],
         });
-        const { diagnosis, analyses } = diagnose(record, {});
-        expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
+        const result = diagnose(record, {});
+        expect(Diagnosis.safeParse(toDiagnosis(result)).success).toBe(true);
         planFollowUpQueries(createClusterState(record), {});
-        for (const { analyzer, version, object: target, cause, facts } of analyses)
+        for (const { analyzer, version, object: target, cause, facts } of result.findings.map(
+          ({ analysis }) => analysis,
+        ))
           expect(
             revalidatePrecondition(
               { analyzer, version, object: target, cause: cause.id, facts },

@@ -50,9 +50,7 @@ const listFindings = (objects: KubeObject[]) => {
   const { findings } = diagnose(clusterRecord(objects), { namespace: 'shop' });
   return findings
     .filter((item) => scalingIds.has(item.cause.id))
-    .map((item) =>
-      [`${item.object.name} ${item.cause.id}`, ...item.affected.map((target) => target.kind)].join(' '),
-    );
+    .map((item) => [`${item.object.name} ${item.cause.id}`, ...item.affected.map((target) => target.kind)].join(' '));
 };
 
 const noRequest =
@@ -245,7 +243,7 @@ describe('PodDisruptionBudget', () => {
     const db = pod('cart-0', { ready: true, metadata: { labels: { app: 'cart' }, ownerReferences: [owner] } });
     const { findings } = diagnose(clusterRecord([db, daemon, pdb(), node(true)], { allNamespaces: true }), {});
     const drain = findings.find(({ cause }) => cause.id === 'pdb.blocks-drain');
-    expect(drain?.recommendations).toEqual([
+    expect(drain?.analysis.recommendations).toEqual([
       {
         id: 'pdb.update',
         message: expect.stringMatching(/the only replica will be unavailable while it is rescheduled$/),
@@ -263,6 +261,6 @@ describe('PodDisruptionBudget', () => {
       {},
     );
     const drain = findings.find(({ cause }) => cause.id === 'pdb.blocks-drain');
-    expect(drain?.recommendations?.map(({ id }) => id)).toEqual(expected);
+    expect(drain?.analysis.recommendations?.map(({ id }) => id)).toEqual(expected);
   });
 });

@@ -6,10 +6,7 @@ import { ago, event } from '../../../../support/builders/objects.ts';
 import { scheduledPod, unschedulableCart, workerNode } from '../../../../support/builders/scheduling.ts';
 
 const listFindings = (objects: KubeObject[]) =>
-  diagnose(cluster([workerNode('a'), ...objects]), {}).findings.map((finding) => [
-    finding.cause.id,
-    finding.facts,
-  ]);
+  diagnose(cluster([workerNode('a'), ...objects]), {}).findings.map((finding) => [finding.cause.id, finding.facts]);
 
 const [deployment, set, pod] = unschedulableCart('0/1 nodes are available: 1 Insufficient cpu.', {}, { cpu: '1' }) as [
   KubeObject,

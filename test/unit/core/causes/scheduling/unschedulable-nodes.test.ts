@@ -8,11 +8,7 @@ import { controlPlane, scheduledPod, unschedulableCart, workerNode } from '../..
 /** Runs the full diagnosis, which merges the node and the pending workload into one finding. */
 const listFindings = (objects: KubeObject[], options: Parameters<typeof cluster>[1] = {}) => {
   const { findings } = diagnose(cluster(objects, options), {});
-  return findings.map((finding) => [
-    finding.cause.id,
-    finding.object.name,
-    finding.affected.map(({ name }) => name),
-  ]);
+  return findings.map((finding) => [finding.cause.id, finding.object.name, finding.affected.map(({ name }) => name)]);
 };
 const pendingWorkload = unschedulableCart(
   '0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu.',

@@ -22,15 +22,8 @@ import {
 } from '../../../../support/builders/storage.ts';
 
 const listFindings = (objects: KubeObject[], overrides: Parameters<typeof storageCluster>[1] = {}) => {
-  const { findings } = diagnose(
-    storageCluster([workerNode('a'), defaultStorageClass, ...objects], overrides),
-    {},
-  );
-  return findings.map((finding) => [
-    finding.cause.id,
-    finding.object.name,
-    finding.affected.map(({ name }) => name),
-  ]);
+  const { findings } = diagnose(storageCluster([workerNode('a'), defaultStorageClass, ...objects], overrides), {});
+  return findings.map((finding) => [finding.cause.id, finding.object.name, finding.affected.map(({ name }) => name)]);
 };
 
 const mounts = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
@@ -200,10 +193,7 @@ describe('pod volumes', () => {
       'ProvisioningFailed',
       'storageclass.storage.k8s.io "fast" not found',
     );
-    const [analysis] = diagnose(
-      storageCluster([workerNode('a'), ...unbound, failureEvent], options),
-      {},
-    ).findings;
+    const [analysis] = diagnose(storageCluster([workerNode('a'), ...unbound, failureEvent], options), {}).findings;
     expect(analysis?.evidence.map((line) => line.message)).toContain(
       'PVC data: storageclass.storage.k8s.io "fast" not found',
     );

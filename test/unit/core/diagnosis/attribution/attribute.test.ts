@@ -29,11 +29,7 @@ const workloadPod = (name: string, options: Parameters<typeof pod>[1]) =>
 const cartPod = workloadPod('cart', { containers: [small], statuses: [crashLoopStatus('app', 137, 'OOMKilled', 4)] });
 const cart = [...deploymentWithService('cart', [small]), cartPod];
 
-const analyze = (
-  objects: KubeObject[],
-  reads: RecordedQuery[] = [],
-  scope: Parameters<typeof analyzeCluster>[1] = shop,
-) => {
+const analyze = (objects: KubeObject[], reads: RecordedQuery[] = [], scope: Parameters<typeof diagnose>[1] = shop) => {
   const { findings, evidenceGaps } = diagnose(clusterRecord(objects, { reads }), scope);
   return {
     findings: findings.map((item) => `${item.object.name} ${item.cause.id}`),

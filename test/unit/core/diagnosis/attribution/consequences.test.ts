@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { AnalysisResult } from '../../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import type { CandidateReport } from '../../../../../src/core/diagnosis/analyze-candidate.ts';
+import { attributeFailures } from '../../../../../src/core/diagnosis/attribution/attribute.ts';
 import { findConsequences } from '../../../../../src/core/diagnosis/attribution/consequences.ts';
-import { rankFindings } from '../../../../../src/core/diagnosis/attribution/attribute.ts';
 import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
 import { clusterRecord } from '../../../../support/builders/objects.ts';
 
@@ -58,11 +58,10 @@ test.each(rows)('%s', (_, reports, expected) => {
 });
 
 test('lists a consequence as affected instead of as a finding', () => {
-  const { analyses, affected } = rankFindings(createClusterState(clusterRecord([])), [
+  const { hypotheses } = attributeFailures(createClusterState(clusterRecord([])), [
     unhealthy('a', 'b'),
     unhealthy('b', 'c'),
     unhealthy('c'),
   ]);
-  expect(analyses.map((item) => item.object.name)).toEqual(['c']);
-  expect(analyses.map((item) => affected.get(item)?.map((entry) => entry.name))).toEqual([['a', 'b']]);
+  expect(hypotheses).toMatchObject([{ analysis: { object: { name: 'c' } }, affected: [{ name: 'a' }, { name: 'b' }] }]);
 });

@@ -146,7 +146,7 @@ describe('collectClusterState', () => {
     const backOff = { ...event(crashing, 'BackOff', 'x'), count: 2, firstTimestamp: epoch, lastTimestamp: ago(1) };
     backOff.metadata.creationTimestamp = ago(1);
     const record = await collect(fakeCluster([...cartWithNewRevision([container()]), crashing, backOff]));
-    expect(diagnose(record, { namespace: 'shop' }).analyses).toMatchObject([
+    expect(diagnose(record, { namespace: 'shop' }).findings).toMatchObject([
       { failureStats: { longestGapSeconds: seconds } },
     ]);
     const pods = record.reads.filter(({ query }) => query.verb === 'list' && query.kind === 'Pod');

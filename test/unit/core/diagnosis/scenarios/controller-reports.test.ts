@@ -24,7 +24,7 @@ function listFindings(fixtures: readonly Fixture[]): string[] {
   const { findings } = diagnose(record, {});
   return findings.map((finding) => {
     const names = finding.affected.map(({ name }) => name);
-    const details = [...finding.evidence, ...(finding.recommendations ?? [])].map(({ message }) => message);
+    const details = [...finding.evidence, ...(finding.analysis.recommendations ?? [])].map(({ message }) => message);
     return `${finding.object.kind}/${finding.object.name} ${finding.cause.id} <${names}> ${details.join(' | ')}`;
   });
 }

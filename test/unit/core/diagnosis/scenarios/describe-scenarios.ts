@@ -31,10 +31,8 @@ export const describeScenarios = (title: string, rows: Readonly<Record<string, S
         scope,
         settings,
       });
-      const {
-        diagnosis: { findings, evidenceGaps },
-        analyses: [first],
-      } = diagnose(record, scope);
+      const { findings, evidenceGaps } = diagnose(record, scope);
+      const first = findings[0]?.analysis;
       const found = findings.map((item) => `${item.object.kind}/${item.object.name} ${item.cause.id}`);
       expect([...found, ...evidenceGaps.map(({ source }) => source)]).toEqual(expected);
       if (first === undefined) return;
