@@ -39,19 +39,17 @@ export interface RankingHints {
   readonly explains?: readonly string[];
   /** Set if the problem only blocks new pods and therefore cannot explain failures of running pods. */
   readonly blocksNewPodsOnly?: true;
-  /** Omits the finding if its object has another cause: `always`, or only if its pods are `unhealthy` or cannot write. */
+  /**
+   * Omits the finding if its object has another cause: only if its pods are `unhealthy`, or `always`, because it is inferred
+   * from the lack of one. A likely change is such a cause too.
+   */
   readonly yieldsToOtherCauses?: 'always' | 'unhealthy';
-  /** Set if the cause is inferred from the lack of another. A change that is likely to blame then replaces it. */
-  readonly yieldsToChanges?: true;
-  /** Whether a release can have brought a finding about. By default, it can if a rollback is among the fixes. */
+  /**
+   * Whether a release can have brought a finding about. By default, it can if a rollback is among the fixes.
+   * A category cannot say this, because it differs between the findings of one cause.
+   */
   readonly canComeFromRelease?: (analysis: AnalysisResult) => boolean;
-  /** Set if a human can switch the object off. It is then the root of any cycle of causes that it is part of. */
-  readonly breaksCycles?: true;
-  /** Set if the pods cannot write, even though they may be ready. */
-  readonly blocksWrites?: true;
-  /** Set if the finding only restates that pods are not ready. */
-  readonly restatesUnreadiness?: true;
-  /** Set if the problem only affects traffic from outside the cluster. */
+  /** Set if it only affects traffic from outside the cluster. Links cannot say this, because callers are often unknown. */
   readonly isPeripheral?: true;
 }
 

@@ -6,7 +6,7 @@ import { toTargetKey } from '../model/format.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';
 import { listUndoCalls, suspectChange } from './changes/suspect-change.ts';
 import type { FixContext, FixValues } from './fix.ts';
-import { causes, getCause } from './registry.ts';
+import { causes, getCause, isSymptom } from './registry.ts';
 
 /** A finding and the redacted cluster state that it came from. */
 export interface FindingContext extends Pick<FixContext, 'cluster' | 'guardrails'> {
@@ -21,6 +21,18 @@ export const listDerivableActions = (cause: string): string[] => [
     cause === suspectChange.id ? Object.values(revertActionIds) : listFixes(cause).map(({ action }) => action),
   ),
 ];
+
+/** Whether any action can be proposed for the cause of a result. */
+export const hasFixes = ({ analyzer }: AnalysisResult): boolean => listDerivableActions(analyzer).length > 0;
+
+/**
+ * Whether a likely change replaces a result: one that only restates a failure, or that is inferred from the lack of
+ * another cause and is not about a release itself.
+ */
+export const yieldsToChange = (analysis: AnalysisResult): boolean =>
+  getCause(analysis.analyzer)?.yieldsToOtherCauses === 'always'
+    ? !listDerivableActions(analysis.analyzer).includes('workload.roll-back')
+    : isSymptom(analysis) && !hasFixes(analysis);
 
 /** Lists the ids of the causes that an action can be proposed for. */
 export const listCausesFixedBy = (action: string): string[] =>

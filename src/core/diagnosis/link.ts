@@ -9,7 +9,9 @@ import { toObjectKey, toTargetKey } from '../model/format.ts';
 import { getPodOwner, isNetworkPlugin } from '../model/nodes/node-pods.ts';
 import { isReady } from '../model/pods/pod-state.ts';
 import type { ClusterState } from '../model/types.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { getController } from '../model/workloads/ownership.ts';
+import { getWorkloadView } from '../model/workloads/workload-view.ts';
 import type { Hypothesis } from './hypothesis.ts';
 import { type Alerting, isAlerting, isLinked } from './symptoms.ts';
 
@@ -66,10 +68,16 @@ function linkDependents(hypotheses: readonly Hypothesis[], subjects: Alerting['s
 /** Lists the keys of the nodes that run pods on a path, of the daemons that fail there, and of the control plane's pods. */
 function listInfrastructure(cluster: ClusterState, path: ReadonlyMap<string, Hop>): Set<string> {
   const namespaces = new Set([...path.values()].map(({ target }) => target.namespace));
-  // A pod that is terminating on a lost node keeps its alert firing, even after its workload has replaced it.
-  const pods = [...namespaces]
-    .flatMap((namespace) => listPods(cluster, namespace))
-    .filter((pod) => path.has(toTargetKey(getPodOwner(pod))));
+  const pods = [
+    ...[...path.values()].flatMap(({ object }) => {
+      const result = object && isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
+      return result?.is === 'found' ? [...result.view.pods, ...result.view.olderPods] : [];
+    }),
+    // A pod that is terminating on a lost node keeps its alert firing, even after its workload has replaced it.
+    ...[...namespaces]
+      .flatMap((namespace) => listPods(cluster, namespace))
+      .filter((pod) => path.has(toTargetKey(getPodOwner(pod)))),
+  ];
   const nodes = new Set([
     ...pods.flatMap(({ spec }) => spec.nodeName ?? []),
     ...[...path.values()].flatMap(({ target }) => (target.kind === 'Node' ? target.name : [])),

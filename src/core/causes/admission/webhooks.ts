@@ -72,7 +72,6 @@ const findCaInjectors = (cluster: ClusterState, { metadata }: KubeObject): Targe
 export const webhookUnreachable = defineCause({
   id: 'webhook.unreachable',
   title: 'Unreachable admission webhook blocks API requests',
-  breaksCycles: true,
   kinds: ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
   requiredKinds: ['Pod', 'Service', 'Event'],
   facts: { webhook: z.string() },

@@ -172,7 +172,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
     id: 'pod.disk-full',
     title: 'No space left on device',
     signal: 'disk-full',
-    ranking: { blocksWrites: true },
+    ranking: { explains: ['database.no-leader', 'database.read-only'] },
     recommendations: ['pvc.expand', 'workload.set-volumes', 'escalate'],
     recommend: ({ spec, mount, podContainer, signal }) => [
       isSharedMemoryError(signal.line)

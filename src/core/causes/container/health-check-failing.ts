@@ -22,7 +22,6 @@ const isExecProbeResult = ({ spec }: PodContainer, probe: ProbeName, message: st
 export const healthCheckFailing = defineCause({
   id: 'pod.health-check-failing',
   title: 'Unhealthy: health check fails or times out',
-  restatesUnreadiness: true,
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

@@ -41,7 +41,6 @@ export const podsStuck = defineCause({
   id: 'workload.pods-stuck',
   title: 'Running pod has stopped working',
   yieldsToOtherCauses: 'always',
-  yieldsToChanges: true,
   canComeFromRelease: ({ confidence }) => confidence <= confidences.allPods,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service', 'Event'],

@@ -57,10 +57,9 @@ export function attributeFailures(cluster: ClusterState, reports: readonly Candi
   const causes = new Map<CandidateReport, AnalysisResult[]>();
   for (const report of unhealthy) {
     const independent = report.analyses.filter((analysis) => !isSymptom(analysis) && !consequences.has(analysis));
-    const isExplained = isUnhealthy(report) || independent.some(({ cause }) => getCause(cause.id)?.blocksWrites);
     const specific = independent.filter(({ cause }) => {
       const yields = getCause(cause.id)?.yieldsToOtherCauses;
-      return yields === undefined || (yields === 'unhealthy' && !isExplained);
+      return yields === undefined || (yields === 'unhealthy' && !isUnhealthy(report));
     });
     const results = specific.length > 0 ? specific : independent;
     const revision = report.analyses.find((analysis) => analysis.cause.id === badRevision.id);

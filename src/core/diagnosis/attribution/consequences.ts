@@ -67,13 +67,17 @@ export function findConsequences(reports: readonly CandidateReport[]): Map<Analy
   return consequences;
 }
 
-/** Drops the upstream causes of each object that `breaksCycles` and is among its own upstream causes. */
+/**
+ * Drops the upstream causes of a cluster-wide setting, such as a webhook, that is among its own upstream causes. A human
+ * can switch it off, which makes it the root of the cycle.
+ */
 export function breakCycles(reports: readonly CandidateReport[]): CandidateReport[] {
   const byKey = new Map(reports.map((item) => [toObjectKey(item.candidate), item]));
   const listUpstream = ({ causedBy }: CandidateReport) =>
     [...causedBy.values()].flat().flatMap((target) => byKey.get(toTargetKey(target)) ?? []);
   return reports.map((report) => {
-    if (!report.analyses.some(({ analyzer }) => getCause(analyzer)?.breaksCycles)) return report;
+    const { kind, metadata } = report.candidate;
+    if (metadata.namespace !== undefined || kind === 'Node') return report;
     const upstream = new Set(listUpstream(report));
     for (const item of upstream) for (const next of listUpstream(item)) upstream.add(next);
     return upstream.has(report) ? { ...report, causedBy: new Map() } : report;

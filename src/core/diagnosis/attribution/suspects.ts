@@ -1,5 +1,5 @@
 import type { Service } from '../../../contracts/kubernetes/core.ts';
-import { getCause } from '../../causes/registry.ts';
+import { isSymptom } from '../../causes/registry.ts';
 import { identifyDependency } from '../../model/dependencies/dependency.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
@@ -51,8 +51,7 @@ export function findSuspects(cluster: ClusterState, report: CandidateReport, ind
   );
   if (infrastructure.length > 0) return infrastructure;
   const isOnlyUnready =
-    report.analyses.every(({ cause }) => getCause(cause.id)?.restatesUnreadiness) &&
-    view.problems.every(({ symptom }) => symptom === 'not-ready');
+    report.analyses.every(isSymptom) && view.problems.every(({ symptom }) => symptom === 'not-ready');
   if (!isOnlyUnready || view.problems.length === 0) return [];
   return uniqueExcept(
     getDependencyEdges(cluster, candidate).flatMap(({ destination: resolution }) =>

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { deletedPodFact, listDerivableActions } from '../../causes/derive.ts';
+import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../../causes/derive.ts';
 import { getCause, isSymptom } from '../../causes/registry.ts';
 import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
@@ -123,12 +123,6 @@ export function blameChanges(
 /** A revert needs a built-in cause that the cluster can confirm before it runs. */
 const canHaveSuspects = ({ analysis }: Hypothesis): boolean =>
   getCause(analysis.analyzer) !== undefined && !(deletedPodFact in analysis.facts);
-
-/** Whether a result only restates a failure, or guesses that a restart helps, so that a likely change replaces it. */
-export const yieldsToChange = (analysis: AnalysisResult): boolean =>
-  getCause(analysis.analyzer)?.yieldsToChanges ?? (isSymptom(analysis) && !hasFixes(analysis));
-
-const hasFixes = ({ analyzer }: AnalysisResult): boolean => listDerivableActions(analyzer).length > 0;
 
 function blameFailure(cluster: ClusterState, hypothesis: Hypothesis): Blame | undefined {
   const found = explainResult(cluster, hypothesis.analysis);

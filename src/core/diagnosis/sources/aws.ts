@@ -6,12 +6,12 @@ import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { AwsCause, AwsDetection } from '../../causes/aws/define.ts';
 import { awsCauses, awsCausesVersion } from '../../causes/aws/registry.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
+import { yieldsToChange } from '../../causes/derive.ts';
 import { isSymptom } from '../../causes/registry.ts';
 import { formatHistory } from '../../model/aws/metrics.ts';
 import { type AwsView, findAwsView, formatEvent, listAlarmResources } from '../../model/aws/view.ts';
 import { toTargetKey } from '../../model/format.ts';
 import { listEntries, listLinksTo, toAwsResource } from '../aws/links.ts';
-import { yieldsToChange } from '../changes/blame.ts';
 import { type Hypothesis, listOtherTargets, type SourceResult } from '../hypothesis.ts';
 
 /** The confidence in a fault of a dependency that no error of its clients points to. */

@@ -139,7 +139,7 @@ describe('matching', () => {
     };
     const rules = [frozen, rule({ id: 'bad', log: '(' }), rule({ id: 'key', kind: 'Pod', condition: 'object.a' })];
     const { gaps } = await run([...app('cart'), ...app('web')], rules, forbid);
-    expect(gaps.filter((gap) => gap.startsWith('rule '))).toEqual([
+    expect(gaps.filter((gap) => gap.startsWith('rule ')).sort()).toEqual([
       expect.stringMatching(/^rule bad: .*missing closing/),
       expect.stringMatching(/^rule key: .*No such key/),
       'rule mine: not checked on deployment/shop/cart and 1 more: logs: forbidden',

@@ -1,9 +1,14 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
+import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectIncident, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
-import { clusterRecord, crashLoopStatus, pod } from '../../../support/builders/objects.ts';
+import { cluster, object } from '../../../support/builders/network.ts';
+import { ago, clusterRecord, crashLoopStatus, owner, pod, template } from '../../../support/builders/objects.ts';
+import { workerNode } from '../../../support/builders/scheduling.ts';
+import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
 
 const lostNode = await collectIncident(loadIncident(incidentsFolder, '337-database-node-lost'));
 
@@ -35,4 +40,51 @@ test('each of many failing workloads gets its own finding', () => {
       findings: [{ rank: 1, object: { name } }],
       unrelated: { count: 29 },
     });
+});
+
+describe('what a workload runs on', () => {
+  const front = appWithService('front', { env: { PRICES_URL: 'http://prices' } });
+  const healthy = [...front, ...appWithService('prices'), workerNode('node-1'), workerNode('node-2')];
+  const stopped = (name: string, service: string): RecordedQuery => ({
+    query: { verb: 'signals', of: 'checks' },
+    result: { is: 'checks', items: [{ type: 'node-service', target: { kind: 'Node', name, service }, ok: false }] },
+  });
+  function crashingDaemon(nodeName: string, spec: object): KubeObject[] {
+    const crashing = pod('agent-x', {
+      namespace: 'kube-system',
+      owner: owner('DaemonSet', 'agent', 'kube-system'),
+      statuses: [crashLoopStatus('app', 137, 'OOMKilled')],
+    });
+    const daemonSet = {
+      metadata: { creationTimestamp: ago(9000) },
+      spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent') },
+    };
+    return [
+      object('DaemonSet', 'agent', daemonSet, 'kube-system'),
+      { ...crashing, spec: { ...(crashing.spec as object), nodeName, ...spec } },
+    ];
+  }
+  const critical = { priorityClassName: 'system-node-critical' };
+  function explainAlert(objects: KubeObject[], reads: RecordedQuery[] = []) {
+    const resource = { kind: 'Service', namespace: 'shop', name: 'front' };
+    const { findings, unrelated } = diagnose(cluster(objects, { reads }), { alerts: [{ resource }] });
+    return { findings: findings.map((finding) => finding.object.name), unrelated: unrelated?.count ?? 0 };
+  }
+
+  test.for<[string, KubeObject[], RecordedQuery[], string[]]>([
+    ['a stopped proxy on its node', [], [stopped('node-1', 'kube-proxy')], ['node-1']],
+    ['a stopped proxy on another node', [], [stopped('node-2', 'kube-proxy')], []],
+    ['a stopped scheduler on another node', [], [stopped('node-2', 'kube-scheduler')], ['node-2']],
+    ['a critical daemon on its node', crashingDaemon('node-1', critical), [], ['agent']],
+    ['a critical daemon on another node', crashingDaemon('node-2', critical), [], []],
+    ['a log collector on its node', crashingDaemon('node-1', {}), [], []],
+  ])('%s', ([, objects, reads, findings]) => {
+    expect(explainAlert([...healthy, ...objects], reads)).toEqual({ findings, unrelated: 1 - findings.length });
+  });
+
+  test('is unrelated if a dependency has a cause', () => {
+    const prices = crashingApp('prices', 'FATAL: listen tcp :8080: bind: address already in use');
+    const objects = [...front, ...prices.objects, workerNode('node-1'), ...crashingDaemon('node-1', critical)];
+    expect(explainAlert(objects, prices.reads)).toEqual({ findings: ['prices'], unrelated: 1 });
+  });
 });

@@ -5,7 +5,7 @@ import { cluster } from '../../../../support/builders/nodes.ts';
 import { ago, deployment, template } from '../../../../support/builders/objects.ts';
 
 const listFindings = (objects: KubeObject[]) =>
-  diagnose(cluster(objects), {}).findings.map((finding) => [finding.cause.id, finding.facts]);
+  diagnose(cluster(objects), {}).findings.map((finding) => [finding.cause.id, finding.analysis.facts]);
 
 const rejectedDeployment = (message: string): KubeObject[] =>
   deployment('cart', [{ number: 1, template: template('cart') }], {

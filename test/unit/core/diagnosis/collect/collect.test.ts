@@ -147,7 +147,7 @@ describe('collectClusterState', () => {
     backOff.metadata.creationTimestamp = ago(1);
     const record = await collect(fakeCluster([...cartWithNewRevision([container()]), crashing, backOff]));
     expect(diagnose(record, { namespace: 'shop' }).findings).toMatchObject([
-      { failureStats: { longestGapSeconds: seconds } },
+      { analysis: { failureStats: { longestGapSeconds: seconds } } },
     ]);
     const pods = record.reads.filter(({ query }) => query.verb === 'list' && query.kind === 'Pod');
     expect(JSON.stringify(pods)).toContain('cart-b');
