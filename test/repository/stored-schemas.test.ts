@@ -1,20 +1,32 @@
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { schemas } from '../../src/core/store/schemas.ts';
 
 /**
- * Snapshots of the persisted schemas. Existing stores contain data in these formats, so do not just update a snapshot.
- * Increment the schema's `v`, write a migration, then run vitest with -u. A new value of an enum needs neither.
+ * Snapshots of the persisted schemas, which `vitest -u` updates. If a published release wrote a format, first increment
+ * the schema's `v` and write a migration. A new value of an enum needs neither.
  */
 const jsonSchemas = Object.entries(schemas).map(
   ([name, { type, v, schema }]) =>
     [name, { type, v, schema: z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) }] as const,
 );
 
+const folder = join(import.meta.dirname, '../fixtures/stored-schemas');
+const toFileName = (name: string, { v }: { v: number }) => `${name}.v${v}.json`;
+
 test.each(jsonSchemas)('%s is unchanged (a change needs a new version and a migration)', async (name, snapshot) => {
-  await expect(`${JSON.stringify(snapshot, null, 2)}\n`).toMatchFileSnapshot(
-    `../fixtures/stored-schemas/${name}.v${snapshot.v}.json`,
-  );
+  await expect(`${JSON.stringify(snapshot, null, 2)}\n`).toMatchFileSnapshot(join(folder, toFileName(name, snapshot)));
+});
+
+test('only the current versions are pinned', () => {
+  const current = jsonSchemas.map(([name, snapshot]) => toFileName(name, snapshot));
+  const listObsolete = () => readdirSync(folder).filter((file) => !current.includes(file));
+  // Vitest does not delete obsolete file snapshots.
+  if (expect.getState().snapshotState.snapshotUpdateState === 'all')
+    for (const file of listObsolete()) rmSync(join(folder, file));
+  expect(listObsolete()).toEqual([]);
 });
 
 test('item types are unique', () => {

@@ -1,11 +1,10 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { ApprovalRequest, OperationRecord, type Remediation } from '../remediation/remediation.ts';
+import { ApprovalRequest, OperationRecord, Remediation } from '../remediation/remediation.ts';
 import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
-import { RemediationView } from './incidents.ts';
 import { defineRoutes } from './routes/route.ts';
 
 const IncidentId = z.string().regex(/^\w{1,64}$/, 'must be an incident ID');
@@ -33,7 +32,7 @@ nameSchema({ StartExecutionResponse }, 'The incident that a runbook will run for
 const ExecutionQuery = PageQuery.extend({ runbook: RunbookName.optional(), incident: IncidentId.optional() });
 
 /** The remediations that run a runbook, newest first. */
-export const ExecutionList = pageSchema(RemediationView);
+export const ExecutionList = pageSchema(Remediation);
 export type ExecutionList = z.infer<typeof ExecutionList>;
 nameSchema({ ExecutionList }, 'A page of runbook executions, newest first.');
 
@@ -75,7 +74,7 @@ export const outcomeLabels: Readonly<Record<ExecutionStep['outcome'], string>> =
 
 /** One run of a runbook. */
 export const Execution = z.strictObject({
-  remediation: RemediationView,
+  remediation: Remediation,
   title: z.string(),
   params: z.record(z.string(), Json),
   /** What humans approve: single steps, only the plan, or nothing. */

@@ -33,11 +33,6 @@ export const AlertView = AlertRecord.extend({ count: z.int().min(1) });
 export type AlertView = z.infer<typeof AlertView>;
 nameSchema({ AlertView }, 'An alert and the number of times it was received.');
 
-/** A remediation as the API returns it. Version 1 of the API has `finding`, which is `none` for other sources. */
-export const RemediationView = Remediation.extend({ finding: z.string() });
-export type RemediationView = z.infer<typeof RemediationView>;
-nameSchema({ Remediation: RemediationView }, 'The progress of fixing one finding.');
-
 /** An approval request without its task token, which the API never returns. */
 export const ApprovalRequestView = ApprovalRequest.omit({ encryptedToken: true }).extend({
   /** Set while the request is open and single-approver mode lets this user approve it alone. */
@@ -85,7 +80,7 @@ export const IncidentDetails = z.strictObject({
   findings: z.array(FindingRecord),
   /** What changed before the last diagnosis. Absent if changes were not read, which does not mean that there were none. */
   changes: ChangeReport.optional(),
-  remediations: z.array(RemediationView),
+  remediations: z.array(Remediation),
   proposals: z.array(Proposal),
   approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),

@@ -4,9 +4,9 @@ import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Triage } from '../incidents/incident.ts';
 import { Episode } from '../learning/episode.ts';
+import { Remediation } from '../remediation/remediation.ts';
 import { AlternativeResponse, ApprovalDetails, DecisionRequest } from './approvals.ts';
 import { pageSchema } from './common.ts';
-import { RemediationView } from './incidents.ts';
 import { TriageFeedback } from './lifecycle.ts';
 import { defineRoutes } from './routes/route.ts';
 
@@ -101,7 +101,7 @@ export const reviewRoutes = defineRoutes('reviews', ['clock', 'store', 'secrets'
     body: CancelRequest,
     maxBodyBytes: 32 * 1024,
     idempotency: 'response',
-    response: RemediationView,
+    response: Remediation,
     errors: ['NotFound', 'Conflict', 'PreconditionFailed'],
   },
   'list-pending-actions': {

@@ -29,23 +29,7 @@ const toShape = <Name extends string, Schema>(names: readonly Name[], schema: Sc
 export const LlmSettings = z.strictObject({
   /** Days are UTC. A call is made only if its worst case fits all four limits. */
   budget: z.strictObject({ perIncident: Limit, perDay: Limit }),
-  tasks: z.strictObject({
-    ...toShape(LlmTask.options, TaskSettings),
-    /** Settings saved by earlier releases lack it, and do not send files from Git until it is enabled. */
-    editing: TaskSettings.default({
-      enabled: false,
-      tier: 'strong',
-      temperature: 0.1,
-      effort: 'medium',
-      maxTokens: 3000,
-      timeoutSeconds: 60,
-      deadlineSeconds: 90,
-    }),
-    /** Ignored. Settings saved by earlier releases have it. */
-    digest: TaskSettings.optional(),
-    /** Settings saved by earlier releases have it. Only `enabled` is used: false disables investigations. */
-    planning: TaskSettings.optional(),
-  }),
+  tasks: z.strictObject(toShape(LlmTask.options, TaskSettings)),
   agent: z.strictObject({
     /** The agent runs unless rules find a cause with at least this confidence. */
     belowConfidence: z.number().min(0).max(1),
@@ -100,10 +84,4 @@ const Template = z
   });
 
 /** The system prompt of each task, as a Mustache template. The defaults are the files `prompts/<task>.md`. */
-export const Prompts = z.strictObject({
-  ...toShape(PromptName.options, Template),
-  /** Settings saved by earlier releases lack it. The task is then disabled. */
-  editing: Template.optional(),
-  /** Ignored. Settings saved by earlier releases have it. */
-  digest: Template.optional(),
-});
+export const Prompts = z.strictObject(toShape(PromptName.options, Template));

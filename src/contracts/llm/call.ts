@@ -85,8 +85,7 @@ export const LlmCall = z.object({
   tenant: z.string(),
   incident: z.string(),
   at: Instant,
-  /** Only earlier releases made `digest` and `planning` calls. */
-  task: z.enum([...LlmTask.options, 'digest', 'planning']),
+  task: LlmTask,
   tier: LlmTier,
   model: z.string(),
   temperature: z.number().optional(),

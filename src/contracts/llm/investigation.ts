@@ -81,8 +81,6 @@ export const Observation = z.strictObject({
   text: z.string(),
   /** The same query in the vendor's UI. It is for users, and is not sent to the model. */
   link: z.string().optional(),
-  /** Only earlier releases added a model's summary of a long log. It cannot be cited. */
-  summary: z.string().optional(),
 });
 export type Observation = z.infer<typeof Observation>;
 

@@ -62,6 +62,7 @@ export const Remediation = z.strictObject({
   endedAt: Instant.optional(),
 });
 export type Remediation = z.infer<typeof Remediation>;
+nameSchema({ Remediation }, 'The progress of fixing one finding.');
 
 /** Another fix for the same finding, which an approver can select instead of the proposed one. */
 export const Alternative = z.strictObject({

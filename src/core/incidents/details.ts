@@ -1,8 +1,8 @@
-import type { IncidentDetails, IncidentRecords, RemediationView } from '../../contracts/api/incidents.ts';
+import type { IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
-import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
+import type { Verification } from '../../contracts/remediation/remediation.ts';
 import { toRequestView } from '../approvals/views.ts';
 import { redactStep } from '../common/masking.ts';
 import { loadEpisodes } from '../learning/memory.ts';
@@ -26,12 +26,6 @@ async function loadAlerts(store: Store, pk: string) {
   );
   return [...firing, ...resolved].slice(0, maxAlerts);
 }
-
-/** Converts a remediation for the API. */
-export const toRemediationView = (remediation: Remediation): RemediationView => ({
-  ...remediation,
-  finding: remediation.source.type === 'finding' ? remediation.source.finding : 'none',
-});
 
 /** Loads an incident's related records and its overview for the API, without task tokens and with secrets redacted. */
 export async function loadIncidentDetails(store: Store, incident: Incident): Promise<IncidentDetails> {
@@ -101,7 +95,7 @@ async function loadRecords(store: Store, incident: Incident): Promise<IncidentRe
     evidence: values(evidence),
     findings: values(findings),
     ...(changes && { changes }),
-    remediations: values(remediations).map(toRemediationView),
+    remediations: values(remediations),
     proposals: values(proposals).map((proposal) => ({
       ...proposal,
       plan: { ...proposal.plan, steps: proposal.plan.steps.map(redactStep) },

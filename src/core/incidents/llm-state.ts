@@ -57,7 +57,7 @@ export const hasLlm = ({ llmTriage }: InvestigationState): boolean =>
 
 /** Whether the agent is enabled and has something to read. Probed services have their own agent. */
 export const canInvestigate = ({ source, notExamined }: Incident, { tasks }: LlmSettings): boolean =>
-  tasks.investigation.enabled && tasks.planning?.enabled !== false && source !== 'probe' && notExamined === undefined;
+  tasks.investigation.enabled && source !== 'probe' && notExamined === undefined;
 
 /** Identifies the model's answer in one pass through the workflow. */
 export const getAnswerId = (clusterState: string, { followUp, llmFeedback }: InvestigationState): string =>

@@ -142,10 +142,7 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
   const { enabled, tier, model = models[tier], deadlineSeconds } = settings.tasks[task];
   if (!enabled)
     return fail('disabled', `the LLM task ${task} is disabled`, `Set tasks.${task}.enabled in the llm setting.`);
-  const parts = (request.prompts ?? [task]).map((name) => prompts[name]?.trim());
-  if (parts.includes(undefined))
-    return fail('disabled', `the LLM task ${task} has no prompt`, `Add ${task} to the prompts setting.`);
-  const template = parts.join('\n\n');
+  const template = (request.prompts ?? [task]).map((name) => prompts[name].trim()).join('\n\n');
   // Redacting the rendered text would damage lines such as `missing-secret: <title>`.
   const system = renderSystemPrompt(redactText(template), redactJson({ ...request.variables, guardrails }));
   const taskDeadline = addSeconds(ports.clock.now(), deadlineSeconds);

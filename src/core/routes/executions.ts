@@ -11,7 +11,6 @@ import { type AccessScope, getCallerScope } from '../../contracts/tenancy/projec
 import { assertTenantCluster } from '../access/tenancy/clusters.ts';
 import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
-import { toRemediationView } from '../incidents/details.ts';
 import {
   buildEntry,
   buildReinvestigation,
@@ -84,7 +83,7 @@ export const executionHandlers = defineHandlers('executions', {
         incidentPartition(tenant, await resolveIncidentId(store, request.user, incident)),
         prefixes.remediation,
       );
-      const items = stored.map(({ value }) => toRemediationView(value)).filter(matches);
+      const items = stored.map(({ value }) => value).filter(matches);
       return ok({ items: items.sort((a, b) => secondsBetween(a.openedAt, b.openedAt)), cursor: null });
     }
     const read = (limit: number, cursor: string | undefined) =>
@@ -94,8 +93,7 @@ export const executionHandlers = defineHandlers('executions', {
         limit,
         ...(cursor !== undefined && { cursor }),
       });
-    const page = await readFilteredPage(schemas.remediation, query, { read, matches });
-    return ok({ ...page, items: page.items.map(toRemediationView) });
+    return ok(await readFilteredPage(schemas.remediation, query, { read, matches }));
   },
 
   'get-execution': async ({ store }, { user, params }) => {
@@ -185,7 +183,7 @@ async function loadExecution(store: Store, remediation: Remediation, proposal: P
     return record ? toStep(step, index, record) : [];
   });
   return {
-    remediation: toRemediationView(remediation),
+    remediation,
     title: plan.title,
     params: plan.action.params,
     mode: getMode(proposal),

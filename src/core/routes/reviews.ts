@@ -7,7 +7,6 @@ import { assertWithinWindows } from '../approvals/schedule.ts';
 import { submitDecision, submitReplacement } from '../approvals/submit.ts';
 import { cancelExecution } from '../incidents/cancel-execution.ts';
 import { buildCommand } from '../incidents/commands.ts';
-import { toRemediationView } from '../incidents/details.ts';
 import { listPendingActions } from '../incidents/pending-actions.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
@@ -34,7 +33,7 @@ export const reviewHandlers = defineHandlers('reviews', {
   'cancel-execution': async (ports, { user, params, body }) => {
     const { reason } = body;
     const name = params.approvalRequest;
-    return ok(toRemediationView(await cancelExecution(ports, { user, name, reason })));
+    return ok(await cancelExecution(ports, { user, name, reason }));
   },
   'list-pending-actions': async (ports, request) => ok({ items: await loadActions(ports, request), cursor: null }),
   'answer-pending-action': async (ports, request) => {

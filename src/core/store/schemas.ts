@@ -81,7 +81,6 @@ import {
 import { Projects } from '../../contracts/tenancy/project.ts';
 import { Tenants } from '../../contracts/tenancy/tenant.ts';
 import type { Item, Key, Write } from '../ports.ts';
-import { deriveId } from './hash.ts';
 import { approvalOrderPrefix, indexes } from './keys.ts';
 
 /** Defines an item type: its name, schema version, schema and optional secondary index keys. */
@@ -110,37 +109,9 @@ const defineSchema = <T>(
   ...(list && { list }),
 });
 
-/** Version 1 had only `finding`, with `none` for the other sources. A probe review is known by how its ID was derived. */
-function addPlanSource({ finding = 'none', ...body }: Item['body']): Item['body'] {
-  if (finding !== 'none') return { ...body, source: { type: 'finding', finding } };
-  if (body.id === deriveId(String(body.tenant), String(body.incident), 'remediation'))
-    return { ...body, source: { type: 'probe_review' } };
-  return { ...body, source: { type: body.runbook === undefined ? 'submission' : 'runbook' } };
-}
-
-/** Version 1 did not record the project of a draft's sources, so a draft that is not active is hidden from all projects. */
-const limitDraft = (body: Item['body']): Item['body'] =>
-  body.origin !== undefined && body.active === undefined ? { ...body, limitedTo: [] } : body;
-
-/** A draft's origin used to have a `confidence`, which was derived from its other fields. */
-function dropConfidence(body: Item['body']): Item['body'] {
-  if (body.origin === undefined) return body;
-  const { confidence: _derived, ...origin } = body.origin as Item['body'];
-  return { ...body, origin };
-}
-
-/** Up to version 2, an LLM's action had its parameters beside its `id`, and applied to the finding's object. */
-function nestActionParams(body: Item['body']): Item['body'] {
-  const findings = (body.findings as { actions: Record<string, Json>[] }[]).map((finding) => ({
-    ...finding,
-    actions: finding.actions.map(({ id = '', ...params }) => ({ action: id, target: null, params })),
-  }));
-  return { ...body, findings };
-}
-
 /** All item types. A test pins these schemas: changing one requires a new version and a migration. */
 export const schemas = {
-  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 9),
+  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 10),
   active: defineSchema('ACTIVE', ActiveIncident, (value) => ({
     list: indexes.active(value.tenant),
     order: value.incident,
@@ -174,7 +145,6 @@ export const schemas = {
     Remediation,
     (value) => value.runbook && { list: indexes.executions(value.tenant), order: `${value.openedAt}#${value.id}` },
     2,
-    { 1: addPlanSource },
   ),
   proposal: defineSchema('PROPOSAL', Proposal, undefined, 8),
   // Only open requests are indexed.
@@ -223,9 +193,7 @@ export const schemas = {
   operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
   lock: defineSchema('LOCK', ResourceLock),
   recentExecutions: defineSchema('RECENTEXECUTIONS', RecentExecutions),
-  verification: defineSchema('VERIFICATION', Verification, undefined, 2, {
-    1: (body) => (body.verdict === 'alert_firing' ? { ...body, verdict: 'unverified' } : body),
-  }),
+  verification: defineSchema('VERIFICATION', Verification, undefined, 2),
   outbox: defineSchema(
     'OUTBOX',
     OutboxRow,
@@ -245,7 +213,7 @@ export const schemas = {
   ),
   llmCall: defineSchema('LLMCALL', LlmCall, undefined, 3),
   llmConversation: defineSchema('LLMCONVERSATION', ConversationEntry, undefined, 3),
-  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult, undefined, 4, { 2: nestActionParams }),
+  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult, undefined, 4),
   llmCounter: defineSchema('LLMUSAGE', LlmCounter, undefined, 2),
   scanUsage: defineSchema('SCANUSAGE', ScanUsage),
   llmHealth: defineSchema('LLMHEALTH', LlmHealth),
@@ -259,7 +227,7 @@ export const schemas = {
     'REPORT',
     StoredReport,
     (value) => ({ list: indexes.reports(value.tenant), order: value.id }),
-    5,
+    6,
   ),
   setting: defineSchema('SETTING', SettingVersion),
   document: defineSchema('DOCUMENT', DocumentRecord),
@@ -303,10 +271,8 @@ export const schemas = {
     }),
     5,
   ),
-  draftJob: defineSchema('DRAFTJOB', DraftJob, undefined, 2, {
-    1: (body) => (body.suggestion ? { ...body, suggestion: dropConfidence(body.suggestion as Item['body']) } : body),
-  }),
-  runbook: defineSchema('RUNBOOK', Runbook, undefined, 3, { 1: limitDraft, 2: dropConfidence }),
+  draftJob: defineSchema('DRAFTJOB', DraftJob, undefined, 2),
+  runbook: defineSchema('RUNBOOK', Runbook, undefined, 3),
   runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 2),
   killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
   idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({

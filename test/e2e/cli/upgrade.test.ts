@@ -4,11 +4,11 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 import { runCli, startServerProcess } from '../../support/process/server-process.ts';
-import { listPaths, releases, unpackRelease } from '../../support/releases.ts';
+import { currentRelease, listPaths, releases, unpackRelease } from '../../support/releases/releases.ts';
 
 /** Unpacks a release, and sets the clock of the processes that the test starts to when it stopped. */
-function resume(name: string): string {
-  const { data, at } = unpackRelease(name);
+async function resume(name: string): Promise<string> {
+  const { data, at } = await unpackRelease(name);
   const source = `const offset = ${Date.parse(at) - Date.now()}; const { now } = Date;
     globalThis.Date = class extends Date {
       constructor(...args) { super(...(args.length > 0 ? args : [now() + offset])); }
@@ -30,8 +30,8 @@ function edit(data: string, sql: string): void {
 }
 
 describe.each(releases)('the data directory of %s', (release) => {
-  test('is readable, and its waiting plan can be approved and run', async () => {
-    const data = resume(release);
+  test('is readable, and its waiting plan can be approved and run', { timeout: 240_000 }, async () => {
+    const data = await resume(release);
     const server = await start(data);
     for (const path of listPaths) await server.get(path);
     const { items } = await server.get<{ items: { name: string; planHash: string; incident: string; risk: string }[] }>(
@@ -60,13 +60,11 @@ describe.each(releases)('the data directory of %s', (release) => {
   });
 });
 
-const [release = ''] = releases;
-
 test.each([
   ['a newer release', "UPDATE records SET v = 999 WHERE type = 'USER'", 'was written by a newer Mendgate'],
   ['a release that cannot be migrated', "UPDATE records SET v = 1, body = '{}' WHERE type = 'PROPOSAL'", 'too old'],
 ])('a server refuses the data of %s, and leaves it unchanged', async (_, sql, message) => {
-  const data = resume(release);
+  const data = await resume(currentRelease);
   edit(data, sql);
   const before = readFileSync(join(data, 'mendgate.db'));
   await expect(start(data)).rejects.toThrow(message);
@@ -74,7 +72,7 @@ test.each([
 });
 
 test('an invalid setting and a damaged record are reported, and the setting can be replaced', async () => {
-  const data = resume(release);
+  const data = await resume(currentRelease);
   await (await start(data)).kill('SIGTERM');
   edit(data, `UPDATE records SET body = json_set(body, '$.document.removedField', 1) WHERE pk LIKE '%#SETTING#policy'`);
   edit(data, "UPDATE records SET body = '{not JSON' WHERE type = 'SILENCE'");

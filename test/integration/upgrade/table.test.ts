@@ -7,25 +7,25 @@ import { assertCompatible, listStoredProblems } from '../../../src/core/store/co
 import { schemas } from '../../../src/core/store/schemas.ts';
 import { loadStateMachines } from '../../../src/runtime/local/state-machines.ts';
 import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.ts';
-import { listPaths, releases, unpackRelease } from '../../support/releases.ts';
+import { listPaths, releases, unpackRelease } from '../../support/releases/releases.ts';
 import { startTestServer } from '../../support/server/http.ts';
 
 describe.each(releases)('the table of %s', (release) => {
-  test('has only records and settings that can be read', () => {
-    const items = unpackRelease(release).table.map(fromAttributes);
+  test('has only records and settings that can be read', async () => {
+    const items = (await unpackRelease(release)).table.map(fromAttributes);
     expect(new Set(items.map(({ type }) => type)).size).toBeGreaterThan(35);
     assertCompatible(items, 'the table');
     expect(listStoredProblems(items)).toEqual([]);
   });
 
-  test('belongs to workflows whose states still exist, so that they can continue', () => {
+  test('belongs to workflows whose states still exist, so that they can continue', async () => {
     const current = Object.values(loadStateMachines());
-    for (const [index, { States }] of unpackRelease(release).machines.entries())
+    for (const [index, { States }] of (await unpackRelease(release)).machines.entries())
       expect(Object.keys(States).filter((state) => !current[index]?.states.has(state))).toEqual([]);
   });
 
   test.skipIf(dynoxideSkipReason)('is served by the API, whichever record is damaged', async () => {
-    const { table } = unpackRelease(release);
+    const { table } = await unpackRelease(release);
     const dynamo = await startDynoxide();
     onTestFinished(dynamo.close);
     const server = await startTestServer({ wrapPorts: (ports) => ({ ...ports, store: createDynamoStore(dynamo) }) });

@@ -41,8 +41,6 @@ export function checkValidatedFix(
   context: ActionContext,
 ): string | undefined {
   const { fixes } = LlmFacts.parse(analysis.facts);
-  // The few actions of an earlier release write exactly their validated parameters.
-  if (fixes === undefined && analysis.version === 1) return undefined;
   const fix = fixes?.[call.id];
   if (fix === undefined) return `the LLM's action ${call.id} was not validated: investigate again`;
   const entered = Object.entries(call.params).filter(([name]) => sources[name] === 'human');

@@ -1,13 +1,11 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as z from 'zod';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
-import { LlmSettings, Prompts } from '../../../../src/contracts/config/llm.ts';
 import { listAgentProgress, readAgentProgress } from '../../../../src/core/llm/investigation/conversation.ts';
 import type { Store } from '../../../../src/core/ports.ts';
 import { llmPartition, prefixes } from '../../../../src/core/store/keys.ts';
 import { loadItems } from '../../../../src/core/store/read.ts';
 import { schemas } from '../../../../src/core/store/schemas.ts';
-import earlierSetting from '../../../fixtures/earlier-llm-setting.json' with { type: 'json' };
 import { openAgent } from '../../../support/llm/agent-fixture.ts';
 import { callAnswer, readAgentInput, scriptAgent, type Turn } from '../../../support/llm/agent-script.ts';
 import {
@@ -442,15 +440,13 @@ describe('limits', () => {
   });
 });
 
-test('settings and prompts saved by an earlier release keep working', async () => {
+test('the tool instructions follow edited prompts, which can describe other tools', async () => {
   const { run, config, requests } = await setUp(play(read('a')));
-  config.llm = LlmSettings.parse(earlierSetting);
-  config.prompts = Prompts.parse({
+  config.prompts = {
     ...config.prompts,
-    digest: 'You condense logs.',
     investigation: 'In `next`, choose one read-only tool.',
     planning: 'Never blame the database.',
-  });
+  };
   expect(await run({ prompts: ['investigation', 'planning'] })).toMatchObject(answered);
   expect(requests[0]?.system).toMatch(/In `next`.*Never blame the database.*whatever is said about tools/s);
 });
