@@ -1,19 +1,15 @@
 import Alert from '@cloudscape-design/components/alert';
-import Button from '@cloudscape-design/components/button';
 import Header from '@cloudscape-design/components/header';
 import SegmentedControl from '@cloudscape-design/components/segmented-control';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
-import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
 import type { MetricsReport } from '../../src/contracts/api/analytics.ts';
 import { Dataset } from '../../src/contracts/learning/episode.ts';
 import { datasetNotices, listLearningMetrics, listOutcomeMetrics } from '../../src/contracts/learning/format.ts';
-import { useRefreshReports, useReport } from '../api/analytics.ts';
-import { api } from '../api/client.ts';
-import { useNotifications } from '../app/notifications.tsx';
-import { canApprove, useCurrentUser, useSiteConfig } from '../app/session.ts';
+import { useReport } from '../api/analytics.ts';
+import { useSiteConfig } from '../app/session.ts';
 import { EmptyState, QueryContent } from '../components/section.tsx';
 import { Autonomy } from './autonomy.tsx';
 import { CalibrationChart, CostChart, KeyMetrics, OutcomeChart, RecoveryChart, TrendChart } from './charts.tsx';
@@ -25,13 +21,11 @@ const periods = ['7', '30', '90'].map((id) => ({ id, text: `${id} days` }));
 const datasets = [
   { id: 'live', text: 'Live' },
   { id: 'demo', text: 'Demo' },
-  { id: 'sample', text: 'Sample' },
 ];
 
 /** Reports on outcomes and learning. The tab, dataset and period are part of the URL. */
 export function AnalyticsPage(): ReactNode {
   const { demo } = useSiteConfig();
-  const me = useCurrentUser();
   const { tab } = useParams();
   const [, navigate] = useLocation();
   const [search] = useSearchParams();
@@ -73,7 +67,6 @@ export function AnalyticsPage(): ReactNode {
           onChange={({ detail }) => show({ dataset: detail.selectedId })}
         />
       )}
-      {demo && canApprove(me) && <LoadSampleButton onLoaded={() => show({ dataset: 'sample' })} />}
     </SpaceBetween>
   );
   return (
@@ -81,9 +74,7 @@ export function AnalyticsPage(): ReactNode {
       <Header variant="h1" actions={actions}>
         Analytics
       </Header>
-      {datasetNotices[dataset] && (
-        <Alert type={dataset === 'sample' ? 'warning' : 'info'}>{datasetNotices[dataset]}</Alert>
-      )}
+      {datasetNotices[dataset] && <Alert type="info">{datasetNotices[dataset]}</Alert>}
       <Tabs
         ariaLabel="Analytics"
         tabs={tabs}
@@ -147,18 +138,3 @@ const Details = (period: Period): ReactNode => (
     <Episodes dataset={period.dataset} />
   </div>
 );
-
-function LoadSampleButton({ onLoaded }: { onLoaded(): void }): ReactNode {
-  const refresh = useRefreshReports();
-  const { notifyError } = useNotifications();
-  const load = useMutation({
-    mutationFn: () => api.call('load-sample-history'),
-    onSuccess: () => refresh().then(onLoaded),
-    onError: (error) => notifyError('Failed to load the sample history', error),
-  });
-  return (
-    <Button loading={load.isPending} onClick={() => load.mutate()}>
-      Load sample history
-    </Button>
-  );
-}

@@ -9,11 +9,11 @@ import { formatRate } from '../../src/contracts/learning/format.ts';
 import { usePagedReport } from '../api/analytics.ts';
 import { listItems } from '../api/queries.ts';
 import { DataTable } from '../components/data-table.tsx';
+import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, LoadMore, QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
 import { formatTarget } from '../view-models/format.ts';
-import { IncidentLink } from './incident-link.tsx';
 
 const outcomes = {
   success: { type: 'success', label: 'Worked' },
@@ -56,9 +56,9 @@ export function Episodes({ dataset }: { dataset: Dataset }): ReactNode {
             empty={activeFilters.length > 0 ? 'No matching episodes' : 'No episodes yet'}
             columns={{
               Time: ({ at, incident }) => (
-                <IncidentLink dataset={dataset} id={incident}>
+                <RouterLink href={`/incidents/${encodeURIComponent(incident)}`}>
                   <Time at={at} />
-                </IncidentLink>
+                </RouterLink>
               ),
               Problem: renderProblem,
               Fix: renderFix,

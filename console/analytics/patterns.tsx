@@ -13,10 +13,10 @@ import {
 } from '../../src/contracts/learning/format.ts';
 import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
+import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { pluralize } from '../view-models/format.ts';
-import { IncidentLink } from './incident-link.tsx';
 
 /** Lists the causes with the most incidents, and the fix that has worked best for each. */
 export function RecurringCauses({ dataset, days }: { dataset: Dataset; days: string }): ReactNode {
@@ -44,16 +44,12 @@ export function RecurringCauses({ dataset, days }: { dataset: Dataset; days: str
             Cause: ({ causeTitle }) => causeTitle,
             Incidents: ({ incidents }) => incidents,
             'Best fix': ({ bestFix }) => (bestFix ? renderResult(bestFix) : 'None yet'),
-            ...(dataset !== 'sample' && {
-              'Latest incidents': ({ latestIncidents }: PatternReport['library'][number]) =>
-                latestIncidents.map((id) => (
-                  <div key={id}>
-                    <IncidentLink dataset={dataset} id={id}>
-                      {id}
-                    </IncidentLink>
-                  </div>
-                )),
-            }),
+            'Latest incidents': ({ latestIncidents }) =>
+              latestIncidents.map((id) => (
+                <div key={id}>
+                  <RouterLink href={`/incidents/${encodeURIComponent(id)}`}>{id}</RouterLink>
+                </div>
+              )),
           }}
         />
       )}

@@ -66,7 +66,7 @@ export const analyticsCommand = defineCommand({
       usage: 'patterns',
       description: 'Show significant patterns and compare strategies',
       options: reportOptions,
-      examples: ['learning analytics patterns --dataset sample'],
+      examples: ['learning analytics patterns --days 90'],
       run: ({ client }, options: RequestQuery<'get-patterns'>) => client.call('get-patterns', { query: options }),
       print(report) {
         if (report.episodes === 0) return printLine('No episodes in this period.');

@@ -15,16 +15,6 @@ export const demoCommand = defineCommand({
       print: () => printTable(['SCENARIO', 'DESCRIPTION'], Object.entries(demoDescriptions)),
     }),
     defineCommand({
-      usage: 'history',
-      description: 'Load generated sample history, to try the analytics',
-      examples: ['demo history'],
-      run: ({ client }) => client.call('load-sample-history'),
-      print: ({ added }, { commandPrefix }) =>
-        printLine(
-          `Added ${added} sample episodes. View them with: ${commandPrefix} learning analytics --dataset sample`,
-        ),
-    }),
-    defineCommand({
       usage: 'start <scenario>',
       description: 'Start an outage on a running demo server',
       arguments: { scenario: { description: 'Scenario name', choices: DemoScenario.options } },

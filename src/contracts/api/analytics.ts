@@ -178,10 +178,6 @@ export const Postmortem = z.strictObject({ incident: z.string(), markdown: z.str
 export type Postmortem = z.infer<typeof Postmortem>;
 nameSchema({ Postmortem }, 'A postmortem draft in Markdown.');
 
-/** How many generated episodes were added. */
-export const SampleHistoryResponse = z.strictObject({ added: z.int() });
-nameSchema({ SampleHistoryResponse }, 'The number of generated episodes.');
-
 /** Routes that report on past incidents and on what was learned from them. */
 export const analyticsRoutes = defineRoutes('analytics', ['clock', 'store', 'settings', 'site'], {
   'list-strategies': {

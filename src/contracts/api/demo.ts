@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { SampleHistoryResponse } from './analytics.ts';
 import { defineRoutes } from './routes/route.ts';
 
 /** An outage that can be started in the demo cluster. */
@@ -38,17 +37,8 @@ nameSchema({ StartDemoRequest }, 'The outage to start in the demo cluster.');
 const StartDemoResponse = z.strictObject({ scenario: DemoScenario, namespace: z.string() });
 nameSchema({ StartDemoResponse }, 'The outage that was started and its namespace.');
 
-/** Routes for demo outages and sample history. */
-export const demoRoutes = defineRoutes('demo', ['clock', 'store', 'settings', 'site'], {
-  'load-sample-history': {
-    endpoint: 'POST /api/v1/demo/history',
-    summary: 'Add generated episodes to the sample dataset',
-    access: { role: 'approver' },
-    only: 'local',
-    maxBodyBytes: 1024,
-    idempotency: 'inherent',
-    response: SampleHistoryResponse,
-  },
+/** Routes for demo outages. */
+export const demoRoutes = defineRoutes('demo', ['clock', 'store', 'site'], {
   'start-demo': {
     endpoint: 'POST /api/v1/demo/outages',
     summary: 'Start an outage in the demo cluster',

@@ -116,7 +116,6 @@ export const EventName = z.enum([
   'draft_requested',
   'probe_run_requested',
   'enhancement_requested',
-  'sample_history_loaded',
   'demo_started',
   'manifest_saved',
   'manifest_deleted',

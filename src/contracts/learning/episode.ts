@@ -4,8 +4,8 @@ import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { ActionCall } from '../remediation/plan.ts';
 
-/** Histories that never mix: real targets, the demo cluster, and generated samples, which no decision reads. */
-export const Dataset = z.enum(['live', 'demo', 'sample']);
+/** Histories that never mix: real targets and the demo cluster. */
+export const Dataset = z.enum(['live', 'demo']);
 export type Dataset = z.infer<typeof Dataset>;
 
 /** A cause on one resource. */

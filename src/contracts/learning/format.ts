@@ -9,7 +9,6 @@ const trendSignificanceLevel = 0.05;
 /** The label of data that does not come from real systems. */
 export const datasetNotices: Readonly<Partial<Record<Dataset, string>>> = {
   demo: 'Demo history: these outcomes come from the demo cluster and never influence plans for real resources.',
-  sample: 'Sample history: these episodes are generated. They never happened and never influence a plan.',
 };
 
 /** Formats a fraction as a percentage. */

@@ -49,8 +49,8 @@ export async function buildEpisodeWrites(
   episode: Episode,
   settings: LearningSettings,
 ): Promise<EpisodeWrites> {
-  const { tenant, incident, id, dataset } = episode;
-  const key = dataset === 'sample' ? keys.sampleEpisode(tenant, id) : keys.episode(tenant, incident, id);
+  const { tenant, incident, id } = episode;
+  const key = keys.episode(tenant, incident, id);
   const stored = await loadItem(store, schemas.episode, key);
   const previous = stored?.value.learned ? stored.value : undefined;
   const result: EpisodeWrites = { writes: [], autonomyChanges: [] };

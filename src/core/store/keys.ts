@@ -62,7 +62,6 @@ export const keys = {
   questionOrigin: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `ASKED#${id}`),
   episode: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EPISODE#${id}`),
   /** A generated episode has no incident and no audit log, so it must not be in an incident's partition. */
-  sampleEpisode: (tenant: string, id: string) => buildKey(learningPartition(tenant, 'sample'), `EPISODE#${id}`),
   llmEdits: (tenant: string, incident: string, proposal: string) =>
     buildKey(llmPartition(tenant, incident), `EDITS#${proposal}`),
   llmReflection: (tenant: string, incident: string, episode: string) =>

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { type DemoServer, signInToConsole } from '../../support/browser/demo-server.ts';
+import { addHistory, type DemoServer, signInToConsole } from '../../support/browser/demo-server.ts';
 import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
 import { startDemoServerWithLlm } from './scripted-model.ts';
 
@@ -35,7 +35,7 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
         await page.getByText('Action items').waitFor();
       },
     },
-    { name: 'analytics', path: '/analytics?dataset=sample', ready: /Best fix/ },
+    { name: 'analytics', path: '/analytics', ready: /Best fix/ },
     { name: 'llm-usage', path: '/settings/llm-usage', ready: /By model tier/ },
     { name: 'search', path: '/knowledge/search?q=OOMKilled', ready: /best match first/ },
     {
@@ -58,7 +58,7 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
           .first()
           .click(),
     },
-    { name: 'fixes', path: '/analytics/fixes?dataset=sample', ready: /By cause/ },
+    { name: 'fixes', path: '/analytics/fixes', ready: /By cause/ },
     { name: 'unknown', path: '/incidents/01KNOTHING', ready: /Incident not found/ },
     { name: 'approvals', path: '/approvals', ready: /Expired plans do not run/ },
     {
@@ -166,7 +166,7 @@ describe('every screen', () => {
     const server = await startDemoServerWithLlm();
     const { incident } = await server.waitForApprovalRequest();
     await server.send('POST', `/api/v1/incidents/${incident}/questions`, { text: 'Why does it restart?' });
-    await server.send('POST', '/api/v1/demo/history', {});
+    await addHistory(server);
     const screens = listScreens(incident, await createDeadLetter(server));
     const { page } = await browser.open();
     // One screen is for an unknown incident.

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { MetricsReport } from '../../../src/contracts/api/analytics.ts';
-import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { addHistory, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
 
 const browser = setUpBrowser();
 
-test('an owner explores sample history, rolls back a strategy, grants autonomy and downloads a postmortem', async () => {
+test('an owner explores the history, rolls back a strategy, grants autonomy and downloads a postmortem', async () => {
   const server = await startDemoServer();
   const { page } = await browser.open({ viewport: { width: 1440, height: 900 } });
   const click = (role: 'button' | 'tab' | 'link', name: string | RegExp) =>
@@ -23,15 +23,15 @@ test('an owner explores sample history, rolls back a strategy, grants autonomy a
   await signInToConsole(page, server);
   await click('link', 'Analytics');
   await page.getByText('No fixes in this period').waitFor();
-  await click('button', 'Load sample history');
-  await page.getByText('They never happened').waitFor();
-  const { successes, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics?dataset=sample'));
+  await addHistory(server);
+  await page.reload();
+  const { successes, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics'));
   await expectScreen('overview', `${successes} worked, ${failures} failed`);
   await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
-  expect(await page.getByRole('main').textContent()).not.toMatch(/Self-awareness|Episodes|pod\.memory/);
+  expect(await page.getByRole('main').textContent()).not.toMatch(/Self-awareness|Episodes|pod\.image/);
   await click('tab', 'Details');
   await page.getByText('Self-awareness').waitFor();
-  await expectScreen('details', 'Sample use of');
+  await expectScreen('details', 'Nightly workload');
 
   await click('tab', 'Fixes');
   await click('button', 'Grant');

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { addHistory, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import {
   allowPageErrors,
   failedRequest,
@@ -27,12 +27,10 @@ test('the start page counts incidents, announces approval requests and reverts a
   await poll(cards).toEqual(['1', '1', '0', '–', '–']);
   await poll(() => page.title()).toBe('(1) Incidents · Mendgate');
 
-  // The sample history stands in for outcomes that were recorded since the page loaded.
-  await server.send('POST', '/api/v1/demo/history', {});
-  const json = await server.get<{ successRate: number }>('/api/v1/analytics/metrics?dataset=sample');
-  await page.route('**/analytics/metrics*', (route) => route.fulfill({ json }));
+  await addHistory(server);
+  const { successRate } = await server.get<{ successRate: number }>('/api/v1/analytics/metrics');
   await page.clock.fastForward(30_000);
-  await poll(cards).toContain(`${Math.round(json.successRate * 100)}%`);
+  await poll(cards).toContain(`${Math.round(successRate * 100)}%`);
 
   allowPageErrors(page, failedRequest(500));
   const failure = Promise.withResolvers<void>();

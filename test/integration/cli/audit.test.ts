@@ -7,8 +7,6 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
 import { type AuditEntry, type AuditEntryDraft, tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
-import { LearningSettings } from '../../../src/contracts/learning/settings.ts';
-import { loadSampleHistory } from '../../../src/core/learning/analytics/sample-history.ts';
 import { anchorLogs } from '../../../src/core/store/audit/anchor-logs.ts';
 import { chainEntry } from '../../../src/core/store/audit-chain.ts';
 import { commit } from '../../../src/core/store/commit.ts';
@@ -327,17 +325,6 @@ describe('audit verify is read-only', () => {
     const { 'mendgate.db-shm': __, ...after } = readFiles(data);
     expect(Object.keys(before)).toEqual(['mendgate.db', 'mendgate.db-wal']);
     expect(after).toEqual(before);
-  });
-
-  test('sample history is not mistaken for incidents without a log', async () => {
-    const { data } = await seedDataDirectory();
-    const database = openDatabase(join(data, 'mendgate.db'));
-    onTestFinished(() => database.close());
-    const learning = LearningSettings.parse(
-      JSON.parse(readFileSync(repoPath('layers/default-config/learning.json'), 'utf8')),
-    );
-    expect(await loadSampleHistory(createSqliteStore(database), tenant, at, learning)).toBeGreaterThan(100);
-    expect((await verify(data)).code).toBe(0);
   });
 
   test.for<[string, number, RegExp]>([

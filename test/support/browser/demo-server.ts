@@ -4,7 +4,11 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
+import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
+import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
 import type { ApprovalDetails } from '../../../src/contracts/api/approvals.ts';
+import { toInstant } from '../../../src/contracts/common/time.ts';
+import { storeNightlyHistory } from '../builders/episodes.ts';
 import { writeFastConfig } from '../process/fast-config.ts';
 import { createDataPath, runCli, type ServerProcess, startServerProcess } from '../process/server-process.ts';
 
@@ -40,6 +44,12 @@ export async function signInToConsole(page: Page, server: DemoServer, user?: str
       },
     );
   }
+}
+
+/** Writes four weeks of episodes to the database of a running server. */
+export async function addHistory({ data }: DemoServer): Promise<void> {
+  const database = openDatabase(join(data, 'mendgate.db'));
+  await storeNightlyHistory(createSqliteStore(database), toInstant(Date.now())).finally(() => database.close());
 }
 
 /** Opens a page under Settings through the navigation. */

@@ -1,5 +1,9 @@
-import { addSeconds } from '../../../src/contracts/common/time.ts';
+import defaultSettings from '../../../layers/default-config/learning.json' with { type: 'json' };
+import { addSeconds, type Instant } from '../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../src/contracts/learning/episode.ts';
+import { LearningSettings } from '../../../src/contracts/learning/settings.ts';
+import { buildEpisodeWrites } from '../../../src/core/learning/memory.ts';
+import type { Store } from '../../../src/core/ports.ts';
 import { createSeededRandom } from '../random.ts';
 
 /** The time at which the histories end. */
@@ -46,4 +50,33 @@ export function buildRandomHistory(seed: number, length: number, variety = 6): E
       outcome: next() < 0.7 ? 'success' : 'failure',
     }),
   );
+}
+
+/**
+ * Stores one demo incident at 02:10 on each of the 28 days before `today`. Its fix always works, which suggests autonomy.
+ * Once a week, another fix fails first.
+ */
+export async function storeNightlyHistory(store: Store, today: Instant): Promise<void> {
+  const settings = LearningSettings.parse(defaultSettings);
+  for (let age = 28; age > 0; age--) {
+    const openedAt = addSeconds(`${today.slice(0, 10)}T02:10:00.000Z`, -age * 86_400);
+    const failures = age % 7 === 0 ? [{ strategy: 'workload.roll-back', outcome: 'failure' } as const] : [];
+    for (const [index, attempt] of [...failures, { strategy: 'workload.set-image' }].entries()) {
+      const episode = buildEpisode(`night-${age}-${index}`, {
+        incident: `night-${age}`,
+        dataset: 'demo',
+        cause: 'pod.image-not-found',
+        attempt: index + 1,
+        openedAt,
+        at: addSeconds(openedAt, 100 * (index + 1)),
+        fix: {
+          title: `Nightly ${attempt.strategy}`,
+          hash: attempt.strategy,
+          call: { id: attempt.strategy, params: {}, risk: 'low' },
+        },
+        ...attempt,
+      });
+      await store.write((await buildEpisodeWrites(store, episode, settings)).writes);
+    }
+  }
 }

@@ -23,11 +23,7 @@ test.for(
   const owner = await server.send(route.method, path, { ...request, as: 'owner' });
   expect([401, 403, 500]).not.toContain(owner.status);
   // These routes need no input, so they succeed and store their result.
-  if (
-    !['create-websocket-ticket', 'load-sample-history', 'upload-knowledge-part', 'start-knowledge-embeddings'].includes(
-      route.id,
-    )
-  )
+  if (!['create-websocket-ticket', 'upload-knowledge-part', 'start-knowledge-embeddings'].includes(route.id))
     expect(server.rowCounts()).toEqual(before);
 });
 

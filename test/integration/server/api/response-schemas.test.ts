@@ -7,6 +7,7 @@ import { getSchemaName } from '../../../../src/contracts/openapi/schemas.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { appendEntry } from '../../../../src/core/llm/investigation/conversation.ts';
 import { digestObservation } from '../../../../src/core/llm/investigation/quotations.ts';
+import { storeNightlyHistory } from '../../../support/builders/episodes.ts';
 import { token as gitToken, startGitHost } from '../../../support/fakes/git-host.ts';
 import { createSchemaLookup } from '../../../support/openapi-validation.ts';
 import { buildFixRequests, startDockerStandIn } from '../../../support/probes.ts';
@@ -236,8 +237,8 @@ test('every route returns its declared response, and every change is audited', a
   await call('delete-credential', { credential: 'api' });
   const silence = { match: { title: 'Noise' }, comment: 'Load test', durationSeconds: 60 };
   const { body: silenced } = await call('create-silence', {}, { body: silence, status: 201 });
-  await call('load-sample-history');
-  const sample = { query: '?dataset=sample' };
+  await storeNightlyHistory(server.ports.store, server.now());
+  const sample = { query: '?dataset=demo' };
   for (const id of ['list-episodes', 'get-learning-metrics', 'get-patterns'] as const) await call(id, sample);
   const [sampleStrategy] = (await call('list-strategies', sample)).body.items as { id: string }[];
   const [suggestion] = (await call('list-autonomy', sample)).body.items as { id: string }[];

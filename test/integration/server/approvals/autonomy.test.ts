@@ -79,7 +79,7 @@ test('only its own eligible successes make a fix known, and any setback on the r
   await server.openApprovalRequest();
   const { problem, now, record, explain } = await openHistory(server);
   await record({ tenant: 'other' });
-  await record({ dataset: 'sample' });
+  await record({ dataset: problem.dataset === 'demo' ? 'live' : 'demo' });
   await record({ canEarnAutonomy: false });
   await record({ outcome: 'unknown' });
   expect(await explain()).toContain('novel');

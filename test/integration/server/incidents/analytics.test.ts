@@ -4,7 +4,7 @@ import { addSeconds, secondsBetween } from '../../../../src/contracts/common/tim
 import type { Episode } from '../../../../src/contracts/learning/episode.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { buildEpisodeWrites } from '../../../../src/core/learning/memory.ts';
-import { buildEpisode, now } from '../../../support/builders/episodes.ts';
+import { buildEpisode, now, storeNightlyHistory } from '../../../support/builders/episodes.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, tenant, tokenFor } from '../../../support/server/test-server.ts';
@@ -77,16 +77,13 @@ test('metrics match a manual calculation', async () => {
     expectProblem(await server.send('GET', `/api/v1/${path}`, { as: 'vera' }), 400, 'InvalidInput');
 });
 
-test('sample history is labelled, loads once and stays out of the other datasets', async () => {
-  const { get, run } = await setUp();
-  expect(await run('demo', 'history')).toMatch(/Added \d{3} /);
-  expect(await run('demo', 'history')).toMatch(/Added 0 /);
-  expect(await run('learning', 'analytics', 'patterns', '--dataset', 'sample')).toMatch(
-    /^Sample history.*between 02:00/s,
-  );
+test('the demo history is labelled and stays out of the live dataset', async () => {
+  const { server, get, run } = await setUp();
+  await storeNightlyHistory(server.ports.store, server.now());
+  expect(await run('learning', 'analytics', 'patterns', '--dataset', 'demo')).toMatch(/^Demo history.*between 02:00/s);
   for (const command of ['analytics', 'strategies', 'episodes']) {
-    expect(await run('learning', command, '--dataset', 'sample')).toMatch(/^Sample history/);
-    expect(await run('learning', command)).toMatch(/^No /);
+    expect(await run('learning', command, '--dataset', 'demo')).toMatch(/^Demo history/);
+    expect(await run('learning', command, '--dataset', 'live')).toMatch(/^No /);
   }
   expect(await get('analytics/metrics?dataset=live')).toMatchObject({
     episodes: 0,
