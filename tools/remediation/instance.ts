@@ -1,6 +1,5 @@
-import { buildManifest } from '../incidents/manifests.ts';
-import { getObjectPath } from '../incidents/object-ref.ts';
-import { applyChange, createObject } from '../incidents/recorder/changes.ts';
+import { buildManifest } from './manifests.ts';
+import { applyChange, createObject, getObjectPath } from './changes.ts';
 import { type KubeClient, requestOrThrow } from '../k8s/api.ts';
 import { pollUntil } from '../k8s/poll.ts';
 import { countReadyPods, type Health, isAvailable, isRouted, listPods } from './health.ts';
@@ -126,7 +125,7 @@ export class Instance {
     for (const step of JSON.parse(JSON.stringify(steps).replaceAll('$ns', this.namespace)) as Step[]) {
       if ('deploy' in step) await this.#deploy(step.deploy);
       else if ('settle' in step) await this.settle();
-      else await applyChange(this.#admin, step, new Set());
+      else await applyChange(this.#admin, step);
     }
   }
 

@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 import type { V1Pod } from '@kubernetes/client-node';
 import pMap from 'p-map';
-import { buildManifest } from '../incidents/manifests.ts';
-import { createObject } from '../incidents/recorder/changes.ts';
+import { buildManifest } from './manifests.ts';
+import { createObject } from './changes.ts';
 import { type ControlPlane, createKubeClient, readAudit, startControlPlane, stopControlPlane } from '../k8s/kube.ts';
 import { findRegressions, type Health, ingressClass } from './health.ts';
 import { Instance } from './instance.ts';

@@ -1,5 +1,5 @@
-import { buildManifest, type ComponentOptions, createComponentBuilder } from '../incidents/manifests.ts';
-import type { Change, Manifest } from '../incidents/scenario.ts';
+import { buildManifest, type ComponentOptions, buildComponent, type Manifest } from './manifests.ts';
+import type { Change } from './changes.ts';
 import { nodeManifest } from '../k8s/components.ts';
 import { type Application, imageOf } from './simulation/application.ts';
 import type { NamespaceView } from './simulation/cluster-cache.ts';
@@ -10,7 +10,7 @@ export type Workload = Partial<Omit<ComponentOptions, 'kind' | 'namespace'>> & {
 };
 
 /** A write to the cluster. `deploy` creates or replaces a workload. In all strings, `$ns` stands for the namespace. */
-export type Step = Change | { deploy: Workload };
+export type Step = Change | { deploy: Workload } | { settle: true };
 
 interface BaseScenario {
   name: string;
@@ -62,9 +62,6 @@ export function addNode(suffix: string, labels: Record<string, string> = {}): St
   node.metadata.labels = { ...(node.metadata.labels as object), pool: '$ns', ...labels };
   return { create: { ...node, spec: { taints: [poolTaint] } } };
 }
-
-const labelsOf = (name: string) => ({ app: name });
-const buildComponent = createComponentBuilder({ labels: labelsOf, selector: labelsOf });
 
 /** Builds the manifests of a workload and, unless it is a batch workload, its Service. */
 export function buildWorkload(

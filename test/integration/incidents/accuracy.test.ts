@@ -11,7 +11,7 @@ import { loadIncident } from '../../../tools/incidents/replay.ts';
 import { aggregateScores, type Score, scoreIncident } from '../../../tools/incidents/score.ts';
 
 /**
- * Accuracy regression tests on the incidents recorded by tools/incidents. Run `npm run score:diagnosis` to see which
+ * Accuracy regression tests on the recorded incidents. Run `npm run score:diagnosis` to see which
  * incidents are misdiagnosed.
  */
 const names = listRecordedIncidents();

@@ -26,7 +26,7 @@ export const noneOf = (key: string, ...values: string[]): Match => ({ jq: { key,
 /** Matches if the expression is true. */
 export const matchesJq = (key: string): Match => oneOf(key, 'true');
 
-/** Marks pods and nodes whose status is set by the incident recorder. KWOK still handles pod deletion. */
+/** Marks pods and nodes whose status is set by a test. KWOK still handles pod deletion. */
 const simulatedAnnotation = '.metadata.annotations["fault.sim/played"]';
 export const managedByKwok = absent(simulatedAnnotation);
 export const active = absent(`.metadata.deletionTimestamp // ${simulatedAnnotation}`);

@@ -5,7 +5,7 @@ import {
   imagePullError,
   type PodBehavior,
   volumeFailure,
-} from '../../incidents/kubelet/behaviors.ts';
+} from '../simulation/pods/behaviors.ts';
 import { deploy, type Scenario, type Step, type Workload } from '../scenario.ts';
 import { type Application, type ContainerContext, imageOf, isBelow } from '../simulation/application.ts';
 

@@ -1,4 +1,4 @@
-import { crashLoop } from '../../incidents/kubelet/behaviors.ts';
+import { crashLoop } from '../simulation/pods/behaviors.ts';
 import {
   addNode,
   create,

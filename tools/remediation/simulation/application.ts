@@ -9,7 +9,7 @@ import {
   restartedByProbe,
   runningPod,
   volumeFailure,
-} from '../../incidents/kubelet/behaviors.ts';
+} from './pods/behaviors.ts';
 import type { NamespaceView } from './cluster-cache.ts';
 import { appPort, findConnectionError } from './network.ts';
 

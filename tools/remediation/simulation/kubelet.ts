@@ -1,7 +1,7 @@
 import type { V1Pod } from '@kubernetes/client-node';
-import { type PodBehavior, runningPod } from '../../incidents/kubelet/behaviors.ts';
-import { backdatedTimestamp, expandPlaceholders, getTargetContainer } from '../../incidents/kubelet/pod-status.ts';
-import { reportPod } from '../../incidents/kubelet/simulate.ts';
+import { type PodBehavior, runningPod } from './pods/behaviors.ts';
+import { backdatedTimestamp, expandPlaceholders, getTargetContainer } from './pods/status.ts';
+import { reportPod } from './pods/report.ts';
 import { type KubeClient, patchTypes, requestOrThrow } from '../../k8s/api.ts';
 import { type Application, type ContainerContext, findFault, resolveEnv, startupLog } from './application.ts';
 import type { NamespaceView } from './cluster-cache.ts';

@@ -1,6 +1,6 @@
 import type { V1Pod } from '@kubernetes/client-node';
-import { buildManifest } from '../../incidents/manifests.ts';
-import { createObject } from '../../incidents/recorder/changes.ts';
+import { buildManifest } from '../manifests.ts';
+import { createObject } from '../changes.ts';
 import { createKubeClient } from '../../k8s/api.ts';
 import type { ControlPlane } from '../../k8s/control-plane.ts';
 import { isReady } from '../../k8s/workloads.ts';

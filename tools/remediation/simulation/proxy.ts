@@ -5,7 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { createTimeMapper, rewriteTimestamps } from '../../incidents/recorder/timeline.ts';
+import { createTimeMapper, rewriteTimestamps } from './timeline.ts';
 import { type ApiResponse, createKubeClient } from '../../k8s/api.ts';
 import type { ControlPlane } from '../../k8s/control-plane.ts';
 

@@ -17,8 +17,6 @@ export interface PodBehavior {
   lastState?: ContainerState;
   /** The container has never started, so it has no container ID or image ID. */
   neverStarted?: true;
-  /** The node is unreachable. Containers keep their last status, but the pod is not ready. */
-  nodeLost?: true;
   events?: readonly PodEvent[];
   log?: readonly string[];
   previousLog?: readonly string[];
@@ -85,25 +83,11 @@ export function crashLoop(
 export const oomKilled = (options: ContainerOptions & { restarts?: number; ranMinutes?: number } = {}): PodBehavior =>
   crashLoop({ ...options, exitCode: 137, reason: 'OOMKilled' });
 
-/** Simulates a StartError. `detail` is the error from runc. */
-export function startError(detail: string, options: ContainerOptions = {}): PodBehavior {
-  const message = `failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ${detail}: unknown`;
-  const behavior = crashLoop({ ...options, exitCode: 128, reason: 'StartError', message });
-  return {
-    ...behavior,
-    events: [...(behavior.events ?? []), { reason: 'Failed', message: `Error: ${message}`, count: 7 }],
-  };
-}
-
 const unpack = 'failed to pull and unpack image "{image}": failed to resolve reference "{image}"';
 /** Image pull errors as containerd reports them. */
-export const pullErrors = {
+const pullErrors = {
   absent: `rpc error: code = NotFound desc = ${unpack}: {image}: not found`,
   denied: `rpc error: code = Unknown desc = ${unpack}: pull access denied, repository does not exist or may require authorization: server message: insufficient_scope: authorization failed`,
-  limited: `rpc error: code = Unknown desc = ${unpack}: unexpected status from HEAD request: 429 Too Many Requests`,
-  timeout: `rpc error: code = DeadlineExceeded desc = ${unpack}: failed to do request: Head "https://{host}/v2/": dial tcp {registry}:443: i/o timeout`,
-  unresolved: `rpc error: code = Unknown desc = ${unpack}: failed to do request: Head "https://{host}/v2/": dial tcp: lookup {host}: no such host`,
-  distrusted: `rpc error: code = Unknown desc = ${unpack}: failed to do request: Head "https://{host}/v2/": tls: failed to verify certificate: x509: certificate signed by unknown authority`,
 } as const;
 
 /** Simulates ImagePullBackOff. `detail` is a key of `pullErrors` or a custom message. */
@@ -207,25 +191,6 @@ export const volumeFailure = (
   ],
 });
 
-/** Simulates FailedCreatePodSandBox. */
-export const sandboxFailure = (detail: string): PodBehavior => ({
-  phase: 'Pending',
-  ready: false,
-  neverStarted: true,
-  state: { waiting: 'ContainerCreating' },
-  events: [{ reason: 'FailedCreatePodSandBox', message: `Failed to create pod sandbox: ${detail}`, count: 60 }],
-});
-
-/** Simulates a pod evicted by the kubelet. */
-export const evicted = (message: string): PodBehavior => ({
-  phase: 'Failed',
-  reason: 'Evicted',
-  message,
-  ready: false,
-  state: { exitCode: 137, reason: 'Error', minutesAgo: 6, ranMinutes: 9 },
-  events: [{ reason: 'Evicted', message, minutesAgo: 6 }],
-});
-
 /** Simulates a ready pod, optionally with earlier restarts, events or logs. */
 export const runningPod = (
   options: ContainerOptions & {
@@ -237,15 +202,6 @@ export const runningPod = (
 ): PodBehavior => {
   const { lastTermination, since = 17, ...rest } = options;
   return { ...rest, ready: true, state: { running: since }, ...(lastTermination && { lastState: lastTermination }) };
-};
-
-/** A new pod that is still pulling its image. */
-export const startingPod: PodBehavior = {
-  phase: 'Pending',
-  ready: false,
-  neverStarted: true,
-  state: { waiting: 'ContainerCreating' },
-  events: [{ type: 'Normal', reason: 'Pulling', message: 'Pulling image "{image}"', minutesAgo: 0.3 }],
 };
 
 /** Simulates a pod that failed and will not restart, as in a Job. */

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { V1Container, V1ContainerState, V1ContainerStatus, V1Pod } from '@kubernetes/client-node';
-import { backdateOffsetMs } from '../recorder/timeline.ts';
+import { backdateOffsetMs } from '../timeline.ts';
 import type { ContainerState, PodBehavior } from './behaviors.ts';
 
-/** Returns a timestamp that the recorder maps to `minutes` before the observation. */
+/** Returns a timestamp that the proxy maps to `minutes` before the observation. */
 export const backdatedTimestamp = (minutes: number, now = Date.now()): string =>
   `${new Date(now - backdateOffsetMs - minutes * 60_000).toISOString().slice(0, 19)}Z`;
 /** Converts an age in minutes to a timestamp. */
@@ -129,12 +129,7 @@ export function buildPodStatus(
         'ContainersNotInitialized',
         `containers with incomplete status: [${target.name}]`,
       ),
-      condition(
-        'Ready',
-        unready.length === 0 && !behavior.nodeLost,
-        'ContainersNotReady',
-        behavior.nodeLost ? undefined : notReady,
-      ),
+      condition('Ready', unready.length === 0, 'ContainersNotReady', notReady),
       condition('ContainersReady', unready.length === 0, 'ContainersNotReady', notReady),
     ],
     containerStatuses: containers,

@@ -1,32 +1,10 @@
 import type { V1Pod } from '@kubernetes/client-node';
-import { requestOrThrow } from '../../k8s/api.ts';
-import { type KubeClient, patchTypes } from '../../k8s/kube.ts';
+import { type KubeClient, patchTypes, requestOrThrow } from '../../../k8s/api.ts';
 import type { PodBehavior, PodEvent } from './behaviors.ts';
-import {
-  backdatedTimestamp,
-  buildPodStatus,
-  expandPlaceholders,
-  getTargetContainer,
-  type ToTimestamp,
-} from './pod-status.ts';
-
-/** KWOK ignores pods and nodes with this annotation, so that the recorder can set their status. */
-export const simulatedAnnotation = 'fault.sim/played';
+import { buildPodStatus, expandPlaceholders, getTargetContainer, type ToTimestamp } from './status.ts';
 
 const merge = { type: patchTypes.merge };
 const getPodPath = ({ metadata }: V1Pod): string => `/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}`;
-
-/** Takes a pod over from KWOK and reports a behavior for it. */
-export async function simulatePod(admin: KubeClient, pod: V1Pod, behavior: PodBehavior): Promise<void> {
-  await requestOrThrow(
-    admin,
-    'PATCH',
-    getPodPath(pod),
-    { metadata: { annotations: { [simulatedAnnotation]: 'yes' } } },
-    merge,
-  );
-  await reportPod(admin, pod, behavior, backdatedTimestamp);
-}
 
 /** Writes a pod's status and events as a kubelet would. */
 export async function reportPod(
@@ -67,13 +45,13 @@ type InvolvedObject = {
 };
 
 /** Creates an event. Repetitions are represented by its count and timestamps. */
-export async function createEvent(
+async function createEvent(
   admin: KubeClient,
   involvedObject: InvolvedObject,
   event: PodEvent,
   ordinal: number,
-  host?: string,
-  toTimestamp: ToTimestamp = backdatedTimestamp,
+  host: string | undefined,
+  toTimestamp: ToTimestamp,
 ): Promise<void> {
   const { type = 'Warning', reason, message, count = 1, minutesAgo = 1, source = 'kubelet' } = event;
   const since = event.since ?? (count > 1 ? Math.max(minutesAgo, 15) : minutesAgo);
