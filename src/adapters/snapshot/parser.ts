@@ -1,4 +1,5 @@
 import { formatIssues } from '../../contracts/common/errors.ts';
+import { isRecord } from '../../contracts/common/json.ts';
 import { type Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { isCustomResourceType, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
 import { convertToCurrentVersion } from './api-versions.ts';
@@ -145,5 +146,3 @@ export function parseSnapshotFile(
 const mentionsObjects = (bytes: Uint8Array): boolean =>
   /\b(?:apiVersion|kind|metadata)"?:/.test(decodeText(bytes.subarray(0, 4096)));
 const isListKind = (kind: unknown): boolean => typeof kind === 'string' && kind.endsWith('List');
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

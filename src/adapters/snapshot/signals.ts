@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isRecord } from '../../contracts/common/json.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
 import { isInNamespace, type SignalItem, SignalType, signalSchemas } from '../../contracts/diagnosis/signals.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
@@ -91,8 +92,6 @@ const stringifyFields = (value: unknown): unknown =>
         Object.entries(value).map(([key, inner]) => [key, typeof inner === 'object' ? inner : String(inner)]),
       )
     : value;
-const isRecord = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const withoutNulls = (row: Fields): Fields =>
   Object.fromEntries(
     Object.entries(row).map(([key, inner]) => [

@@ -1,6 +1,14 @@
 import * as z from 'zod';
 import { nameSchema } from './schema-names.ts';
 
+/** Whether a value is an object or a list. */
+export const isContainer = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null;
+
+/** Whether a value is an object, and not a list. */
+export const isRecord = (value: unknown): value is Record<string, unknown> =>
+  isContainer(value) && !Array.isArray(value);
+
 /** Return this from a `ChildMapper` to remove the field. */
 export const omitField: unique symbol = Symbol('omit field');
 

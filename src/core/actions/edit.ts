@@ -1,4 +1,4 @@
-import type { Json } from '../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../contracts/common/json.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
@@ -77,11 +77,9 @@ export function diffFields(path: readonly string[], before: unknown, after: unkn
   ];
 }
 
-const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Only named elements are patched in place, because a patch identifies an element by testing its name. */
 function haveSameShape(before: unknown, after: unknown): boolean {
-  if (!Array.isArray(before) || !Array.isArray(after)) return isObject(before) && isObject(after);
+  if (!Array.isArray(before) || !Array.isArray(after)) return isRecord(before) && isRecord(after);
   const names = before.map((item) => asRecord(item).name);
   return (
     before.length === after.length &&

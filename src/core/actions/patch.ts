@@ -1,6 +1,6 @@
 import { applyPatch } from 'rfc6902';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Json, PatchOp } from '../../contracts/common/json.ts';
+import { isRecord, type Json, type PatchOp } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
 import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
@@ -184,7 +184,7 @@ const isCordon = ({ op, path }: PatchOp): boolean => op === 'add' && path === '/
 /** Adding or removing a list element is not allowed, because it would shift the other indexes. */
 function assertObjectField(document: Json, keys: readonly string[]): void {
   const parent = unwrap(getValueAt(document, keys.slice(0, -1)));
-  if (typeof parent !== 'object' || parent === null || Array.isArray(parent))
+  if (!isRecord(parent))
     throw new MendgateError(
       'Internal',
       `${formatPointer(keys)} is not an object field`,

@@ -1,9 +1,8 @@
 import * as z from 'zod';
-import { Json } from '../../contracts/common/json.ts';
+import { isRecord, Json } from '../../contracts/common/json.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { isJsonEqual } from '../common/json.ts';
-import { isObject } from '../model/changes/diff.ts';
 import { getField } from '../model/changes/revert.ts';
 import { asRecord } from '../model/cluster-state/parse.ts';
 import type { Action, ActionRefusal, WriteRule } from './action.ts';
@@ -106,7 +105,7 @@ const elementKeys = ['name', 'mountPath', 'containerPort', 'port'];
 function update(node: unknown, [key, ...rest]: string[], value: unknown): { value: unknown } | ActionRefusal {
   if (key === undefined) return { value };
   const id = key.replace(/^\[|\]$/g, '');
-  if (Array.isArray(node) || (node === undefined && key !== id && isObject(value))) {
+  if (Array.isArray(node) || (node === undefined && key !== id && isRecord(value))) {
     const list: unknown[] = node ?? [];
     const matches = list.filter((item) => elementKeys.some((field) => String(asRecord(item)[field]) === id));
     const isNew = matches.length === 0 && rest.length === 0 && asRecord(value).name === id;

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { Json } from '../../contracts/common/json.ts';
+import { isRecord, Json } from '../../contracts/common/json.ts';
 import type { Repository } from '../../contracts/gitops/repository.ts';
 import { type GitOpsKind, gitOpsKinds, type SourceChange, type SourceEdit } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { findResourceManager } from '../actions/resource-manager.ts';
-import { formatFieldPath, isRecord, readField } from '../planning/source-changes.ts';
+import { formatFieldPath, readField } from '../planning/source-changes.ts';
 import type { Cluster } from '../ports.ts';
 import { identifyRepository, resolveMapping } from './repositories.ts';
 import { cannotEdit, resolvePath } from './sources/checkout.ts';

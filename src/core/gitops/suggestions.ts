@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import type { Json } from '../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { Assignment, SourceChange } from '../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../contracts/gitops/suggestion.ts';
 import type { GitStep } from '../../contracts/remediation/step.ts';
 import { maskJson } from '../common/masking.ts';
 import { redactText } from '../common/redaction.ts';
-import { formatFieldPath, isRecord, readField, withField } from '../planning/source-changes.ts';
+import { formatFieldPath, readField, withField } from '../planning/source-changes.ts';
 import type { FileTree } from '../ports.ts';
 import { attempt } from './proof/render.ts';
 import { readText } from './proof/tree.ts';

@@ -1,5 +1,5 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
-import type { PatchOp } from '../../contracts/common/json.ts';
+import { isRecord, type PatchOp } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
@@ -51,7 +51,7 @@ function isDeclaredWrite(op: PatchOp, operation: PatchStep, ops: readonly PatchO
 function containsOnlyChanges(value: unknown, path: string, changes: readonly FieldChange[], side: Side): boolean {
   const change = changes.find((candidate) => candidate.path === path);
   if (change !== undefined) return change[side] !== undefined && isJsonEqual(value, change[side]);
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
+  if (!isRecord(value)) return false;
   const entries = Object.entries(value);
   return (
     entries.length > 0 &&

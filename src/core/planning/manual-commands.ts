@@ -1,4 +1,4 @@
-import type { Json } from '../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { formatKubectl } from '../actions/action.ts';
 import type { ResourceManager } from '../actions/resource-manager.ts';
@@ -33,7 +33,7 @@ const argsBuilders: Readonly<Record<string, ArgsBuilder>> = {
   'autoscaler.update': (object, { maxReplicas }) =>
     typeof maxReplicas === 'number' ? buildPatchArgs(object, { maxReplicas }) : undefined,
   'service.set-selector': (object, { selector }) =>
-    typeof selector === 'object' && selector !== null && !Array.isArray(selector)
+    isRecord(selector)
       ? [
           'set',
           'selector',

@@ -1,4 +1,4 @@
-import type { Json } from '../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { isJsonEqual } from '../common/json.ts';
@@ -17,10 +17,6 @@ const mergeKeys = new Map([
 
 /** Manifests do not set this annotation, so GitOps tools leave it alone. */
 const restartAnnotation = 'kubectl.kubernetes.io/restartedAt';
-
-/** Whether a value is a JSON object. */
-export const isRecord = (value: unknown): value is Record<string, Json> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Lists the changes that the source of an object needs to get from one version to another. */
 export function diffSource(before: unknown, after: unknown, path: FieldPath = []): SourceChange[] {

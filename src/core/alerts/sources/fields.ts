@@ -1,4 +1,5 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { isContainer } from '../../../contracts/common/json.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import { foldName } from '../labels.ts';
@@ -9,10 +10,6 @@ const hint =
 
 /** A template variable that the sender did not replace: `$HOSTNAME`, `$TAGS[env]`, `{Tags}` or `{{ state }}`. */
 const placeholder = /^(\$[A-Z_]+(\[[^\]]*\])?|\{[A-Z]\w+\}|\{\{[^{}]*\}\})$/;
-
-/** Whether a value is an object or a list. */
-export const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null;
 
 /**
  * Reads a vendor's payload. Many are rendered from templates that users edit, so names match regardless of case and
@@ -32,7 +29,7 @@ export class Fields {
 
   /** Returns a nested object or array. If there is none, the result has no fields. */
   at(...paths: string[]): Fields {
-    const found = paths.map((path) => this.#get(path)).find((child) => isObject(child?.value));
+    const found = paths.map((path) => this.#get(path)).find((child) => isContainer(child?.value));
     return found ?? new Fields(undefined, `${this.#path}${paths[0]}.`);
   }
 
@@ -87,7 +84,7 @@ export class Fields {
   }
 
   #get(path: string): Fields | undefined {
-    if (!isObject(this.value)) return undefined;
+    if (!isContainer(this.value)) return undefined;
     this.#children ??= new Map(
       Object.entries(this.value).map(([key, child]) => [foldName(key), new Fields(child, `${this.#path}${key}.`)]),
     );
@@ -140,11 +137,11 @@ export function parseTags(tags: unknown): Record<string, string> {
 function listTags(tags: unknown): [string, unknown][] {
   const items = typeof tags === 'string' ? tags.split(',', alertLimits.tags) : tags;
   if (Array.isArray(items)) return items.slice(0, alertLimits.tags).map(parseTag);
-  return isObject(items) ? Object.entries(items).slice(0, alertLimits.tags) : [];
+  return isContainer(items) ? Object.entries(items).slice(0, alertLimits.tags) : [];
 }
 
 function parseTag(tag: unknown): [string, unknown] {
-  if (isObject(tag)) {
+  if (isContainer(tag)) {
     const fields = new Fields(tag);
     return [fields.text('key', 'name', '0') ?? 'tags', fields.text('value', '1')];
   }

@@ -1,8 +1,9 @@
 import { explainGuess } from '../../../contracts/alerts/mappings.ts';
+import { isContainer } from '../../../contracts/common/json.ts';
 import { foldName } from '../labels.ts';
 import { alertLimits } from '../normalize.ts';
 import { type AlertDraft, type AlertState, defineSource } from './draft.ts';
-import { Fields, isObject, lookUp, parseTags } from './fields.ts';
+import { Fields, lookUp, parseTags } from './fields.ts';
 import { guessAlerts, guessLabels } from './guess/guess-alerts.ts';
 
 const states: Record<string, AlertState> = {
@@ -70,8 +71,8 @@ function isGenericAlert(alert: Fields): boolean {
 }
 
 const listNestedFields = ({ value }: Fields): [string, unknown][] =>
-  Object.entries(isObject(value) ? value : {}).filter(
-    ([name, child]) => !knownFields.has(foldName(name)) && [child].flat().some(isObject),
+  Object.entries(isContainer(value) ? value : {}).filter(
+    ([name, child]) => !knownFields.has(foldName(name)) && [child].flat().some(isContainer),
   );
 
 /** Unknown fields become labels. Nested ones do not locate the alert, because their meaning is not known. */

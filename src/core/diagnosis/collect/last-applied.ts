@@ -1,8 +1,9 @@
 import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
+import { isRecord } from '../../../contracts/common/json.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
-import { diffObjects, isObject } from '../../model/changes/diff.ts';
+import { diffObjects } from '../../model/changes/diff.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { toTarget } from '../../model/finding.ts';
 
@@ -67,8 +68,8 @@ function includes(stored: unknown, applied: unknown): boolean {
     const items: unknown[] = Array.isArray(stored) ? stored : [];
     return items.length === applied.length && applied.every((item, index) => includes(items[index], item));
   }
-  if (isObject(applied))
-    return Object.entries(applied).every(([key, value]) => includes(isObject(stored) ? stored[key] : undefined, value));
+  if (isRecord(applied))
+    return Object.entries(applied).every(([key, value]) => includes(isRecord(stored) ? stored[key] : undefined, value));
   if (stored === applied || applied === null || applied === undefined) return true;
   if (stored === undefined) return !applied;
   const quantity = parseQuantity(String(applied));

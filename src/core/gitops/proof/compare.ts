@@ -1,9 +1,9 @@
-import type { Json } from '../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../../contracts/gitops/source.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { parseYamlDocuments } from '../../common/parse-yaml.ts';
-import { diffSource, formatFieldPath, isRecord, readField, withField } from '../../planning/source-changes.ts';
+import { diffSource, formatFieldPath, readField, withField } from '../../planning/source-changes.ts';
 import { cannotRender } from './tree.ts';
 
 /** The documents of a source without and with an edit. `again` is rendered last, without it, to find what varies anyway. */

@@ -3,8 +3,7 @@
 // place of all paths.
 import * as z from 'zod';
 import { formatIssues } from '../../../contracts/common/errors.ts';
-import { Json } from '../../../contracts/common/json.ts';
-import { isRecord } from '../../planning/source-changes.ts';
+import { isRecord, Json } from '../../../contracts/common/json.ts';
 import type { FileTree, RenderJob } from '../../ports.ts';
 import { parseYaml } from '../sources/yaml.ts';
 import { cannotRender, type RenderContext, readText, requireFile, requirePath, toBytes } from './tree.ts';

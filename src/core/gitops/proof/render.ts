@@ -1,7 +1,6 @@
-import type { Json } from '../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import { RenderCommand } from '../../../contracts/gitops/rendering.ts';
 import type { SourceMapping } from '../../../contracts/gitops/repository.ts';
-import { isRecord } from '../../planning/source-changes.ts';
 import type { ChartRef, FileTree } from '../../ports.ts';
 import { parseYaml } from '../sources/yaml.ts';
 import { collectChart, fetchChart, listDependencies } from './helm.ts';

@@ -1,6 +1,6 @@
-import type { Json } from '../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { SourceEdit } from '../../../contracts/gitops/source.ts';
-import { isRecord, readField } from '../../planning/source-changes.ts';
+import { readField } from '../../planning/source-changes.ts';
 import type { FileTree } from '../../ports.ts';
 import { cannotEdit, resolvePath } from './checkout.ts';
 import { parseYaml } from './yaml.ts';

@@ -1,5 +1,6 @@
 import type * as z from 'zod';
 import { formatIssues, toMendgateError } from '../../../contracts/common/errors.ts';
+import { isRecord } from '../../../contracts/common/json.ts';
 import { normalizeLine, normalizeText, truncateText } from '../../../contracts/common/text.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
@@ -148,7 +149,7 @@ function parseInput<T>(schema: z.ZodType<T>, input: unknown): { json: unknown; p
 /** Is the same for calls that differ only in spacing, the order of fields, or fields that are null. */
 const toCallKey = ({ name, input }: ToolUse): string =>
   JSON.stringify([name, parseModelJson(input)], (_, value: unknown) =>
-    typeof value === 'object' && value !== null && !Array.isArray(value)
+    isRecord(value)
       ? Object.fromEntries(
           Object.entries(value)
             .filter(([, field]) => field !== null)

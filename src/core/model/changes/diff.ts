@@ -1,5 +1,5 @@
 import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
-import type { Json } from '../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../cluster-state/parse.ts';
 import { diffLines } from './lines.ts';
@@ -9,9 +9,6 @@ const elementKeys = ['mountPath', 'name', 'containerPort', 'port', 'host', 'path
 /** Deeper values are compared as a whole. */
 const maxDepth = 24;
 
-export const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /**
  * Lists the smallest differences between two versions of an object, so that each can be undone without the others.
  * Lists are compared by element where a key identifies the elements, and texts line by line.
@@ -19,7 +16,7 @@ export const isObject = (value: unknown): value is Record<string, unknown> =>
 export function diffObjects(before: unknown, after: unknown, path: FieldPath = []): FieldDiff[] {
   if (before === after) return [];
   if (path.length < maxDepth) {
-    if (isObject(before) && isObject(after))
+    if (isRecord(before) && isRecord(after))
       return Object.keys({ ...before, ...after }).flatMap((key) =>
         diffObjects(getOwn(before, key), getOwn(after, key), [...path, key]),
       );
@@ -29,7 +26,7 @@ export function diffObjects(before: unknown, after: unknown, path: FieldPath = [
         : diffElements(before ?? [], after ?? [], path);
     if (parts !== undefined) return parts;
     // Kubernetes drops a map with its last entry, but one entry is all that changed.
-    if (optionalMaps.has(String(path.at(-1))) && isObject(before ?? {}) && isObject(after ?? {}))
+    if (optionalMaps.has(String(path.at(-1))) && isRecord(before ?? {}) && isRecord(after ?? {}))
       return diffObjects(before ?? {}, after ?? {}, path);
   }
   return isJsonEqual(before, after) ? [] : [toDiff(path, before, after)];

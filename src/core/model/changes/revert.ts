@@ -1,7 +1,8 @@
 import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
+import { isRecord } from '../../../contracts/common/json.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../cluster-state/parse.ts';
-import { getOwn, isObject, optionalMaps } from './diff.ts';
+import { getOwn, optionalMaps } from './diff.ts';
 import { findHunk, getSettingName, listEdits, revertHunks, splitLines } from './lines.ts';
 
 /** Stands for a value that was edited again after the change. */
@@ -92,7 +93,7 @@ function update(
     const edited = list.toSpliced(position, current === undefined ? 0 : 1, ...(value === undefined ? [] : [value]));
     return edited.length === 0 ? undefined : edited;
   }
-  if (!isObject(node)) return conflict;
+  if (!isRecord(node)) return conflict;
   const isOptionalMap = optionalMaps.has(part) && typeof rest[0] === 'string';
   const value = update(getOwn(node, part) ?? (isOptionalMap ? {} : undefined), rest, edit, index);
   if (value === conflict) return conflict;
@@ -104,7 +105,7 @@ function update(
 function merge(before: unknown, after: unknown, current: unknown): unknown {
   if (isJsonEqual(before, after)) return current;
   if (isJsonEqual(current, after)) return before;
-  if (isObject(before) && isObject(after) && isObject(current)) {
+  if (isRecord(before) && isRecord(after) && isRecord(current)) {
     const entries = Object.keys({ ...current, ...before, ...after }).map(
       (key) => [key, merge(getOwn(before, key), getOwn(after, key), getOwn(current, key))] as const,
     );

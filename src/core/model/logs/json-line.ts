@@ -1,4 +1,4 @@
-import { tryParseJson } from '../../../contracts/common/json.ts';
+import { isRecord, tryParseJson } from '../../../contracts/common/json.ts';
 import { type LogLevel, parseLogLevel } from './level.ts';
 
 /** The fields of a structured log line that diagnosis uses. */
@@ -40,7 +40,7 @@ const maxLines = 60;
 export function parseJsonLogLine(line: string): JsonLogLine | undefined {
   if (!line.startsWith('{') || !line.endsWith('}')) return undefined;
   const parsed = tryParseJson(line);
-  if (!isFields(parsed)) return undefined;
+  if (!isRecord(parsed)) return undefined;
   const messages: string[] = [];
   const errors: string[] = [];
   for (const [key, value] of Object.entries(parsed)) {
@@ -50,16 +50,13 @@ export function parseJsonLogLine(line: string): JsonLogLine | undefined {
   const request = parseRequest(parsed);
   return {
     level: parseLogLevel(
-      getFirstField(parsed, levelKeys) ?? (isFields(parsed.log) ? parsed.log.level : getImplicitLevel(parsed)),
+      getFirstField(parsed, levelKeys) ?? (isRecord(parsed.log) ? parsed.log.level : getImplicitLevel(parsed)),
     ),
     time: getFirstField(parsed, timeKeys),
     texts: [...messages, ...errors].flatMap((text) => text.split('\n')).slice(0, maxLines),
     ...(request === undefined ? {} : { request }),
   };
 }
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Serilog's compact format omits the level for informational events. */
 const getImplicitLevel = (fields: Fields): LogLevel | undefined =>
@@ -77,7 +74,7 @@ function collectStrings(texts: string[], value: unknown, depth: number): void {
 }
 
 function parseRequest(fields: Fields): JsonLogLine['request'] {
-  const inner = [fields, fields.http, fields.req, fields.request, fields.res, fields.response].filter(isFields);
+  const inner = [fields, fields.http, fields.req, fields.request, fields.res, fields.response].filter(isRecord);
   const findField = (...keys: string[]) =>
     inner.map((nested) => getFirstField(nested, keys)).find((value) => value !== undefined);
   const code = findField('status', 'statusCode', 'status_code', 'response_code', 'http.resp.status');

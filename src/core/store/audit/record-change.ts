@@ -1,4 +1,5 @@
 import { describeCredential, type Principal } from '../../../contracts/auth/principal.ts';
+import { isContainer } from '../../../contracts/common/json.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
 import type { Ports, Store } from '../../ports.ts';
@@ -42,8 +43,6 @@ export function describeChanges(before: unknown, after: unknown, redact: (text: 
     .map((change) => truncateText(redact(formatChange(change)), maxChangeLength));
   return changes.length > maxChanges ? [...shown, `and ${changes.length - maxChanges} more`] : shown;
 }
-
-const isContainer = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
 
 interface FieldChange {
   path: readonly string[];

@@ -1,11 +1,12 @@
 import { namedMappings } from '../../../../contracts/alerts/mappings.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
+import { isContainer, isRecord } from '../../../../contracts/common/json.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import { toSnakeCase } from '../../../common/secrets/names.ts';
 import { deriveIdFromLabels } from '../../fingerprint.ts';
 import { alertLimits } from '../../normalize.ts';
 import type { AlertDraft, SourceEvent } from '../draft.ts';
-import { Fields, isObject } from '../fields.ts';
+import { Fields } from '../fields.ts';
 import { decodeEmbedded, type Leaf, listLeaves } from './leaves.ts';
 import {
   findDescription,
@@ -64,19 +65,19 @@ interface Batch {
 }
 
 function findBatch(envelope: unknown, depth: number, isTitled = false): Batch | undefined {
-  if (!isObject(envelope) || Array.isArray(envelope) || depth >= maxEnvelopeDepth) return undefined;
+  if (!isRecord(envelope) || depth >= maxEnvelopeDepth) return undefined;
   const entries = Object.entries(envelope).slice(0, maxEnvelopeFields);
   for (const [key, raw] of entries) {
     const name = toSnakeCase(key.slice(0, alertLimits.labelName));
     if (!alertList.test(name) && !possibleAlertList.test(name)) continue;
     const value = decodeEmbedded(raw);
-    if (!isObject(value)) continue;
+    if (!isContainer(value)) continue;
     const others = Object.fromEntries(entries.filter(([other]) => other !== key));
     const hasOwnTitle = isTitled || hasTitle(others);
     if (!Array.isArray(value)) {
       const inner = findBatch(value, depth + 1, hasOwnTitle);
       if (inner) return { items: inner.items, rest: { ...others, [key]: inner.rest } };
-    } else if (value.length > 0 && value.every(isObject) && (alertList.test(name) || !hasOwnTitle))
+    } else if (value.length > 0 && value.every(isContainer) && (alertList.test(name) || !hasOwnTitle))
       return { items: value, rest: others };
     // One try for each level bounds the work.
     if (depth > 0) return undefined;
@@ -87,7 +88,8 @@ function findBatch(envelope: unknown, depth: number, isTitled = false): Batch | 
 const isComplete = (title: ReturnType<typeof findTitle>): boolean => title !== undefined && title.kind !== 'fragment';
 const hasTitle = (value: unknown): boolean => isComplete(findTitle(listLeaves(value)));
 
-const isUsable = (item: unknown, own: Leaf[]): boolean => isObject(item) && own.some(({ name }) => name !== 'status');
+const isUsable = (item: unknown, own: Leaf[]): boolean =>
+  isContainer(item) && own.some(({ name }) => name !== 'status');
 
 function guessAlert(item: unknown, own: Leaf[], shared: Leaf[]): AlertDraft {
   if (!isUsable(item, own))

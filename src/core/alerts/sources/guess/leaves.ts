@@ -1,8 +1,8 @@
-import { tryParseJson } from '../../../../contracts/common/json.ts';
+import { isContainer, isRecord, tryParseJson } from '../../../../contracts/common/json.ts';
 import { createRedactor, hide } from '../../../common/redaction.ts';
 import { classifyName, toSnakeCase } from '../../../common/secrets/names.ts';
 import { alertLimits } from '../../normalize.ts';
-import { Fields, isObject, parseTags, toText } from '../fields.ts';
+import { Fields, parseTags, toText } from '../fields.ts';
 
 /** A scalar in a payload of unknown format. */
 export interface Leaf {
@@ -50,7 +50,7 @@ export function listLeaves(root: unknown): Leaf[] {
     if (classifyName(lastKey) === 'secret' || credentialContainer.test(key)) continue;
     const value = decodeEmbedded(raw);
     const isTagContainer = !isTag && tagContainer.test(key);
-    if (isTagContainer || isObject(value)) {
+    if (isTagContainer || isContainer(value)) {
       if (path.length >= maxDepth || queue.length >= maxValues) continue;
       const isList = Array.isArray(value) && !isTagContainer && !isPairList(value);
       const children = isList ? listItems(value) : Object.entries(readFields(value, isTagContainer));
@@ -81,12 +81,12 @@ export function listLeaves(root: unknown): Leaf[] {
 const isPairList = (items: unknown[]): boolean =>
   items.length > 0 &&
   items.slice(0, maxListItems).every((item) => {
-    if (!isObject(item) || !Object.hasOwn(item, 'value') || Object.keys(item).length > 3) return false;
+    if (!isContainer(item) || !Object.hasOwn(item, 'value') || Object.keys(item).length > 3) return false;
     return new Fields(item).text('key', 'name') !== undefined;
   });
 
 function readFields(value: unknown, isTagContainer: boolean): object {
-  if (!isObject(value) || Array.isArray(value)) return parseTags(value);
+  if (!isRecord(value)) return parseTags(value);
   if (isTagContainer || !isPairList([value])) return value;
   const name = new Fields(value).text('key', 'name') ?? '';
   return classifyName(name) === 'other' ? value : { [name]: value.value };
@@ -95,5 +95,5 @@ function readFields(value: unknown, isTagContainer: boolean): object {
 /** The only item of a list takes the place of the list. */
 function listItems(items: unknown[]): [string | undefined, unknown][] {
   if (items.length === 1) return [[undefined, items[0]]];
-  return items.slice(0, maxListItems).map((item, index) => [isObject(item) ? String(index) : undefined, item]);
+  return items.slice(0, maxListItems).map((item, index) => [isContainer(item) ? String(index) : undefined, item]);
 }

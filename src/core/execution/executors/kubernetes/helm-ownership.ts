@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import { Json, type PatchOp } from '../../../../contracts/common/json.ts';
+import { isRecord, Json, type PatchOp } from '../../../../contracts/common/json.ts';
 import type { KubeObject, ObjectRef } from '../../../../contracts/kubernetes/core.ts';
-import { isRecord, readField, withField } from '../../../planning/source-changes.ts';
+import { readField, withField } from '../../../planning/source-changes.ts';
 import { isResultUnknown } from '../executor.ts';
 import type { ClusterWriter } from './client.ts';
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { Json } from '../../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
-import { formatFieldPath, isRecord, readField, withField } from '../../../planning/source-changes.ts';
+import { formatFieldPath, readField, withField } from '../../../planning/source-changes.ts';
 import { type Attempt, type Checkout, cannotEdit, resolvePath } from '../checkout.ts';
 import { type Definition, findDefinition } from '../definitions.ts';
 import { editManifests, mergeValues, readDefinedValue } from '../manifests.ts';

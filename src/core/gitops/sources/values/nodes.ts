@@ -1,6 +1,6 @@
-import type { Json } from '../../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../../contracts/gitops/source.ts';
-import { isRecord, readField } from '../../../planning/source-changes.ts';
+import { readField } from '../../../planning/source-changes.ts';
 
 /** A value and its path. */
 export interface ValueNode {

@@ -1,9 +1,9 @@
 // Finds the values that could be behind a field: those that hold its live value, and those next to where it would be.
-import type { Json } from '../../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../../../contracts/gitops/source.ts';
 import { isJsonEqual } from '../../../common/json.ts';
 import { findContainer, listValueConventions } from '../../../planning/helm-conventions.ts';
-import { isRecord, isSourceOf, readField } from '../../../planning/source-changes.ts';
+import { isSourceOf, readField } from '../../../planning/source-changes.ts';
 import { isImage, listChangedParts, listImageForms, parseImage } from '../images.ts';
 import { getInnerPath } from '../release.ts';
 import { isEmpty, toWords, type ValueNode } from './nodes.ts';

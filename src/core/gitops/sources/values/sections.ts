@@ -1,7 +1,7 @@
 // A chart's values often hold the same value several times. This module decides which section is about a container.
-import type { Json } from '../../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath, Release, ReleaseContainer } from '../../../../contracts/gitops/source.ts';
-import { isRecord, readField } from '../../../planning/source-changes.ts';
+import { readField } from '../../../planning/source-changes.ts';
 import { listImageForms } from '../images.ts';
 import { toWords } from './nodes.ts';
 
