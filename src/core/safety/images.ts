@@ -1,23 +1,17 @@
 import type { Container, Pod } from '../../contracts/kubernetes/core.ts';
+import { getRepository, parseImage } from '../../contracts/kubernetes/image.ts';
 import { listContainers } from '../model/pods/pod-state.ts';
 
-/** Returns an image's registry and path, without Docker Hub's optional prefix. */
-export const getRepository = (image = ''): string =>
-  image
-    .replace(/@.*$/, '')
-    .replace(/:[^:/]*$/, '')
-    .replace(/^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/, '');
-
 /** Returns the numbers that an image's tag starts with, such as 16 and 2 for `postgres:16.2-alpine`. */
-const getVersion = (image = ''): number[] =>
-  /:(?:v|pg)?(\d{1,9}(?:\.\d{1,9}){0,3})(?:[-_+][^/]*)?$/
-    .exec(image.replace(/@.*$/, ''))?.[1]
+const getVersion = (image: string | undefined): number[] =>
+  /^(?:v|pg)?(\d{1,9}(?:\.\d{1,9}){0,3})(?:[-_+]|$)/
+    .exec(parseImage(image).tag ?? '')?.[1]
     ?.split('.')
     .map(Number) ?? [];
 
 /** Whether `after` has a lower version of the same repository, comparing the first `depth` numbers. */
 export function isDowngrade(before: string | undefined, after: string | undefined, depth = 4): boolean {
-  if (getRepository(before).split('/').at(-1) !== getRepository(after).split('/').at(-1)) return false;
+  if (parseImage(before).baseName !== parseImage(after).baseName) return false;
   const next = getVersion(after);
   const differences = getVersion(before).map((part, index) => (next[index] ?? part) - part);
   return (differences.slice(0, depth).find((difference) => difference !== 0) ?? 0) < 0;

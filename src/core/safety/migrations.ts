@@ -1,5 +1,6 @@
 import { parseInstant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Container, KubeObject, Pod, PodTemplate } from '../../contracts/kubernetes/core.ts';
+import { getRepository } from '../../contracts/kubernetes/image.ts';
 import { listKnown } from '../actions/edit.ts';
 import { getRevisions, listAllContainers, type Workload } from '../actions/workloads/workload.ts';
 import { compareStrings } from '../model/cluster-state/cluster-state.ts';
@@ -12,7 +13,7 @@ import type { ClusterState, LogQuery } from '../model/types.ts';
 import { normalizeWorkload } from '../model/workloads/normalize.ts';
 import { isOwner } from '../model/workloads/ownership.ts';
 import { getWorkloadView } from '../model/workloads/workload-view.ts';
-import { getRepository, hasRun } from './images.ts';
+import { hasRun } from './images.ts';
 
 /** What each tool logs when it changes a schema. */
 const appliedMigration = [

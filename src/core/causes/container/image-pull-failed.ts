@@ -1,16 +1,11 @@
 import * as z from 'zod';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
+import { getRegistry } from '../../../contracts/kubernetes/image.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getObjectEvents } from '../../model/cluster-state/events.ts';
 import { createFinding, type Evidence, formatPodRef, type Recommendation, toTarget } from '../../model/finding.ts';
 import { findUnhealthyHostBackend } from '../../model/network/routes.ts';
-import {
-  type FailedPull,
-  findLastGoodImage,
-  getRegistry,
-  listFailedPulls,
-  listPullSecrets,
-} from '../../model/pods/image-pulls.ts';
+import { type FailedPull, findLastGoodImage, listFailedPulls, listPullSecrets } from '../../model/pods/image-pulls.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { workloadKinds } from '../../model/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../model/workloads/revisions.ts';

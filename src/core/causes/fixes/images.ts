@@ -1,10 +1,10 @@
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { getRegistry, type ImageReference, parseImage } from '../../../contracts/kubernetes/image.ts';
 import { listKnown } from '../../actions/edit.ts';
 import { listAllContainers, listItems } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { isEvidentTypo } from '../../model/configuration/typos.ts';
-import { getRegistry } from '../../model/pods/image-pulls.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { askFor, type Fix, findOnly } from '../fix.ts';
 import { asText, listReadyNeighbors, onWorkload, type WorkloadContext } from './workloads.ts';
@@ -33,17 +33,16 @@ export const restoreImage = (fault: Fault): Fix => ({
 function avoidsFailure({ container: { image: current = '' } }: WorkloadContext, fault: Fault, image: string): boolean {
   if (fault === 'registry') return getRegistry(image) !== getRegistry(current);
   const [before, after] = [parseImage(current), parseImage(image)];
-  return before.repository !== after.repository || (fault === 'image' && before.version !== after.version);
+  return (
+    before.repository !== after.repository || (fault === 'image' && formatVersion(before) !== formatVersion(after))
+  );
 }
 
-/** Splits an image reference. `prefix` ends with a slash, and `version` starts with `:` or `@`. */
-function parseImage(image: string) {
-  const short = image.replace(/^docker\.io\/(?:library\/)?/, '');
-  const prefix = short.slice(0, short.lastIndexOf('/') + 1);
-  const [name = ''] = short.slice(prefix.length).split(/[:@]/);
-  const repository = prefix + name;
-  return { prefix, name, repository, version: short.slice(repository.length) || ':latest' };
-}
+const formatVersion = ({ tag, digest }: ImageReference): string =>
+  `${tag ? `:${tag}` : ''}${digest ? `@${digest}` : ''}` || ':latest';
+
+const isInSameFolder = (a: ImageReference, b: ImageReference): boolean =>
+  a.registry === b.registry && a.folder === b.folder;
 
 /** Lists the images of ready pods in the namespace and of the nodes. They may belong to anyone. */
 const listObservedImages = (context: WorkloadContext): string[] => [
@@ -70,8 +69,9 @@ export const askForImage = (fault: Fault): Fix => ({
       return { params: { ...params, image }, source: 'history', reason: 'Ready pods of this workload run this image.' };
     const wrong = parseImage(container.image ?? '');
     const suggestions = [...new Set(listObservedImages(context))].filter((other) => {
-      const { prefix, name } = parseImage(other);
-      return prefix === wrong.prefix && (name === wrong.name || isEvidentTypo(wrong.name, name)) && isUsable(other);
+      const found = parseImage(other);
+      const isSimilar = found.baseName === wrong.baseName || isEvidentTypo(wrong.baseName, found.baseName);
+      return isInSameFolder(found, wrong) && isSimilar && isUsable(other);
     });
     if (fault !== 'image' && suggestions.length === 0) return undefined;
     return askFor(params, {
@@ -94,7 +94,7 @@ export const askForPullSecret: Fix = {
     const tried = [context.template, ...context.pods.filter((pod) => !isReady(pod))].flatMap(listSecretNames);
     const working = listReadyNeighbors(context)
       .filter((pod) =>
-        listAllContainers(pod).some(({ image = '' }) => parseImage(image).prefix === parseImage(failing).prefix),
+        listAllContainers(pod).some(({ image }) => isInSameFolder(parseImage(image), parseImage(failing))),
       )
       .flatMap(listSecretNames)
       .filter((name) => !tried.includes(name));

@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
-import type { Container, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { findResourceManager } from '../../actions/resource-manager.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import type { ClusterState } from '../../model/types.ts';
@@ -69,10 +70,10 @@ export function findSourceRevisions(cluster: ClusterState, view: WorkloadView): 
   };
   const url = read(current, sourceKeys);
   const images = current.template.spec.containers.flatMap((container) => {
-    const next = parseImage(container);
-    const last = parseImage(before.template.spec.containers.find(({ name }) => name === container.name));
-    if (!next || !last || next.image !== last.image || next.tag === last.tag) return [];
-    return { basis: 'image tags', from: toGitRevision(last.tag), to: toGitRevision(next.tag), image: next.image };
+    const next = parseImage(container.image);
+    const last = parseImage(before.template.spec.containers.find(({ name }) => name === container.name)?.image);
+    if (!next.tag || !last.tag || next.name !== last.name || next.tag === last.tag) return [];
+    return { basis: 'image tags', from: toGitRevision(last.tag), to: toGitRevision(next.tag), image: next.name };
   });
   const [from, to] = [read(before, revisionKeys), read(current, revisionKeys)];
   const annotated = from && to && from !== to && { basis: 'annotations', from, to, image: images[0]?.image };
@@ -82,11 +83,6 @@ export function findSourceRevisions(cluster: ClusterState, view: WorkloadView): 
     wasHealthy,
     ...(index === 0 && { url }),
   }));
-}
-
-function parseImage(container: Container | undefined) {
-  const [, image, tag] = /^([^@]+):([\w.-]+)(?:@.*)?$/.exec(container?.image ?? '') ?? [];
-  return image && tag ? { image, tag } : undefined;
 }
 
 const text = z.string().optional();

@@ -1,13 +1,8 @@
 import type { SourceChange } from '../../../contracts/gitops/source.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 
 /** Whether a change sets the image of a container. */
 export const isImage = ({ path }: SourceChange): boolean => path.at(-1) === 'image' && typeof path.at(-2) === 'object';
-
-/** Splits an image reference. `name` includes the registry. */
-export function parseImage(image: unknown) {
-  const [, name = '', tag, digest] = /^(.*?)(?::([^/:@]+))?(?:@(.*))?$/.exec(String(image)) ?? [];
-  return { name, tag, digest };
-}
 
 type Part = 'registry' | 'path' | 'tag' | 'digest';
 

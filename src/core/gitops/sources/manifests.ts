@@ -1,5 +1,6 @@
 import type { Json } from '../../../contracts/common/json.ts';
 import type { FieldPath, ReleaseContainer, SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { parsePointer } from '../../common/json.ts';
 import {
   buildMergePatch,
@@ -12,7 +13,7 @@ import {
 } from '../../planning/source-changes.ts';
 import { type Checkout, cannotEdit, resolvePath } from './checkout.ts';
 import { type Definition, findDefinition, type Layer, type Overlay } from './definitions.ts';
-import { isImage, parseImage } from './images.ts';
+import { isImage } from './images.ts';
 import { listPeers } from './release.ts';
 import { parseYaml, printYaml, setYamlValue } from './yaml.ts';
 

@@ -1,9 +1,10 @@
 import type { Release, ReleaseContainer, SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { findContainer } from '../../planning/helm-conventions.ts';
 import { formatFieldPath, readField } from '../../planning/source-changes.ts';
-import { isImage, parseImage } from './images.ts';
+import { isImage } from './images.ts';
 
 const maxContainers = 60;
 

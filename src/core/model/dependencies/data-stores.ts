@@ -1,4 +1,5 @@
 import type { KubeObject, PodTemplate, Service } from '../../../contracts/kubernetes/core.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { memoizeByLists } from '../cluster-state/list-cache.ts';
 import type { LogSignal } from '../logs/signal.ts';
 import { listBackendWorkloads, listSelectedWorkloads } from '../network/services.ts';
@@ -109,8 +110,7 @@ export const isReplicaName = (name: string): boolean =>
     name,
   );
 
-const getImageName = (image: string): string =>
-  /([^/:@]{1,200})(?::[^/@]{1,200})?(?:@.{1,200})?$/.exec(image)?.[1]?.toLowerCase() ?? '';
+const getImageName = (image: string): string => parseImage(image).baseName.toLowerCase();
 
 const dataStoreHostname =
   /(?:^|[^a-z])(?:db|database|rds|sql|store|cache|queue|broker|mq|postgres\w{0,5}|pg|mysql|maria\w{0,3}|mongo\w{0,3}|redis|valkey|kafka|rabbit\w{0,3}|elastic\w{0,7}|pooler|\w{0,8}bouncer)(?:[^a-z]|$)/i;

@@ -1,3 +1,4 @@
+import { getRepository } from '../../../contracts/kubernetes/image.ts';
 import { getObjectEvents, toEventEvidence } from '../cluster-state/events.ts';
 import { findSimilarName } from '../configuration/nearest-name.ts';
 import { type Evidence, formatPodRef } from '../finding.ts';
@@ -141,7 +142,7 @@ function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view:
  */
 function resolveAmbiguousError(view: WorkloadView, container: string, image: string): 'unauthorized' | 'missing' {
   const repository = getRepository(image);
-  if (/^(?:docker\.io\/)?(?:library\/)?[^/]{1,255}$/.test(repository)) return 'missing';
+  if (!repository.includes('/')) return 'missing';
   const previousImage = findLastGoodImage(view.earlier, container, image)?.image;
   const isTypo =
     previousImage !== undefined && findSimilarName(repository, [getRepository(previousImage)]) !== undefined;
@@ -166,13 +167,4 @@ export function listPullSecrets(view: WorkloadView): string[] {
   return imagePullSecrets.flatMap((item: { name?: unknown } | null) =>
     typeof item?.name === 'string' && item.name !== '' ? [item.name] : [],
   );
-}
-
-/** Strips the tag and digest. A colon before the last slash is part of the registry host. */
-const getRepository = (image: string): string => image.replace(/@[^/]{0,200}$/, '').replace(/:[^/:]{0,200}$/, '');
-
-/** Returns the registry host of an image reference, defaulting to `docker.io`. */
-export function getRegistry(image: string): string {
-  const [first = '', ...rest] = image.split('/');
-  return rest.length > 0 && /[.:]|^localhost$/.test(first) ? first.toLowerCase() : 'docker.io';
 }

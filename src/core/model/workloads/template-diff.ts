@@ -1,5 +1,6 @@
 import canonicalize from 'canonicalize';
 import type { Container, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { getRepository } from '../../../contracts/kubernetes/image.ts';
 
 const toCanonicalJson = (value: unknown): string => canonicalize(value) ?? '';
 
@@ -79,10 +80,4 @@ function describeEnvChanges(before: Container, after: Container): string[] {
 
 /** Returns a key that is equal for templates with the same images (ignoring tag and digest), commands and arguments. */
 export const getApplicationKey = ({ spec }: Pick<PodTemplate, 'spec'>): string =>
-  JSON.stringify(
-    spec.containers.map(({ image = '', command, args }) => [
-      image.replace(/(?:@sha256:[0-9a-f]{1,64}|:[\w.-]{1,128})$/, ''),
-      command,
-      args,
-    ]),
-  );
+  JSON.stringify(spec.containers.map(({ image, command, args }) => [getRepository(image), command, args]));

@@ -1,12 +1,12 @@
 // Changes that take away pods or endpoints that still serve.
 import type { Deployment, Pod } from '../../../contracts/kubernetes/core.ts';
+import { getRepository } from '../../../contracts/kubernetes/image.ts';
 import { resolveMaxUnavailable } from '../../actions/workloads/workload.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
 import { toTargetKey } from '../../model/format.ts';
 import { getPodOwner } from '../../model/nodes/node-pods.ts';
 import { isReady } from '../../model/pods/pod-state.ts';
 import { findObject, listLastReadyPods, listSiblings, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { getRepository } from '../images.ts';
 import { refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
 
 const getReplicas = ({ spec }: Deployment): number => spec.replicas ?? 1;

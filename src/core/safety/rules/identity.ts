@@ -1,11 +1,11 @@
 // Changes that give a workload someone else's code, credentials or data.
 
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import { getRepository } from '../../../contracts/kubernetes/image.ts';
 import { listItems } from '../../actions/workloads/workload.ts';
 import { findOtherOwner, type Identity, listIdentities } from '../../model/configuration/identities.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
 import { flattenValues, listValueChanges } from '../fields.ts';
-import { getRepository } from '../images.ts';
 import { type Objection, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
 
 /** Another tag of an image, or another key of a Secret, is the same identity. */

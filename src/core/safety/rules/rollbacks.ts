@@ -1,12 +1,13 @@
 // Returns to an earlier revision, image or schema version that would not help, or would do harm.
 import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Deployment } from '../../../contracts/kubernetes/core.ts';
+import { getRepository } from '../../../contracts/kubernetes/image.ts';
 import { findRevisionFailure } from '../../actions/workloads/workload.ts';
 import { findContainer } from '../../model/configuration/environment.ts';
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { Revision } from '../../model/workloads/revisions.ts';
 import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { getRepository, isDowngrade } from '../images.ts';
+import { isDowngrade } from '../images.ts';
 import { findMigration, listMigrationJobs } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
 import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';

@@ -1,10 +1,11 @@
 // Finds the values that could be behind a field: those that hold its live value, and those next to where it would be.
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../../../contracts/gitops/source.ts';
+import { parseImage } from '../../../../contracts/kubernetes/image.ts';
 import { isJsonEqual } from '../../../common/json.ts';
 import { findContainer, listValueConventions } from '../../../planning/helm-conventions.ts';
 import { isSourceOf, readField } from '../../../planning/source-changes.ts';
-import { isImage, listChangedParts, listImageForms, parseImage } from '../images.ts';
+import { isImage, listChangedParts, listImageForms } from '../images.ts';
 import { getInnerPath } from '../release.ts';
 import { isEmpty, toWords, type ValueNode } from './nodes.ts';
 

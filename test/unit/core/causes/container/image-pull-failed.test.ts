@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { getRegistry } from '../../../../../src/contracts/kubernetes/image.ts';
 import { imageNotFound } from '../../../../../src/core/causes/container/image-not-found.ts';
 import { imagePullCauses } from '../../../../../src/core/causes/container/image-pull-failed.ts';
-import { getRegistry } from '../../../../../src/core/model/pods/image-pulls.ts';
 import {
   clusterRecord,
   container,
