@@ -1,8 +1,9 @@
-import { isRecord, type Json } from '../../contracts/common/json.ts';
+import type { Json } from '../../contracts/common/json.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
-import { formatPointer, isJsonEqual, parsePointer } from '../common/json.ts';
+import { type Difference, diffValues } from '../common/diff.ts';
+import { formatPointer, parsePointer } from '../common/json.ts';
 import { asRecord } from '../model/cluster-state/parse.ts';
 import type { ClusterState } from '../model/types.ts';
 import type { ActionContext, ActionRefusal, Write } from './action.ts';
@@ -62,27 +63,17 @@ export function applyChanges(object: KubeObject, changes: readonly FieldChange[]
 }
 
 /** Computes the smallest field changes between two values. A list whose elements were added or moved is replaced. */
-export function diffFields(path: readonly string[], before: unknown, after: unknown): FieldChange[] {
-  if (haveSameShape(before, after)) {
-    const [left, right] = [before, after] as [Record<string, unknown>, Record<string, unknown>];
-    return Object.keys({ ...left, ...right }).flatMap((key) => diffFields([...path, key], left[key], right[key]));
-  }
-  if (isJsonEqual(before, after)) return [];
-  return [
-    {
-      path: formatPointer(path),
-      ...(before !== undefined && { before: before as Json }),
-      ...(after !== undefined && { after: JSON.parse(JSON.stringify(after)) as Json }),
-    },
-  ];
-}
+export const diffFields = (root: readonly string[], before: unknown, after: unknown): FieldChange[] =>
+  diffValues(before, after, [...root], diffNamedElements).map((change) => ({
+    ...change,
+    path: formatPointer(change.path),
+    ...(change.after !== undefined && { after: JSON.parse(JSON.stringify(change.after)) as Json }),
+  }));
 
 /** Only named elements are patched in place, because a patch identifies an element by testing its name. */
-function haveSameShape(before: unknown, after: unknown): boolean {
-  if (!Array.isArray(before) || !Array.isArray(after)) return isRecord(before) && isRecord(after);
+function diffNamedElements(before: unknown, after: unknown, path: string[]): Difference[] | undefined {
+  if (!Array.isArray(before) || !Array.isArray(after) || before.length !== after.length) return undefined;
   const names = before.map((item) => asRecord(item).name);
-  return (
-    before.length === after.length &&
-    names.every((name, index) => name !== undefined && name === asRecord(after[index]).name)
-  );
+  if (names.some((name, index) => name === undefined || name !== asRecord(after[index]).name)) return undefined;
+  return before.flatMap((item, index) => diffValues(item, after[index], [...path, String(index)], diffNamedElements));
 }

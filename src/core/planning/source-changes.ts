@@ -1,6 +1,7 @@
 import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
+import { diffValues } from '../common/diff.ts';
 import { isJsonEqual } from '../common/json.ts';
 import { redactJson } from '../common/redaction.ts';
 
@@ -19,30 +20,22 @@ const mergeKeys = new Map([
 const restartAnnotation = 'kubectl.kubernetes.io/restartedAt';
 
 /** Lists the changes that the source of an object needs to get from one version to another. */
-export function diffSource(before: unknown, after: unknown, path: FieldPath = []): SourceChange[] {
-  if (isJsonEqual(before, after) || path.at(-1) === restartAnnotation) return [];
-  const keys = listChildren(before, after, path.at(-1));
-  if (keys !== undefined)
-    return keys.flatMap((key) => diffSource(readField(before, [key]), readField(after, [key]), [...path, key]));
-  return [
-    {
-      path,
-      ...(before !== undefined && { before: before as Json }),
-      ...(after !== undefined && { after: after as Json }),
-    },
-  ];
-}
+export const diffSource = (before: unknown, after: unknown, path: FieldPath = []): SourceChange[] =>
+  diffValues(before, after, path, diffByMergeKey);
 
-/** Returns undefined for a value that is replaced as a whole. */
-function listChildren(before: unknown, after: unknown, field: FieldPath[number] | undefined): FieldPath | undefined {
-  if (field === 'annotations' || (isRecord(before) && isRecord(after)))
-    return Object.keys({ ...(before as object), ...(after as object) });
+function diffByMergeKey(before: unknown, after: unknown, path: FieldPath): SourceChange[] | undefined {
+  const field = path.at(-1);
+  if (field === restartAnnotation) return [];
+  if (field === 'annotations' && !(before && after)) return diffSource(before || {}, after || {}, path);
   const lists = [before ?? [], after ?? []];
   if (typeof field !== 'string' || !lists.every(Array.isArray)) return undefined;
   const key = mergeKeys.get(field)?.find((name) => lists.every((list) => hasUniqueKey(list, name)));
   if (key === undefined) return undefined;
   const values = new Set(lists.flat().map((item) => item[key]));
-  return [...values].map((value, index) => ({ key, value, index }));
+  return [...values].flatMap((value, index) => {
+    const element = { key, value, index };
+    return diffSource(readField(before, [element]), readField(after, [element]), [...path, element]);
+  });
 }
 
 function hasUniqueKey(list: unknown[], key: string): boolean {

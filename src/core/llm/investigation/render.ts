@@ -1,14 +1,15 @@
 import * as z from 'zod';
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { diffObjects } from '../../model/changes/diff.ts';
 import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
 import { asRecord, parsePods } from '../../model/cluster-state/parse.ts';
 import { formatObjectRef } from '../../model/finding.ts';
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import { normalizeWorkload } from '../../model/workloads/normalize.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
-import { diffPodTemplates } from './template-diff.ts';
 
 /** The size limit of an observation in characters, about 2,000 tokens. */
 export const maxObservationLength = 6000;
@@ -272,20 +273,13 @@ export const renderRevisions = ({ current, earlier, template }: WorkloadView, ma
       `current revision ${current?.number ?? 'unknown'}, created ${current?.createdAt ?? 'at an unknown time'}`,
       ...earlier.slice(0, maxRevisions).flatMap((revision) => [
         `revision ${revision.number}, ${availabilityLabels[revision.availability]}; changed since then:`,
-        ...diffPodTemplates(revision.template, template)
-          .filter(({ path }) => !path.endsWith('/pod-template-hash'))
-          .flatMap(({ path, before, after }) => [
-            `  ${path} was ${toJson(omitShared(before, after))}`,
-            `  ${path} is ${toJson(omitShared(after, before))}`,
-          ]),
+        ...diffObjects(revision.template, template)
+          .filter(({ path }) => path.at(-1) !== 'pod-template-hash')
+          .flatMap(({ path, before, after, context }) => {
+            const name = `${context ? 'part of ' : ''}${formatFieldPath(path)}`;
+            return [`  ${name} was ${toJson(before)}`, `  ${name} is ${toJson(after)}`];
+          }),
       ]),
     ],
     maxLength,
   );
-
-/** Drops the items that two lists share, so that one changed variable is visible in a long `env`. */
-function omitShared(value: unknown, other: unknown): unknown {
-  if (!Array.isArray(value) || !Array.isArray(other)) return value;
-  const shared = new Set(other.map(toJson));
-  return value.filter((item) => typeof item !== 'object' || !shared.has(toJson(item)));
-}

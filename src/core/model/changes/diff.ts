@@ -1,5 +1,6 @@
 import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
-import { isRecord, type Json } from '../../../contracts/common/json.ts';
+import { isRecord } from '../../../contracts/common/json.ts';
+import { diffValues, diffWhole } from '../../common/diff.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../cluster-state/parse.ts';
 import { diffLines } from './lines.ts';
@@ -13,23 +14,22 @@ const maxDepth = 24;
  * Lists the smallest differences between two versions of an object, so that each can be undone without the others.
  * Lists are compared by element where a key identifies the elements, and texts line by line.
  */
-export function diffObjects(before: unknown, after: unknown, path: FieldPath = []): FieldDiff[] {
-  if (before === after) return [];
-  if (path.length < maxDepth) {
-    if (isRecord(before) && isRecord(after))
-      return Object.keys({ ...before, ...after }).flatMap((key) =>
-        diffObjects(getOwn(before, key), getOwn(after, key), [...path, key]),
-      );
-    const parts =
-      typeof before === 'string' && typeof after === 'string'
-        ? diffLines(before, after)?.map((hunk) => ({ path, ...hunk }))
-        : diffElements(before ?? [], after ?? [], path);
-    if (parts !== undefined) return parts;
-    // Kubernetes drops a map with its last entry, but one entry is all that changed.
-    if (optionalMaps.has(String(path.at(-1))) && isRecord(before ?? {}) && isRecord(after ?? {}))
-      return diffObjects(before ?? {}, after ?? {}, path);
-  }
-  return isJsonEqual(before, after) ? [] : [toDiff(path, before, after)];
+export const diffObjects = (before: unknown, after: unknown, path: FieldPath = []): FieldDiff[] =>
+  diffValues(before, after, path, diffParts);
+
+function diffParts(before: unknown, after: unknown, path: FieldPath): FieldDiff[] | undefined {
+  if (before === null || after === null) return diffObjects(before ?? undefined, after ?? undefined, path);
+  if (path.length >= maxDepth) return diffWhole(before, after, path);
+  if (typeof before === 'string' && typeof after === 'string')
+    return diffLines(before, after)?.map((hunk) => ({ path, ...hunk }));
+  // Kubernetes drops a map with its last entry, but one entry is all that changed.
+  if (
+    optionalMaps.has(String(path.at(-1))) &&
+    (before === undefined || after === undefined) &&
+    isRecord(before ?? after)
+  )
+    return diffObjects(before ?? {}, after ?? {}, path);
+  return diffElements(before ?? [], after ?? [], path);
 }
 
 /** The maps for which being empty and being absent mean the same. That is not so for `emptyDir` or a selector. */
@@ -42,14 +42,6 @@ export const optionalMaps = new Set([
   'resources',
   'nodeSelector',
 ]);
-export const getOwn = (object: Record<string, unknown>, key: string): unknown =>
-  Object.hasOwn(object, key) ? (object[key] ?? undefined) : undefined;
-
-const toDiff = (path: FieldPath, before: unknown, after: unknown): FieldDiff => ({
-  path,
-  ...(before !== undefined && { before: before as Json }),
-  ...(after !== undefined && { after: after as Json }),
-});
 
 function diffElements(before: unknown, after: unknown, path: FieldPath): FieldDiff[] | undefined {
   if (!Array.isArray(before) || !Array.isArray(after)) return undefined;
@@ -71,13 +63,14 @@ function diffElements(before: unknown, after: unknown, path: FieldPath): FieldDi
     }
     // An element that took the place of another and shares a value with it was renamed.
     const replaced = removed.get(next);
-    if (replaced === undefined || !sharesValue(replaced, element)) return [toDiff(toPath(element), undefined, element)];
+    if (replaced === undefined || !sharesValue(replaced, element))
+      return diffWhole(undefined, element, toPath(element));
     removed.delete(next++);
-    return [toDiff(toPath(element), replaced, element)];
+    return diffWhole(replaced, element, toPath(element));
   });
   const fields = [
     ...kept,
-    ...[...removed].map(([index, element]) => ({ ...toDiff(toPath(element), element, undefined), index })),
+    ...[...removed].map(([index, element]) => ({ path: toPath(element), before: element, index })),
   ];
   // Only the whole list can show a new order. That would hide the edits in it, which matter more in most lists.
   return isReordered && (fields.length === 0 || path.at(-1) === 'initContainers') ? undefined : fields;

@@ -2,7 +2,7 @@ import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts'
 import { isRecord } from '../../../contracts/common/json.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { asRecord } from '../cluster-state/parse.ts';
-import { getOwn, optionalMaps } from './diff.ts';
+import { optionalMaps } from './diff.ts';
 import { findHunk, getSettingName, listEdits, revertHunks, splitLines } from './lines.ts';
 
 /** Stands for a value that was edited again after the change. */
@@ -151,3 +151,6 @@ function mergeLists(before: unknown[], after: unknown[], current: unknown[]): un
   const merged = [...front, ...result.flat()];
   return merged.length === 0 ? undefined : merged;
 }
+
+const getOwn = (object: Record<string, unknown>, key: string): unknown =>
+  Object.hasOwn(object, key) ? (object[key] ?? undefined) : undefined;

@@ -1,17 +1,12 @@
-import canonicalize from 'canonicalize';
 import type { Container, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../contracts/kubernetes/image.ts';
-
-const toCanonicalJson = (value: unknown): string => canonicalize(value) ?? '';
-
-/** Whether two values differ as JSON, ignoring key order. */
-const isDifferent = (a: unknown, b: unknown): boolean => toCanonicalJson(a) !== toCanonicalJson(b);
+import { isJsonEqual } from '../../common/json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 /** Lists the top-level keys whose values differ, sorted by name. */
 const listDifferingFields = (before: Fields, after: Fields): string[] =>
   [...new Set([...Object.keys(before), ...Object.keys(after)])]
-    .filter((field) => isDifferent(before[field], after[field]))
+    .filter((field) => !isJsonEqual(before[field], after[field]))
     .sort();
 
 /** A field that differs between two pod templates. `container` is unset for pod-level fields. */
@@ -73,7 +68,7 @@ function describeEnvChanges(before: Container, after: Container): string[] {
   const names = [...new Set([...(previous?.keys() ?? []), ...(current?.keys() ?? [])])].sort();
   return names.flatMap((name) => {
     const [oldValue, newValue] = [previous?.get(name), current?.get(name)];
-    if (!isDifferent(oldValue, newValue)) return [];
+    if (isJsonEqual(oldValue, newValue)) return [];
     return [`env ${name}${oldValue === undefined ? ' (added)' : newValue === undefined ? ' (removed)' : ''}`];
   });
 }
