@@ -1,4 +1,5 @@
 import { sanitizeText } from '../../../contracts/common/text.ts';
+import { maskVariableWords } from '../../common/variable-words.ts';
 import { getFileName, type ParseResult, type Section, toParseError } from './document.ts';
 
 // These limits bound memory use for a log of any size.
@@ -16,8 +17,6 @@ const errorPattern =
   /error\b|exception|\b(?:err\b|warn|fatal|panic|crit|severe|emerg|fail|oom|killed|refused|denied|timed out|traceback)|^[WEF]\d{4} |" 5\d\d |"level":[456]0/i;
 const infoPattern = /^.{0,60}?\b(?:INFO|DEBUG|TRACE)\b|level"?[=:] ?"?(?:info|debug|trace)/;
 const continuationPattern = /^(?:\s|Caused by:|Traceback |goroutine \d|[\w.$]+(?:Error|Exception)(?::|$))/;
-/** Words with a digit, UUIDs and hexadecimal IDs. */
-const variablePattern = /(?<![\w-])(?:[a-z_-]*\d[\w.-]*|[a-f]{6,}\b)/gi;
 
 interface Group {
   words: string[];
@@ -55,7 +54,7 @@ class LineGroups {
 
   add(line: string): Group | undefined {
     const time = timestampPattern.exec(line)?.[0] ?? '';
-    const template = line.replace(time, '').replace(variablePattern, '*').slice(0, 500);
+    const template = maskVariableWords(line.replace(time, '')).slice(0, 500);
     const group = this.#byTemplate.get(template) ?? this.#addVariant(detach(template), line);
     if (group === undefined) {
       this.omitted++;

@@ -1,3 +1,4 @@
+import { maskVariableWords } from '../../common/variable-words.ts';
 import type { LogEntry } from './entries.ts';
 
 const maxChars = 400;
@@ -7,7 +8,6 @@ const statusInText =
   /(?:\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \S{1,200}(?: ->| =>)? |\b(?:HTTP(?:\/[\d.]{1,3}| Error)?|[Ss]tatus(?:[ _]?[Cc]ode)?)[=: ]{1,2})([1-5]\d\d)(?![\w.])/;
 /** A quoted value after `=` is usually the message itself, as in logfmt. */
 const quotedValue = /(?<![=\w])(?:"[^"\s]{1,80}"|'[^'\s]{1,80}')/g;
-const dateName = /^(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun)$/;
 
 /** Returns the HTTP status that a log entry reports, if any. */
 export function findStatus({ request, texts: [text = ''] }: LogEntry): number | undefined {
@@ -20,13 +20,11 @@ export function findStatus({ request, texts: [text = ''] }: LogEntry): number | 
  */
 export function toLogTemplate(entry: LogEntry): string {
   const text = entry.request?.path.split('/', 3).join('/') ?? entry.texts[0] ?? entry.line;
-  const words = text
+  const message = text
     .slice(0, maxChars)
     .replace(/\?\S+|[\w.+-]{1,64}@[\w.-]+/g, ' ')
-    .replace(quotedValue, ' ')
-    // `\w` is ASCII only, so a number does not remove the text around it in a script without spaces.
-    .replace(/[\w-]+/g, (word) => (/\d/.test(word) || dateName.test(word) ? ' ' : word))
-    .match(/\p{L}[\p{L}\p{M}_-]*/gu);
+    .replace(quotedValue, ' ');
+  const words = maskVariableWords(message).match(/\p{L}[\p{L}\p{M}_-]*/gu);
   const status = findStatus(entry);
   return [...(words ?? []).slice(0, maxWords), ...(status ? [`${Math.floor(status / 100)}xx`] : [])].join(' ');
 }
