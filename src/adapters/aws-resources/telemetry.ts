@@ -7,7 +7,6 @@ import {
   type MetricDataQuery,
 } from '@aws-sdk/client-cloudwatch';
 import { CloudWatchLogsClient, FilterLogEventsCommand } from '@aws-sdk/client-cloudwatch-logs';
-import * as z from 'zod';
 import type { Threshold } from '../../contracts/alerts/query.ts';
 import type {
   AwsAlarm,
@@ -19,9 +18,12 @@ import type {
 } from '../../contracts/aws/evidence.ts';
 import { type AwsKind, type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { toMillis } from '../../contracts/common/time.ts';
+import { toInstant, toMillis } from '../../contracts/common/time.ts';
+import { listTrailWrites } from '../aws/cloudtrail.ts';
+import { readMetricPages } from '../aws/metric-data.ts';
 import { type ClientConfig, toEvents } from './session.ts';
 
+const maxMetricPages = 3;
 const maxLogEvents = 100;
 /** FilterLogEvents returns empty pages while it scans a large group. */
 const maxLogPages = 3;
@@ -49,18 +51,18 @@ async function getMetricData(
   queries: MetricDataQuery[],
   range: TimeRange,
 ): Promise<Datapoints[]> {
-  const command = new GetMetricDataCommand({ MetricDataQueries: queries, ...toDates(range) });
-  const { MetricDataResults = [] } = await new CloudWatchClient(config).send(command);
+  const client = new CloudWatchClient(config);
+  const { series, failures } = await readMetricPages(
+    (page) => client.send(new GetMetricDataCommand(page)),
+    { MetricDataQueries: queries, ...toDates(range) },
+    maxMetricPages,
+  );
   // Missing datapoints would be taken for a lack of activity.
-  const incomplete = MetricDataResults.find(({ StatusCode = 'Complete' }) => StatusCode !== 'Complete');
-  if (incomplete !== undefined)
-    throw new MendgateError('Unavailable', `GetMetricData returned ${incomplete.StatusCode}`, 'Try again in a moment.');
-  return queries.map(({ Id }) => {
-    const { Timestamps = [], Values = [] } = MetricDataResults.find((result) => result.Id === Id) ?? {};
-    return Timestamps.map((time, index) => ({ at: time.toISOString(), value: Number(Values[index]) }))
-      .filter(({ value }) => Number.isFinite(value))
-      .sort((a, b) => toMillis(a.at) - toMillis(b.at));
-  });
+  if (failures.length > 0)
+    throw new MendgateError('Unavailable', `GetMetricData is incomplete (${failures[0]})`, 'Try again in a moment.');
+  return queries.map(({ Id }) =>
+    (series.find(({ id }) => id === Id)?.values ?? []).map(([time, value]) => ({ at: toInstant(time * 1000), value })),
+  );
 }
 
 /** Reads an alarm and the history of its metric or expression. */
@@ -212,13 +214,6 @@ const changeEvents: Partial<Record<AwsKind, string>> = {
   [awsKinds.queue]: 'SetQueueAttributes',
 };
 
-const TrailRecord = z.object({
-  eventSource: z.string(),
-  readOnly: z.boolean().optional(),
-  errorCode: z.string().optional(),
-  requestParameters: z.record(z.string(), z.unknown()).nullish(),
-});
-
 /**
  * Lists the successful writes to a resource among the latest 50 matching events. Only numeric values are kept.
  *
@@ -230,27 +225,23 @@ export async function listChanges(
   arn: string,
   range: TimeRange,
 ): Promise<AwsEvent[]> {
-  const service = arn.split(':')[2];
+  const service = arn.split(':')[2] ?? '';
   const eventName = changeEvents[ref.kind];
   const attribute: LookupAttribute =
     eventName === undefined
       ? { AttributeKey: 'ResourceName', AttributeValue: service === 'elasticloadbalancing' ? arn : ref.name }
       : { AttributeKey: 'EventName', AttributeValue: eventName };
   const command = new LookupEventsCommand({ LookupAttributes: [attribute], ...toDates(range), MaxResults: 50 });
-  const { Events = [], NextToken } = await new CloudTrailClient(config).send(command);
-  const changes = Events.flatMap(
-    ({ EventName, EventTime, Username = 'an unknown principal', CloudTrailEvent = '{}' }) => {
-      const record = TrailRecord.safeParse(JSON.parse(CloudTrailEvent)).data;
-      if (!record?.eventSource.startsWith(`${service}.`) || record.readOnly || record.errorCode) return [];
-      const parameters = Object.entries(record.requestParameters ?? {});
-      const names = parameters.flatMap(([, value]) => (typeof value === 'string' ? value.split('/').slice(-1) : []));
-      const isAboutResource = names.includes(ref.name) && names.includes(ref.namespace ?? ref.name);
-      if (eventName !== undefined && !isAboutResource) return [];
-      const fields = parameters.map(([key, value]) => (typeof value === 'number' ? `${key}=${value}` : key));
-      return toEvents(EventTime, `${EventName} by ${Username} (${fields.join(', ')})`);
-    },
-  );
-  if (changes.length > 0 || !NextToken) return changes;
+  const page = await new CloudTrailClient(config).send(command);
+  const changes = listTrailWrites(page, service).flatMap(({ name, at, by = 'an unknown principal', parameters }) => {
+    const entries = Object.entries(parameters);
+    const names = entries.flatMap(([, value]) => (typeof value === 'string' ? value.split('/').slice(-1) : []));
+    const isAboutResource = names.includes(ref.name) && names.includes(ref.namespace ?? ref.name);
+    if (eventName !== undefined && !isAboutResource) return [];
+    const fields = entries.map(([key, value]) => (typeof value === 'number' ? `${key}=${value}` : key));
+    return { at, message: `${name} by ${by} (${fields.join(', ')})` };
+  });
+  if (changes.length > 0 || !page.NextToken) return changes;
   throw new MendgateError(
     'TooLarge',
     'the latest CloudTrail events contain no change, and older ones were not read',

@@ -1,6 +1,7 @@
 import type { MetricSeries, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
+import type { Points } from '../../aws/metric-data.ts';
 import { toRequestSeries } from '../request-metrics.ts';
-import { type MetricSearch, type Points, searchMetrics } from './metric-data.ts';
+import { type MetricSearch, searchMetrics } from './metric-data.ts';
 import type { Session } from './session.ts';
 
 /** A cluster, or one of its namespaces, at a time. */

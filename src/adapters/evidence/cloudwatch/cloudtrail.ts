@@ -1,14 +1,11 @@
-import type { Event, LookupAttribute, LookupEventsRequest, LookupEventsResponse } from '@aws-sdk/client-cloudtrail';
-import * as z from 'zod';
+import type { LookupAttribute, LookupEventsRequest, LookupEventsResponse } from '@aws-sdk/client-cloudtrail';
 import type { Change } from '../../../contracts/changes/change.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { tryParseJson } from '../../../contracts/common/json.ts';
-import { toInstant } from '../../../contracts/common/time.ts';
+import { listTrailWrites, type TrailWrite } from '../../aws/cloudtrail.ts';
 
 const lookbackHours = 24;
 /** CloudTrail allows an account two lookups per second. */
 const lookupIntervalMs = 500;
-const eventSource = 'eks.amazonaws.com';
 /** The EKS calls that can disrupt running workloads, the most likely first. Each costs one lookup. */
 const writeEvents = [
   'UpdateClusterVersion',
@@ -28,14 +25,6 @@ const writeEvents = [
   'DisassociateAccessPolicy',
 ];
 
-/** The SDK returns the event record as a JSON string. */
-const EventRecord = z.object({
-  eventSource: z.literal(eventSource),
-  readOnly: z.boolean().nullish(),
-  errorCode: z.string().nullish(),
-  requestParameters: z.object({ name: z.string().nullish(), clusterName: z.string().nullish() }).nullish(),
-});
-
 /**
  * Yields the changes made to a cluster through the EKS API (versions, node groups, add-ons, access) in the day before `end`.
  * CloudTrail does not record writes to the Kubernetes API.
@@ -51,21 +40,21 @@ export async function* listCloudTrailChanges(
   { cluster, end, wait }: { cluster: string; end: Date; wait(milliseconds: number): Promise<void> },
 ): AsyncGenerator<Change> {
   const range = { StartTime: new Date(end.getTime() - lookbackHours * 3_600_000), EndTime: end };
-  const lookUp = (attribute: LookupAttribute) => lookupEvents({ LookupAttributes: [attribute], ...range });
-  const { Events: latest = [], NextToken } = await lookUp({
-    AttributeKey: 'EventSource',
-    AttributeValue: eventSource,
-  });
-  yield* latest.flatMap((event) => toChange(event, cluster) ?? []);
-  if (!NextToken) return;
+  async function lookUp(attribute: LookupAttribute) {
+    const page = await lookupEvents({ LookupAttributes: [attribute], ...range });
+    return { writes: listTrailWrites(page, 'eks'), hasMore: Boolean(page.NextToken) };
+  }
+  const latest = await lookUp({ AttributeKey: 'EventSource', AttributeValue: 'eks.amazonaws.com' });
+  yield* latest.writes.flatMap((write) => toChange(write, cluster) ?? []);
+  if (!latest.hasMore) return;
 
-  const seen = new Set(latest.map(({ EventId }) => EventId));
+  const seen = new Set(latest.writes.map(({ id }) => id));
   const truncated: string[] = [];
   for (const name of writeEvents) {
     await wait(lookupIntervalMs);
     const page = await lookUp({ AttributeKey: 'EventName', AttributeValue: name });
-    yield* (page.Events ?? []).flatMap((event) => (seen.has(event.EventId) ? [] : (toChange(event, cluster) ?? [])));
-    if (page.NextToken) truncated.push(name);
+    yield* page.writes.flatMap((write) => (seen.has(write.id) ? [] : (toChange(write, cluster) ?? [])));
+    if (page.hasMore) truncated.push(name);
   }
   if (truncated.length > 0)
     throw new MendgateError(
@@ -75,18 +64,9 @@ export async function* listCloudTrailChanges(
     );
 }
 
-/** Returns undefined unless the event is a successful write to the cluster. */
-function toChange({ EventName, EventTime, Username, CloudTrailEvent }: Event, cluster: string): Change | undefined {
-  const record = EventRecord.safeParse(tryParseJson(CloudTrailEvent ?? '')).data;
-  if (EventName === undefined || EventTime === undefined || record === undefined || record.errorCode) return undefined;
-  // `readOnly` is an optional field of the record.
-  const isWrite = record.readOnly === false || writeEvents.includes(EventName);
-  if (!isWrite || (record.requestParameters?.clusterName ?? record.requestParameters?.name) !== cluster)
-    return undefined;
-  return {
-    at: toInstant(EventTime.getTime()),
-    ...(Username !== undefined && { by: Username }),
-    object: { kind: 'Cluster', name: cluster },
-    message: EventName,
-  };
+/** Returns undefined unless the call is a write to the cluster. */
+function toChange({ name, at, by, isMarkedAsWrite, parameters }: TrailWrite, cluster: string): Change | undefined {
+  const isWrite = isMarkedAsWrite || writeEvents.includes(name);
+  if (!isWrite || (parameters.clusterName ?? parameters.name) !== cluster) return undefined;
+  return { at, ...(by !== undefined && { by }), object: { kind: 'Cluster', name: cluster }, message: name };
 }

@@ -5,62 +5,26 @@ import {
   type MetricDataQuery,
 } from '@aws-sdk/client-cloudwatch';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
+import { type MetricData, type Points, readMetricPages } from '../../aws/metric-data.ts';
 import type { Session } from './session.ts';
 
-/** `[epoch seconds, number]` pairs, oldest first. */
-export type Points = [number, number][];
-
-/** One series of the query with the ID `id`. */
-export interface MetricData {
-  id: string;
-  label: string;
-  values: Points;
-}
-
 /**
- * Reads all pages of a request. A series can continue on the next page, so the pages are joined. If a later page fails,
- * or CloudWatch leaves data out, the session gets a warning.
+ * Reads all pages of a request. If a later page fails, or CloudWatch leaves data out, the session gets a warning.
  *
  * @throws MendgateError if there is no data and something failed.
  */
 export async function readMetricData(session: Session, input: GetMetricDataInput): Promise<MetricData[]> {
   const client = new CloudWatchClient(session.config);
-  const series = new Map<string, MetricData>();
-  const problems = new Set<string>();
-  let NextToken: string | undefined;
-  try {
-    do {
-      const command = new GetMetricDataCommand({ ...input, NextToken });
-      const page = await session.call('cloudwatch:GetMetricData', (options) => client.send(command, options));
-      const { MetricDataResults: results = [], Messages = [] } = page;
-      for (const { Code, Value } of [...Messages, ...results.flatMap((result) => result.Messages ?? [])])
-        problems.add(normalizeLine(Value ?? Code ?? '', 200));
-      const seen = new Map<string, number>();
-      for (const { Id: id = '', Label: label = '', StatusCode, Timestamps = [], Values = [] } of results) {
-        if (StatusCode === 'Forbidden' || StatusCode === 'InternalError') problems.add(`${id}: ${StatusCode}`);
-        // Different series of one page can have the same label.
-        const position = (seen.get(`${id} ${label}`) ?? 0) + 1;
-        seen.set(`${id} ${label}`, position);
-        const key = `${position} ${id} ${label}`;
-        const known = series.get(key)?.values ?? [];
-        const added = Timestamps.flatMap((at, index): Points => {
-          const value = Values[index];
-          return value === undefined || !Number.isFinite(value) ? [] : [[at.getTime() / 1000, value]];
-        });
-        if (added.length > 0) series.set(key, { id, label, values: [...known, ...added].sort(([a], [b]) => a - b) });
-      }
-      NextToken = page.NextToken;
-    } while (NextToken);
-  } catch (error) {
-    if (series.size === 0 || !(error instanceof MendgateError)) throw error;
-    problems.add(error.message);
-  }
-  const reason = [...problems].slice(0, 3).join('; ');
-  if (problems.size > 0 && series.size === 0)
+  const { series, messages, failures } = await readMetricPages(
+    (page) =>
+      session.call('cloudwatch:GetMetricData', (options) => client.send(new GetMetricDataCommand(page), options)),
+    input,
+  );
+  const reason = [...messages, ...failures].slice(0, 3).join('; ');
+  if (reason && series.length === 0)
     throw new MendgateError('Unprocessable', `CloudWatch returned no data (${reason})`, 'Check or narrow the query.');
-  if (problems.size > 0) session.warnings.add(`CloudWatch left out some data (${reason}). Narrow the query.`);
-  return [...series.values()];
+  if (reason) session.warnings.add(`CloudWatch left out some data (${reason}). Narrow the query.`);
+  return series;
 }
 
 /** A `SEARCH` expression. */
