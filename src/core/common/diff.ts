@@ -5,8 +5,8 @@ import { isJsonEqual } from './json.ts';
 export interface Difference<Element = never> {
   /** The keys from the root to the value. `Element` selects an element of a list. */
   path: (string | Element)[];
-  before?: Json;
-  after?: Json;
+  before?: Json | undefined;
+  after?: Json | undefined;
 }
 
 /** Compares two values part by part, or returns undefined to leave them to {@link diffValues}. */

@@ -87,7 +87,10 @@ async function addDirectory(
   if (id >= maxDirectories) throw cannotRender('the kustomizations include each other, or there are too many');
   const file = findKustomization(tree, directory) ?? directory;
   const parsed = Kustomization.safeParse(
-    applyOverrides(parseYaml(readText(tree, file), file).find(isRecord), overrides),
+    applyOverrides(
+      parseYaml(readText(tree, file), file).find((item) => isRecord(item)),
+      overrides,
+    ),
   );
   if (!parsed.success) throw cannotRender(`${file} uses what Mendgate does not run (${formatIssues(parsed.error)})`);
 

@@ -1,11 +1,10 @@
-import type { Json } from '../../../contracts/common/json.ts';
+import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { FieldPath, ReleaseContainer, SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
 import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { parsePointer } from '../../common/json.ts';
 import {
   buildMergePatch,
   formatFieldPath,
-  isRecord,
   isSourceOf,
   readField,
   toPatchValue,
