@@ -51,3 +51,24 @@ test("counts no errors only in the periods in which an alarm's load balancer has
     { at: '2026-03-01T07:58:00.000Z', value: 0 },
   ]);
 });
+
+test('joins the pages of a metric, and rejects one that stays incomplete', async () => {
+  const end = Date.parse(range.to) / 1000;
+  const result = (time: number, StatusCode: string) => ({
+    MetricDataResults: [{ Id: 'm0', Timestamps: [time], Values: [1], StatusCode }],
+  });
+  const read = async (last: object) => {
+    const aws = await open({
+      GetMetricData: ({ NextToken }) => (NextToken ? last : { ...result(end - 60, 'PartialData'), NextToken: 'more' }),
+    });
+    return aws.readMetrics(
+      [{ namespace: 'AWS/SQS', name: 'NumberOfMessagesSent', dimensions: {}, statistic: 'Sum' }],
+      range,
+    );
+  };
+  expect(await read(result(end - 120, 'Complete'))).toMatchObject([
+    [{ at: '2026-03-01T07:58:00.000Z' }, { at: '2026-03-01T07:59:00.000Z' }],
+  ]);
+  for (const last of [result(end - 120, 'Forbidden'), { ...result(end - 120, 'PartialData'), NextToken: 'more' }])
+    await expect(read(last)).rejects.toMatchObject({ code: 'Unavailable' });
+});

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { Kind } from '../../../../src/contracts/kubernetes/core.ts';
+import type { Cluster } from '../../../../src/core/ports.ts';
+import { collectedAt } from '../../../support/builders/objects.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import {
   at,
@@ -12,6 +14,8 @@ import {
   loadShopCluster,
   type ShopOptions,
 } from '../../../support/llm/shop-cluster.ts';
+import { cart } from '../causes/examples/cart.ts';
+import { createFakeCluster } from '../diagnosis/scenarios/fake-cluster.ts';
 
 const projects = listShopProjects('prod');
 const ownership = { projects, cluster: 'prod', project: 'SHOP' };
@@ -128,6 +132,24 @@ describe('objects', async () => {
     [{ kind: 'Service', fields: ['spec.ports.targetPort', 'spec.none'] }, /^service\/shop\/api \[8080\] not set\n/],
     [{ kind: 'Pod', labels: 'app=api' }, /^pod\/shop\/api-7d9f-p0 Running[^\n]* labels app=api$/],
   ])('selects %j', async (input, expected) => expect(await run('objects', input)).toMatch(expected));
+});
+
+test('shows the values that changed since an earlier revision', async () => {
+  const env = (value: string) => ({
+    container: {
+      env: [
+        { name: 'TZ', value: 'UTC' },
+        { name: 'MODE', value },
+      ],
+    },
+  });
+  const cluster = createFakeCluster({ fixtures: cart({}, { ...env('safe'), change: env('fast') }) }) as Cluster;
+  const { run } = await openReads({ cluster, at: collectedAt, incident: { namespace: 'shop', workload: 'cart' } });
+  const text = await run('objects', { kind: 'Deployment', namespace: 'shop', name: 'cart' });
+  expect(text.split('changed since then:\n')[1]?.split('\n')).toEqual([
+    '  spec.containers[app].env[MODE].value was "safe"',
+    '  spec.containers[app].env[MODE].value is "fast"',
+  ]);
 });
 
 describe('logs', () => {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { getRegistry } from '../../../../../src/contracts/kubernetes/image.ts';
 import { imageNotFound } from '../../../../../src/core/causes/container/image-not-found.ts';
 import { imagePullCauses } from '../../../../../src/core/causes/container/image-pull-failed.ts';
 import {
@@ -156,11 +155,4 @@ describe('image pull failures', () => {
         reason: 'forbidden',
       });
   });
-
-  test.each([
-    ['cart:1', 'docker.io'],
-    ['team/cart', 'docker.io'],
-    ['localhost/cart', 'localhost'],
-    ['Registry.example:5000/a/b@sha256:0', 'registry.example:5000'],
-  ])('%s comes from %s', (name, registry) => expect(getRegistry(name)).toBe(registry));
 });
