@@ -38,7 +38,7 @@ export const PlanInput = z.strictObject({
   description: z.string(),
   /** How the entered text is read. Defaults to `string`. */
   type: z.enum(['string', 'integer', 'json']).optional(),
-  /** Observed values that are offered to the approver. Other values are allowed. */
+  /** Values that are offered to the approver. Other values are allowed. */
   suggestions: z.array(z.string()).optional(),
 });
 export type PlanInput = z.infer<typeof PlanInput>;
@@ -46,7 +46,7 @@ export type PlanInput = z.infer<typeof PlanInput>;
 /** Tells an approver what to enter for an input. */
 export function describeInput({ description, type = 'string', suggestions = [] }: PlanInput): string {
   const format = { string: '', integer: ' (integer)', json: ' (JSON)' }[type];
-  return `${description}${format}${suggestions.length > 0 ? ` (observed, not checked: ${suggestions.join(', ')})` : ''}`;
+  return `${description}${format}${suggestions.length > 0 ? ` (suggested, not checked: ${suggestions.join(', ')})` : ''}`;
 }
 
 /** Lists a plan's numbered steps, or the values that it still needs. */

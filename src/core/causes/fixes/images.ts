@@ -44,18 +44,55 @@ const formatVersion = ({ tag, digest }: ImageReference): string =>
 const isInSameFolder = (a: ImageReference, b: ImageReference): boolean =>
   a.registry === b.registry && a.folder === b.folder;
 
+const listNeighborImages = (context: WorkloadContext): string[] => [
+  ...new Set(
+    listReadyNeighbors(context)
+      .flatMap(listAllContainers)
+      .flatMap(({ image }) => image ?? []),
+  ),
+];
+
 /** Lists the images of ready pods in the namespace and of the nodes. They may belong to anyone. */
 const listObservedImages = (context: WorkloadContext): string[] => [
-  ...listReadyNeighbors(context)
-    .flatMap(listAllContainers)
-    .flatMap(({ image }) => image ?? []),
+  ...listNeighborImages(context),
   ...listKnown(context.cluster, 'Node', undefined)
     .flatMap(({ status }) => listItems(asRecord(status).images))
     .flatMap(({ names }) => (Array.isArray(names) ? names.map(String) : []))
     .filter((name) => !name.includes('@')),
 ];
 
-/** Sets the image that the workload's own ready pods run, or asks for one. It suggests none from another registry or path. */
+/** The tag or registry of one image says nothing about another. Those that several share are a convention. */
+const minSiblings = 2;
+
+/**
+ * Combines the name of an image with the registries and tags that ready pods in the namespace use for other images of its
+ * folder. Nothing shows that the results exist, so they are only suggestions.
+ *
+ * @param canMove - Whether the registry may be another one.
+ * @returns Each result with the images that it was derived from, the most common first.
+ */
+function listSiblingVariants(context: WorkloadContext, wrong: ImageReference, canMove: boolean) {
+  const siblings = listNeighborImages(context)
+    .sort()
+    .map((image) => ({ image, ...parseImage(image) }))
+    // Docker Official Images have no folder, and nothing else in common.
+    .filter(({ repository, folder, baseName }) => repository !== baseName && folder === wrong.folder)
+    .filter(({ registry, baseName }) => baseName !== wrong.baseName && (canMove || registry === wrong.registry));
+  const variants = siblings.flatMap((sibling) => {
+    const name = sibling.name.slice(0, -sibling.baseName.length) + wrong.baseName;
+    const versions = new Set([formatVersion(wrong), ...(sibling.tag ? [`:${sibling.tag}`] : [])]);
+    return [...versions].map((version) => ({ variant: name + version, sibling }));
+  });
+  return [...Map.groupBy(variants, ({ variant }) => variant)]
+    .map(([image, group]) => ({
+      image,
+      sources: [...new Map(group.map(({ sibling }) => [sibling.baseName, sibling.image])).values()],
+    }))
+    .filter(({ sources }) => sources.length >= minSiblings)
+    .sort((a, b) => b.sources.length - a.sources.length);
+}
+
+/** Sets the image that the workload's own ready pods run, or asks for one. It suggests none from another folder. */
 export const askForImage = (fault: Fault): Fix => ({
   action: 'workload.set-image',
   derive: onWorkload((context) => {
@@ -68,16 +105,27 @@ export const askForImage = (fault: Fault): Fix => ({
     if (image !== undefined && isUsable(image) && previous === undefined)
       return { params: { ...params, image }, source: 'history', reason: 'Ready pods of this workload run this image.' };
     const wrong = parseImage(container.image ?? '');
-    const suggestions = [...new Set(listObservedImages(context))].filter((other) => {
+    const observed = [...new Set(listObservedImages(context))];
+    const similar = observed.filter((other) => {
       const found = parseImage(other);
       const isSimilar = found.baseName === wrong.baseName || isEvidentTypo(wrong.baseName, found.baseName);
       return isInSameFolder(found, wrong) && isSimilar && isUsable(other);
     });
-    if (fault !== 'image' && suggestions.length === 0) return undefined;
+    // A registry that an image came from has the right name. If it does not answer now, it is down.
+    const isNewRegistry = previous === undefined && !observed.some((other) => getRegistry(other) === wrong.registry);
+    const variants =
+      similar.length > 0 || previous !== undefined
+        ? []
+        : listSiblingVariants(context, wrong, isNewRegistry).filter((variant) => isUsable(variant.image));
+    const suggestions = [...similar, ...variants.map((variant) => variant.image)].slice(0, 5);
+    const mayBeWrong = fault === 'image' || (fault === 'registry' && isNewRegistry);
+    if (!mayBeWrong && suggestions.length === 0) return undefined;
+    const examples = variants[0]?.sources.slice(0, minSiblings).join(' and ');
+    const source = `. Suggestions use the registry or tag of other ready pods in the namespace, such as ${examples}`;
     return askFor(params, {
       name: 'image',
-      description: `The image to run instead of ${container.image}`,
-      suggestions: suggestions.slice(0, 5),
+      description: `The image to run instead of ${container.image}${examples ? source : ''}`,
+      suggestions,
     });
   }),
 });

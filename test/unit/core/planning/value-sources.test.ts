@@ -167,6 +167,94 @@ test.each([
   expect(JSON.stringify(suggestions)).not.toContain(other);
 });
 
+describe('the first image of a workload cannot be pulled', () => {
+  const notFound = 'not found';
+  const noHost = 'dial tcp: lookup imags.example: no such host';
+  const release = (prefix: string, tag = '5.1') => [`${prefix}/wash:${tag}`, `${prefix}/dry:${tag}`];
+  const laundry = release('images.example/laundry');
+
+  async function ask(image: string, error: string, others: readonly string[]) {
+    const result = await diagnose(
+      cart(pending('ErrImagePull', `failed to pull and unpack image "${image}": ${error}`), { container: { image } }),
+      ...others.map((other, index) => workloadFixtures(`shop/other-${index}`, { container: { image: other } })),
+    );
+    expect(result.plan).toBeUndefined();
+    return result.suggestions.find(({ id }) => id === 'workload.set-image')?.inputs?.[0];
+  }
+
+  test.each<[string, image: string, error: string, others: string[], suggestions: string[]]>([
+    ['a wrong tag', 'images.example/laundry/fold:5.1b', notFound, laundry, ['images.example/laundry/fold:5.1']],
+    ['a missing tag', 'images.example/laundry/fold', notFound, laundry, ['images.example/laundry/fold:5.1']],
+    ['a wrong host', 'imags.example/laundry/fold:5.1', noHost, laundry, ['images.example/laundry/fold:5.1']],
+    [
+      'a wrong host and another tag',
+      'imags.example/laundry/fold:6',
+      noHost,
+      laundry,
+      ['images.example/laundry/fold:6', 'images.example/laundry/fold:5.1'],
+    ],
+    [
+      'a wrong port',
+      'images.example:500/fold:5.1',
+      'connection refused',
+      release('images.example:5000'),
+      ['images.example:5000/fold:5.1'],
+    ],
+    ['a missing host', 'laundry/fold:5.1', '401 Unauthorized', laundry, ['images.example/laundry/fold:5.1']],
+    [
+      'a wrong host and a digest',
+      'imags.example/laundry/fold@sha256:0a',
+      noHost,
+      [laundry[0] ?? '', 'images.example/laundry/dry:8'],
+      ['images.example/laundry/fold@sha256:0a'],
+    ],
+    [
+      'two releases',
+      'images.example/laundry/fold:5.1b',
+      notFound,
+      [...release('images.example/laundry', '4'), ...laundry, 'images.example/laundry/iron:5.1', 'redis:7'],
+      ['images.example/laundry/fold:5.1', 'images.example/laundry/fold:4'],
+    ],
+    [
+      'siblings that share no tag',
+      'images.example/laundry/fold:5.1b',
+      notFound,
+      ['images.example/laundry/wash:1', 'images.example/laundry/dry:2'],
+      [],
+    ],
+    ['siblings with the same tag', 'images.example/laundry/fold:5.1', notFound, laundry, []],
+    [
+      'one image in two workloads',
+      'imags.example/laundry/fold:5.1',
+      noHost,
+      ['images.example/laundry/wash:5.1', 'images.example/laundry/wash:5.1'],
+      [],
+    ],
+    ['the images of another team', 'imags.example/laundry/fold:5.1', noHost, release('images.example/payroll'), []],
+    ['Docker Official Images', 'imags.example/fold:5.1', noHost, ['redis:7', 'mongo:7'], []],
+    [
+      'a copy of the images elsewhere',
+      'images.example/laundry/fold:6',
+      notFound,
+      [...release('other.example/laundry'), 'images.example/tools/proxy:1'],
+      [],
+    ],
+    ['no siblings', 'imags.example/laundry/fold:5.1', noHost, [], []],
+  ])('asks for one, given %s', async (_, image, error, others, suggestions) => {
+    expect((await ask(image, error, others))?.suggestions).toEqual(suggestions);
+  });
+
+  test('names the source of a suggestion', async () => {
+    expect((await ask('imags.example/laundry/fold:5.1', noHost, laundry))?.description).toContain(
+      'other ready pods in the namespace, such as images.example/laundry/dry:5.1 and images.example/laundry/wash:5.1',
+    );
+  });
+
+  test('asks for none if the registry that other pods came from is down', async () => {
+    expect(await ask('images.example/laundry/fold:6', 'i/o timeout', laundry)).toBeUndefined();
+  });
+});
+
 describe('a similar name', () => {
   const old = { creationTimestamp: ago(9000) };
   const running = (name: string, serviceName = name) => [

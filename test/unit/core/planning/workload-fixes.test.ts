@@ -169,12 +169,6 @@ describe('without an earlier revision', () => {
       { account: 'admins' },
       [...misspelledAccount, readyPod('web', {}, { serviceAccountName: 'admin' })],
     ],
-    [
-      'use another registry',
-      'pod.registry-unreachable',
-      image,
-      [cart({ image: 'nowhere.example/cart:7' }), ...release],
-    ],
     ['ask for a credential', 'pod.variable-missing', { container: 'app', variable: 'DB_PASSWORD' }, [cart()]],
     ['restart a crashing application', 'pod.application-crash', { container: 'app' }, [cart()]],
   ])('does not %s', (_, cause, facts, objects) => {
@@ -182,7 +176,6 @@ describe('without an earlier revision', () => {
   });
 
   test.each<[cause: string, facts: Fields, objects: KubeObject[], suggestions: string[]]>([
-    ['pod.image-not-found', image, [cart(), ...release], []],
     [
       'pod.image-not-found',
       image,
