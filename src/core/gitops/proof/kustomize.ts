@@ -3,8 +3,7 @@
 // place of all paths.
 import * as z from 'zod';
 import { formatIssues } from '../../../contracts/common/errors.ts';
-import { Json } from '../../../contracts/common/json.ts';
-import { isRecord } from '../../planning/source-changes.ts';
+import { isRecord, Json } from '../../../contracts/common/json.ts';
 import type { FileTree, RenderJob } from '../../ports.ts';
 import { parseYaml } from '../sources/yaml.ts';
 import { cannotRender, type RenderContext, readText, requireFile, requirePath, toBytes } from './tree.ts';
@@ -88,7 +87,10 @@ async function addDirectory(
   if (id >= maxDirectories) throw cannotRender('the kustomizations include each other, or there are too many');
   const file = findKustomization(tree, directory) ?? directory;
   const parsed = Kustomization.safeParse(
-    applyOverrides(parseYaml(readText(tree, file), file).find(isRecord), overrides),
+    applyOverrides(
+      parseYaml(readText(tree, file), file).find((item) => isRecord(item)),
+      overrides,
+    ),
   );
   if (!parsed.success) throw cannotRender(`${file} uses what Mendgate does not run (${formatIssues(parsed.error)})`);
 

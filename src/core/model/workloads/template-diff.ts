@@ -1,16 +1,12 @@
-import canonicalize from 'canonicalize';
 import type { Container, PodTemplate } from '../../../contracts/kubernetes/core.ts';
-
-const toCanonicalJson = (value: unknown): string => canonicalize(value) ?? '';
-
-/** Whether two values differ as JSON, ignoring key order. */
-const isDifferent = (a: unknown, b: unknown): boolean => toCanonicalJson(a) !== toCanonicalJson(b);
+import { getRepository } from '../../../contracts/kubernetes/image.ts';
+import { isJsonEqual } from '../../common/json.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 /** Lists the top-level keys whose values differ, sorted by name. */
 const listDifferingFields = (before: Fields, after: Fields): string[] =>
   [...new Set([...Object.keys(before), ...Object.keys(after)])]
-    .filter((field) => isDifferent(before[field], after[field]))
+    .filter((field) => !isJsonEqual(before[field], after[field]))
     .sort();
 
 /** A field that differs between two pod templates. `container` is unset for pod-level fields. */
@@ -72,17 +68,11 @@ function describeEnvChanges(before: Container, after: Container): string[] {
   const names = [...new Set([...(previous?.keys() ?? []), ...(current?.keys() ?? [])])].sort();
   return names.flatMap((name) => {
     const [oldValue, newValue] = [previous?.get(name), current?.get(name)];
-    if (!isDifferent(oldValue, newValue)) return [];
+    if (isJsonEqual(oldValue, newValue)) return [];
     return [`env ${name}${oldValue === undefined ? ' (added)' : newValue === undefined ? ' (removed)' : ''}`];
   });
 }
 
 /** Returns a key that is equal for templates with the same images (ignoring tag and digest), commands and arguments. */
 export const getApplicationKey = ({ spec }: Pick<PodTemplate, 'spec'>): string =>
-  JSON.stringify(
-    spec.containers.map(({ image = '', command, args }) => [
-      image.replace(/(?:@sha256:[0-9a-f]{1,64}|:[\w.-]{1,128})$/, ''),
-      command,
-      args,
-    ]),
-  );
+  JSON.stringify(spec.containers.map(({ image, command, args }) => [getRepository(image), command, args]));
