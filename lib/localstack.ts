@@ -1,5 +1,5 @@
 // The profile for LocalStack's open source edition, which has no API Gateway v2, CloudFront, Cognito, SES v2, Lambda
-// layers or OpenSearch Serverless. `npm run emulator` selects it and stands in for those. See decision 0072.
+// layers or OpenSearch Serverless. `npm run emulator` selects it and stands in for those. See decision 0066.
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Aws, CfnRule, FileSystem, Fn, type Stack } from 'aws-cdk-lib';
