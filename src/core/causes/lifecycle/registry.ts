@@ -1,6 +1,7 @@
 import type { Cause } from '../cause.ts';
 import { namespaceTerminating } from './namespace-terminating.ts';
+import { readinessGateUnmet } from './readiness-gate-unmet.ts';
 import { stuckTerminating } from './stuck-terminating.ts';
 
-/** Causes for shutdown and deletion. */
-export const lifecycleCauses: readonly Cause[] = [stuckTerminating, namespaceTerminating];
+/** Causes for shutdown, deletion and readiness gates. */
+export const lifecycleCauses: readonly Cause[] = [readinessGateUnmet, stuckTerminating, namespaceTerminating];

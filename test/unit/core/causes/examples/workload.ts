@@ -1,5 +1,6 @@
 import { object } from '../../../../support/builders/network.ts';
-import { ago, event, owner, pod, replicaSetName, template } from '../../../../support/builders/objects.ts';
+import { condition } from '../../../../support/builders/nodes.ts';
+import { ago, event, owner, pod, replicaSetName, running, template } from '../../../../support/builders/objects.ts';
 import { daemonSetWithoutNodes } from '../../../../support/builders/platform.ts';
 import { workerNode } from '../../../../support/builders/scheduling.ts';
 import { type Fixture, isObject, type UnknownRecord, workloadFixtures } from '../../diagnosis/scenarios/fixtures.ts';
@@ -27,6 +28,7 @@ const eventsOfDeletedPods = (reason: string, message: string) =>
   ['c2v6h', 'd9s4j'].map((suffix) =>
     event(pod(`${replicaSetName('cart', 2)}-${suffix}`), reason, message, { count: 1 }),
   );
+const gate = 'target-health.elbv2.k8s.aws/cart';
 const agent = (pool: string) => template('agent', undefined, { nodeSelector: { pool } });
 const agentRevision = (revision: number, pool: string) =>
   object('ControllerRevision', `agent-${revision}`, {
@@ -60,6 +62,28 @@ export const workloadExamples: Example[] = [
       metadata: { generation: 3 },
       spec: { replicas: 3 },
     }),
+  },
+  {
+    cause: 'pod.readiness-gate-unmet',
+    evidence: cart(
+      {
+        status: {
+          containerStatuses: [running('app')],
+          conditions: [
+            condition('ContainersReady', 'True', '', '', 1180),
+            condition(
+              'Ready',
+              'False',
+              'ReadinessGatesNotReady',
+              `corresponding condition of pod readiness gate "${gate}" does not exist.`,
+              1190,
+            ),
+          ],
+        },
+      },
+      { change: { spec: { readinessGates: [{ conditionType: gate }] } } },
+    ),
+    ...rollBack,
   },
   {
     cause: 'pod.pre-stop-hook-failed',

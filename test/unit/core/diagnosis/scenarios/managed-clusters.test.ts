@@ -137,7 +137,7 @@ describeScenarios('managed clusters and common add-ons', {
     fixtures: [...coreDnsFixtures(), ...registering(150)],
   },
   'load balancer registration never completes': {
-    expected: ['Deployment/cart workload.cause-unknown'],
+    expected: ['Deployment/cart pod.readiness-gate-unmet'],
     fixtures: [...coreDnsFixtures(), ...registering(900)],
   },
   'healthy: a later Job with a timestamp suffix succeeded': {
