@@ -3,31 +3,28 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadCommandGuard } from '../src/core/command-guard/guard.ts';
-import { checkCommand, readPage } from '../src/core/drafting/instructions.ts';
+import { buildFromPage } from '../src/core/drafting/build.ts';
 import { parseMarkdown } from '../src/core/knowledge/formats/pages.ts';
 
 const directory = process.argv[2] ?? '.';
 const guard = await loadCommandGuard(JSON.parse(readFileSync('layers/default-config/guard.json', 'utf8')));
 const line = (text: string) => text.replace(/\s+/g, ' ').slice(0, 140);
-const totals = { pages: 0, drafts: 0, commands: 0, manual: 0, leftOut: 0 };
+const totals = { pages: 0, drafts: 0, checks: 0, leftOut: 0 };
 for (const path of globSync('**/*.md', { cwd: directory }).sort()) {
   const { sections, kind: _kind, ...fields } = parseMarkdown(path, readFileSync(join(directory, path), 'utf8'));
   const document = { ...fields, id: path };
   const chunks = sections
     .filter(({ text }) => text.trim() !== '')
     .map((section, position) => ({ ...section, id: String(position), document, position }));
-  const { instructions, omissions } = readPage({ chunks }, guard);
-  const steps = instructions.some(({ phase }) => phase === 'step') ? instructions : [];
+  const draft = buildFromPage(chunks, guard);
+  const checks = draft?.steps.flatMap(({ run, sql }) => run ?? sql ?? []) ?? [];
+  const leftOut = draft?.leftOut ?? [];
   totals.pages++;
-  totals.drafts += Number(steps.length > 0);
-  totals.leftOut += omissions.length;
+  totals.drafts += Number(draft !== undefined);
+  totals.checks += checks.length;
+  totals.leftOut += leftOut.length;
   console.log(`\n${path}`);
-  for (const { phase, command, text, chunk } of steps) {
-    totals[command === undefined ? 'manual' : 'commands']++;
-    console.log(
-      `  ${phase} [${chunk.title}] ${line(text)}${command ? `\n    ${checkCommand(command, guard).verdict} $ ${line(command)}` : ''}`,
-    );
-  }
-  for (const { text, heading, reason } of omissions) console.log(`  left out [${heading}] (${reason}) ${line(text)}`);
+  for (const command of checks) console.log(`  check $ ${line(command)}`);
+  for (const { text, heading, reason } of leftOut) console.log(`  left out [${heading}] (${reason}) ${line(text)}`);
 }
 console.log(totals);

@@ -1,12 +1,14 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import ButtonDropdown from '@cloudscape-design/components/button-dropdown';
+import Checkbox from '@cloudscape-design/components/checkbox';
 import Header from '@cloudscape-design/components/header';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Tabs from '@cloudscape-design/components/tabs';
 import { type ReactNode, useEffect, useState } from 'react';
 import { useLocation, useParams, useSearchParams } from 'wouter';
 import type { RunbookDetails } from '../../src/contracts/api/runbooks.ts';
+import { describeRunbookStep } from '../../src/contracts/runbooks/definition.ts';
 import { describeRunbookOrigin } from '../../src/contracts/runbooks/runbook.ts';
 import { api } from '../api/client.ts';
 import { useRefreshRunbooks, useRunbook } from '../api/runbooks.ts';
@@ -16,6 +18,7 @@ import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
 import { RunRunbookButton } from '../executions/run-button.tsx';
+import { LeftOutSection } from './left-out.tsx';
 import { ProblemList, RunbookStatus, RunbookView } from './runbook-view.tsx';
 import { VersionDiff, VersionsTab } from './versions-tab.tsx';
 
@@ -65,7 +68,15 @@ function Review({ details }: { details: RunbookDetails }): ReactNode {
       <Tabs
         ariaLabel="Runbook"
         tabs={[
-          { id: 'steps', label: 'Steps', content: <RunbookView version={version} /> },
+          {
+            id: 'steps',
+            label: 'Steps',
+            content: (
+              <RunbookView version={version}>
+                <LeftOutSection key={version.version} details={details} />
+              </RunbookView>
+            ),
+          },
           { id: 'yaml', label: 'YAML', content: <TextBlock text={version.source} label="YAML source" /> },
           { id: 'versions', label: 'Versions', content: <VersionsTab details={details} /> },
         ]}
@@ -147,18 +158,45 @@ function ChangeDialog({
 }): ReactNode {
   const refresh = useRefreshRunbooks();
   const { name, active } = details.runbook;
-  const { version } = details.version;
+  const { version, definition } = details.version;
+  const required = change === 'activate' ? details.stepsToConfirm : [];
+  const [confirmedSteps, setConfirmedSteps] = useState<number[]>([]);
   const submit = async () => {
     const params = { runbook: name };
     await (change === 'activate'
-      ? api.call('activate-runbook', { params, body: { version } })
+      ? api.call('activate-runbook', { params, body: { version, confirmedSteps } })
       : api.call(`${change}-runbook`, { params }));
     await refresh();
   };
   return (
-    <FormDialog title={changes[change].title} fields={[]} submit={submit} onClose={onClose}>
+    <FormDialog
+      title={changes[change].title}
+      fields={[]}
+      disabled={required.some((number) => !confirmedSteps.includes(number))}
+      submit={submit}
+      onClose={onClose}
+    >
       <Box>{changes[change].text}</Box>
       {change === 'activate' && active && <VersionDiff name={name} from={active.version} to={version} />}
+      {required.length > 0 && <Box>This runbook was drafted. Confirm each step that may change something.</Box>}
+      {definition.steps
+        .map((step, index) => ({ step, number: index + 1 }))
+        .filter(({ number }) => required.includes(number))
+        .map(({ step, number }) => (
+          <div key={number}>
+            <Checkbox
+              checked={confirmedSteps.includes(number)}
+              onChange={({ detail }) =>
+                setConfirmedSteps(
+                  detail.checked ? [...confirmedSteps, number] : confirmedSteps.filter((other) => other !== number),
+                )
+              }
+            >
+              <InlineText text={`${number}. ${step.name}`} />
+            </Checkbox>
+            <TextBlock text={describeRunbookStep(step)} label={`Step ${number} to confirm`} />
+          </div>
+        ))}
     </FormDialog>
   );
 }

@@ -55,9 +55,10 @@ export function ProblemList({ problems }: { problems: readonly RunbookProblem[] 
   );
 }
 
-/** Shows every field of a version, with the sources of each step. */
-export function RunbookView({ version: { definition, citations } }: { version: RunbookVersion }): ReactNode {
-  const { description, prerequisites, steps, verification, match, parameters, connection, risk, leftOut } = definition;
+/** Shows every field of a version, with the sources of each step. The children follow the steps. */
+export function RunbookView({ version, children }: { version: RunbookVersion; children: ReactNode }): ReactNode {
+  const { definition, citations } = version;
+  const { description, prerequisites, steps, verification, match, parameters, connection, risk } = definition;
   const rollback = steps
     .toReversed()
     .flatMap((step) => (step.rollback ? { name: `Undo: ${step.name}`, ...step.rollback } : []));
@@ -85,23 +86,7 @@ export function RunbookView({ version: { definition, citations } }: { version: R
           </ol>
         </Section>
       ))}
-      {leftOut !== undefined && leftOut.length > 0 && (
-        <Section title="Left out" description="The source does not clearly prescribe these. None of them runs.">
-          <ul className="mg-evidence mg-spaced">
-            {leftOut.map(({ text, heading, reason }) => (
-              <li key={`${heading} ${text} ${reason}`}>
-                <strong>
-                  <InlineText text={heading} />
-                </strong>
-                <span className="mg-secondary">
-                  Reason: <InlineText text={reason} maxLength={500} />
-                </span>
-                <TextBlock text={text} label={`Left out of ${heading}`} />
-              </li>
-            ))}
-          </ul>
-        </Section>
-      )}
+      {children}
       {citations.length > 0 && (
         <Section title="Sources" description="The passages as they were when the runbook was drafted.">
           <PassageList passages={citations.map(({ id: _id, ...passage }) => passage)} />

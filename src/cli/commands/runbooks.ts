@@ -1,10 +1,10 @@
 import { readFileSync, statSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
-import type { SavedRunbook } from '../../contracts/api/runbooks.ts';
+import type { RunbookDetails, SavedRunbook } from '../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
-import { formatRunbookProblem, maxRunbookLength } from '../../contracts/runbooks/definition.ts';
+import { describeRunbookStep, formatRunbookProblem, maxRunbookLength } from '../../contracts/runbooks/definition.ts';
 import {
   describeRunbookAudience,
   describeRunbookOrigin,
@@ -18,6 +18,10 @@ import { formatTimestamp } from '../output/time.ts';
 import { listYamlFiles, runbookRunCommands } from './runbook-runs.ts';
 
 type Version = string | undefined;
+interface ImportOptions {
+  activate?: boolean;
+  select?: string;
+}
 
 /** The `runbooks` commands. */
 export const runbooksCommand = defineCommand({
@@ -61,6 +65,7 @@ export const runbooksCommand = defineCommand({
         printLine(`\n${version.source.trimEnd()}\n`);
         for (const problem of problems) printLine(`${problem.severity}: ${formatRunbookProblem(problem)}`);
         for (const citation of version.citations) printLine(formatCitation(citation));
+        printReview(details);
         printTable(
           ['VERSION', 'AUTHOR', 'SAVED', 'COMMENT'],
           history.map((entry) => [
@@ -107,9 +112,13 @@ export const runbooksCommand = defineCommand({
     defineCommand({
       usage: 'activate <name> <version>',
       description: 'Make the version that you reviewed the one that runs',
-      examples: ['runbooks activate disk-full 2'],
-      run: ({ client, args: { name, version } }) =>
-        client.call('activate-runbook', { params: { runbook: name }, body: { version: parseVersion(version) } }),
+      options: [new Option('--confirm <steps>', 'Confirm these steps of a drafted runbook, as numbered by `show`')],
+      examples: ['runbooks activate disk-full 2', 'runbooks activate disk-full 2 --confirm 2,4'],
+      run: ({ client, args: { name, version } }, { confirm }: { confirm?: string }) =>
+        client.call('activate-runbook', {
+          params: { runbook: name },
+          body: { version: parseVersion(version), confirmedSteps: parseNumbers(confirm) },
+        }),
       print: printStatus,
     }),
     defineCommand({
@@ -142,12 +151,18 @@ export const runbooksCommand = defineCommand({
     defineCommand({
       usage: 'import <paths...>',
       description: 'Save YAML files or folders as new versions',
-      options: [new Option('--activate', 'Also activate them, for files that were reviewed elsewhere')],
-      examples: ['runbooks import examples/runbooks'],
+      options: [
+        new Option('--activate', 'Also activate them, for files that were reviewed elsewhere'),
+        new Option('--select <entries>', 'Make steps of these left-out commands of one file, as numbered by `show`'),
+      ],
+      examples: ['runbooks import examples/runbooks', 'runbooks import disk-full.yaml --select 1,3'],
       // A bad file does not stop the others.
-      async run({ client, args: { paths } }, options: { activate?: boolean }) {
+      async run({ client, args: { paths } }, options: ImportOptions) {
+        const files = new Set(paths.flatMap(listYamlFiles));
+        if (options.select !== undefined && files.size > 1)
+          throw new MendgateError('InvalidInput', `--select got ${files.size} files`, 'Import one file at a time.');
         const items: ({ file: string } & (SavedRunbook | { error: string }))[] = [];
-        for (const file of new Set(paths.flatMap(listYamlFiles)))
+        for (const file of files)
           items.push({ file, ...(await importFile(client, file, options).catch(describeFileError)) });
         if (items.some((item) => 'error' in item)) process.exitCode = 1;
         return { items };
@@ -172,6 +187,29 @@ function parseVersion(text: string): number {
 
 const parseOptionalVersion = (text: Version) => (text === undefined ? undefined : parseVersion(text));
 
+function parseNumbers(text: string | undefined): number[] | undefined {
+  if (text === undefined || /^[1-9]\d?(,[1-9]\d?)*$/.test(text)) return text?.split(',').map(Number);
+  throw new MendgateError('InvalidInput', `${text} is not a list of numbers`, 'Separate them with commas, as in 1,3.');
+}
+
+/** Prints the left-out commands with their passages, and the steps to confirm, with the numbers that select them. */
+function printReview({ version: { definition, citations }, stepsToConfirm }: RunbookDetails): void {
+  const printBlock = (prefix: string, text = '') => printLine(text.replace(/^/gm, prefix));
+  const { leftOut = [], steps } = definition;
+  if (leftOut.length > 0) printLine('\nLeft out. Add some as steps with `mendgate runbooks import FILE --select`:');
+  for (const [index, { text, heading, reason, sources }] of leftOut.entries()) {
+    printLine(`${index + 1}. ${heading} (${reason})`);
+    printBlock('   ', text);
+    for (const passage of citations.filter(({ id }) => sources?.includes(id))) printBlock('   > ', passage.text);
+  }
+  if (stepsToConfirm.length > 0) printLine('\nSteps to confirm with `mendgate runbooks activate --confirm`:');
+  for (const [index, step] of steps.entries()) {
+    if (!stepsToConfirm.includes(index + 1)) continue;
+    printLine(`${index + 1}. ${step.name}`);
+    printBlock('   ', describeRunbookStep(step));
+  }
+}
+
 const fetchDetails = (client: ApiClient, runbook: string, version: Version) =>
   client.call('get-runbook', { params: { runbook }, query: { version: parseOptionalVersion(version) } });
 
@@ -179,10 +217,12 @@ function printStatus(runbook: Runbook): void {
   printLine(`${runbook.name}: ${describeRunbookStatus(runbook)}`);
 }
 
-async function importFile(client: ApiClient, file: string, options: { activate?: boolean }): Promise<SavedRunbook> {
+async function importFile(client: ApiClient, file: string, options: ImportOptions): Promise<SavedRunbook> {
   if (statSync(file).size > 4 * maxRunbookLength)
     throw new MendgateError('TooLarge', `longer than ${maxRunbookLength} characters`, 'Split the runbook.');
-  const body = await client.call('save-runbook', { body: { source: readFileSync(file, 'utf8') } });
+  const body = await client.call('save-runbook', {
+    body: { source: readFileSync(file, 'utf8'), select: parseNumbers(options.select) },
+  });
   if (options.activate)
     await client.call('activate-runbook', { params: { runbook: body.name }, body: { version: body.version } });
   return body;

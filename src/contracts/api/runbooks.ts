@@ -5,6 +5,8 @@ import { DraftResult } from '../runbooks/drafting.ts';
 import { Runbook, RunbookVersion } from '../runbooks/runbook.ts';
 import { defineRoutes } from './routes/route.ts';
 
+/** Positions in a list, from 1. */
+const Positions = z.array(z.int().min(1)).max(100);
 const VersionParam = z.coerce.number().int().min(1).max(1_000_000);
 
 /** All of a tenant's runbooks, by name. */
@@ -21,6 +23,8 @@ export const RunbookDetails = z.strictObject({
   /** The latest 50 versions, newest first. */
   history: z.array(RunbookVersion.pick({ version: true, parent: true, author: true, createdAt: true, comment: true })),
   problems: z.array(RunbookProblem),
+  /** The numbers of the steps that must be confirmed to activate this version. */
+  stepsToConfirm: Positions,
   markdown: z.string(),
 });
 export type RunbookDetails = z.infer<typeof RunbookDetails>;
@@ -46,6 +50,8 @@ export const SaveRunbookRequest = z.strictObject({
   /** The runbook and its latest version when editing began. If set, any other name must be unused. */
   base: z.strictObject({ name: z.string().max(100), version: z.int().min(0) }).optional(),
   comment: z.string().max(500).optional(),
+  /** The numbers of the entries of `leftOut` that become steps. */
+  select: Positions.optional(),
 });
 export type SaveRunbookRequest = z.infer<typeof SaveRunbookRequest>;
 nameSchema({ SaveRunbookRequest }, 'A new version of a runbook.');
@@ -56,7 +62,11 @@ export type SavedRunbook = z.infer<typeof SavedRunbook>;
 nameSchema({ SavedRunbook }, 'The version that has the saved source.');
 
 /** The version is required, so that one saved during the review is not activated unseen. */
-const ActivateRunbookRequest = z.strictObject({ version: z.int().min(1) });
+const ActivateRunbookRequest = z.strictObject({
+  version: z.int().min(1),
+  /** The numbers of the steps that the reviewer has confirmed. */
+  confirmedSteps: Positions.optional(),
+});
 nameSchema({ ActivateRunbookRequest }, 'The version to activate.');
 
 /** With a name, a new runbook is drafted even if a similar one exists. */
@@ -114,6 +124,7 @@ export const runbookRoutes = defineRoutes('runbooks', ['clock', 'store', 'settin
   'activate-runbook': {
     endpoint: 'POST /api/v1/runbooks/:runbook/active',
     summary: 'Make a version the one that runs',
+    description: "For a drafted runbook, `confirmedSteps` must include each of the version's `stepsToConfirm`.",
     access: { role: 'owner' },
     body: ActivateRunbookRequest,
     maxBodyBytes: 256 * 1024,

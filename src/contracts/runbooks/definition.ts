@@ -114,6 +114,21 @@ export const RunbookStep = z
   .check(requireOneOf([...commandKeys, 'uses', 'manual']));
 export type RunbookStep = z.infer<typeof RunbookStep>;
 
+/** Says what a step does and how it is undone, for the reviewer who confirms it. */
+export function describeRunbookStep(step: RunbookStep): string {
+  const { run, sql, manual, http, aws, uses, with: params, target, rollback } = step;
+  const action = run ?? sql ?? manual ?? JSON.stringify(http ?? aws ?? { uses, with: params, target });
+  return rollback ? `${action}\nRollback: ${describeRunbookStep({ name: '', ...rollback })}` : action;
+}
+
+const LeftOutCommand = z.strictObject({
+  text: Text,
+  heading: Line,
+  reason: Line,
+  sources: commandFields.sources,
+  before: Identifier.optional().describe('The ID of the step in front of which it is added. Default: at the end.'),
+});
+
 /** The YAML format of a runbook. Commands and messages may contain `${{ CEL expression }}`. */
 export const RunbookDefinition = z.strictObject({
   name: RunbookName,
@@ -127,10 +142,10 @@ export const RunbookDefinition = z.strictObject({
   steps: z.array(RunbookStep).min(1).max(40),
   verification: z.array(RunbookCheck).max(5).default([]).describe('Repeated after the last step to confirm recovery.'),
   leftOut: z
-    .array(z.strictObject({ text: Text, heading: Line, reason: Line }))
+    .array(LeftOutCommand)
     .max(100)
     .optional()
-    .describe('What the source of a draft has besides its steps, for the reviewer. None of it runs.'),
+    .describe('The other commands in the source of a draft, for the reviewer to select. None of them runs.'),
 });
 export type RunbookDefinition = z.infer<typeof RunbookDefinition>;
 

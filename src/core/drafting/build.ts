@@ -1,152 +1,151 @@
 import type { Json } from '../../contracts/common/json.ts';
-import { normalizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
+import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
+import type { RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
 import type { CommandGuard } from '../command-guard/guard.ts';
-import { redactJson, redactText } from '../common/redaction.ts';
-import { isSql, omitComments } from './blocks.ts';
-import { checkCommand, type Instruction, placeholder, type Reading } from './instructions.ts';
+import { redactJson } from '../common/redaction.ts';
+import { listCommands, type PageCommand } from './commands.ts';
+import { type Instruction, isSameCommand, type LlmProposal } from './llm.ts';
+import { buildStep, checkCommand, type DraftedStep, nameStep, referTo, toLiteral } from './steps.ts';
 
-/** A runbook without its name, title and match conditions. */
+/** A runbook without its name, title and match conditions. No connection is set: the reviewer chooses it. */
 export type DraftBody = Omit<RunbookDefinition, 'name' | 'title' | 'match'>;
 
-const maxTextLength = 3800;
-const maxChecks = 5;
+/** A command that did not become a step. `before` is the ID of the step that follows it on the page. */
+type Omission = PageCommand & { reason: string; before?: string };
+
+/** With their passages, the steps and the omissions of a draft must fit in one stored item. */
+const maxPageChecks = 19;
 const maxOmissions = 40;
-/** Each step has its own shell and no terminal, so it cannot use an editor, a session or an earlier variable. */
-const needsSession =
-  /^\s*(?:sudo )?(?:cd|export|ssh|su|vim?|nano|\w+=\S*$)(?:\s|$)|\b(?:kubectl|oc|systemctl) .*\bedit\b| -(?:it|ti) |\$\{?[A-Za-z_]{2}/m;
-
-const toIdentifier = (text: string) => text.replace(/\W/g, '_');
-const referTo = (parameter: string) => `\${{ params.${parameter} }}`;
-
-/** Cleans untrusted text and keeps it from being read as an expression. */
-export const toLiteral = (text: string): string =>
-  truncateText(redactText(sanitizeText(text)).replaceAll('${{', '$ {{'), maxTextLength);
+/** For prerequisites and for verification. */
+const maxChecks = 5;
+const lastStepId = 'rest';
 
 /** Returns the entry for `sources`. It names the document, so that it still has a meaning after an export. */
 export const getSourceId = ({ id, document }: Chunk): string =>
   `${normalizeLine(toLiteral(document.path), 150)}#${id.slice(-8)}`;
 
-interface Converted {
-  instruction: Instruction;
-  step: RunbookStep;
-  /** Unset for a manual step. */
-  command?: RunbookCommand;
-}
+const getSectionName = ({ title, document }: Chunk): string =>
+  normalizeLine(toLiteral(title.split(' > ').at(-1) || document.title), 80) || 'Introduction';
 
 /**
- * Turns a reading into a runbook. Commands that change something get a checkpoint, and prose and refused commands become
- * manual steps. No connection is set: the reviewer chooses where commands run.
+ * Drafts a page without an LLM. Its read-only commands become steps, and the others are listed for the reviewer to select.
+ * Returns undefined if the page has no commands.
  */
-export function buildFromReading(
-  { instructions, omissions, warnings, stoppedAt }: Reading,
+export function buildFromPage(chunks: readonly Chunk[], guard: CommandGuard): DraftBody | undefined {
+  const { commands, isComplete } = listCommands(chunks);
+  if (commands[0] === undefined) return undefined;
+  const checks: DraftedStep[] = [];
+  const omissions: Omission[] = [];
+  for (const { command, chunk } of commands) {
+    const id = `check${checks.length + 1}`;
+    const { verdict, reason } = checkCommand(command, guard);
+    const name = nameStep(getSectionName(chunk), command);
+    const check = verdict === 'allow' ? buildStep({ name, command, sources: [getSourceId(chunk)] }, guard) : undefined;
+    if (check?.command && checks.length < maxPageChecks) checks.push({ ...check, step: { id, ...check.step } });
+    else if (check === undefined) omissions.push({ command, chunk, reason, before: id });
+    else omissions.push({ command, chunk, reason: check.command ? 'too many checks' : 'cannot be copied', before: id });
+  }
+  const steps = [...checks.map(({ step }) => step), continueByHand(commands[0].chunk)];
+  return {
+    risk: 'medium',
+    parameters: mergeParameters(checks),
+    prerequisites: [],
+    steps,
+    verification: [],
+    ...listOmissions(omissions, steps, isComplete ? [] : ['The page is too long to list all of its commands.']),
+  };
+}
+
+/** Drafts what a model proposed from a page. The commands of the page that it did not use are listed for the reviewer. */
+export function buildFromProposal(
+  { instructions, isPartial }: LlmProposal,
+  chunks: readonly Chunk[],
   guard: CommandGuard,
 ): DraftBody {
-  const converted = instructions.map((instruction) => convert(instruction, guard));
+  const drafted = instructions
+    .filter(({ chunk }) => chunks.includes(chunk))
+    .map((instruction) => ({ instruction, ...buildInstructionStep(instruction, guard) }));
   const {
     prerequisite = [],
     step = [],
     verification = [],
     rollback = [],
-  } = Object.groupBy(converted, ({ instruction }) => instruction.phase);
-  const selectChecks = (items: Converted[]) =>
-    items
-      .filter((item) => item.command && !item.step.checkpoint)
-      .slice(0, maxChecks)
-      .map((item) => item.step);
+  } = Object.groupBy(drafted, ({ instruction }) => instruction.phase);
+  const selectChecks = (items: typeof drafted) =>
+    items.filter((item) => item.command && !item.step.checkpoint).slice(0, maxChecks);
   const before = selectChecks(prerequisite);
   const after = selectChecks(verification);
-  const steps = [...prerequisite, ...step].map((item) => item.step).filter((item) => !before.includes(item));
+  const main = [...prerequisite, ...step, ...verification].filter((item) => ![...before, ...after].includes(item));
   // With several changes, only the reviewer can tell which of them a rollback command undoes.
-  const undo =
-    [...prerequisite, ...step].filter((item) => item.step.checkpoint || (item.instruction.command && !item.command))
-      .length === 1 &&
-    steps.some(({ checkpoint }) => checkpoint) &&
-    rollback.length === 1 &&
-    stoppedAt === undefined
-      ? rollback[0]?.command
-      : undefined;
-  const names = converted
-    .filter(({ command, instruction }) => command && (undo || instruction.phase !== 'rollback'))
-    .flatMap(({ instruction }) => [...(instruction.command ?? '').matchAll(placeholder)]);
-  const unused = [...(undo ? [] : rollback), ...verification.filter((item) => !after.includes(item.step))];
-  const leftOut = [
-    ...omissions,
-    ...unused.map(({ instruction: { phase, command, text, chunk } }) => ({
-      text: command ?? text,
-      heading: chunk.title,
-      reason: phase === 'rollback' ? 'a rollback that could not be assigned to one step' : 'not usable as a check',
-    })),
+  const changes = main.filter((item) => item.step.checkpoint || (item.instruction.command && !item.command));
+  const isReversible = changes.length === 1 && changes[0]?.command && rollback.length === 1 && rollback[0]?.command;
+  const undo = isReversible ? rollback[0] : undefined;
+  const used = [...before, ...main, ...after, ...(undo ? [undo] : [])];
+  const steps = [
+    ...main.map((item) => (undo && item.step.checkpoint ? { ...item.step, rollback: undo.command } : item.step)),
+    ...(isPartial && main[0] ? [continueByHand(main[0].instruction.chunk)] : []),
   ];
-  const notes = [
-    ...(leftOut.length > maxOmissions ? [`Only ${maxOmissions} of ${leftOut.length} omissions are listed.`] : []),
-    ...(warnings.length > 0
-      ? ['Warnings in the source:', ...warnings.map((text) => `- ${normalizeLine(text, 500)}`)]
-      : []),
-  ];
-  return {
-    ...(notes.length > 0 && { description: toLiteral(notes.join('\n')) }),
-    risk: 'medium',
-    parameters: Object.fromEntries(names.map(([, , name = '']) => [toIdentifier(name), { type: 'string' }])),
-    prerequisites: before,
-    steps: [
-      ...steps.map((item) => (item.checkpoint && undo ? { ...item, rollback: undo } : item)),
-      ...(stoppedAt ? [continueByHand(stoppedAt)] : []),
-    ],
-    verification: after,
-    ...(leftOut.length > 0 && {
-      leftOut: leftOut.slice(0, maxOmissions).map(({ text, heading, reason }) => ({
-        text: truncateText(toLiteral(text), 300),
-        heading: normalizeLine(toLiteral(heading), 80) || 'Introduction',
-        reason,
-      })),
+
+  const unused = instructions.filter((instruction) => !used.some((item) => item.instruction === instruction));
+  const omissions: Omission[] = [
+    ...unused.flatMap(({ command, chunk }) => {
+      const reason = chunks.includes(chunk)
+        ? 'a rollback that could not be assigned to one step'
+        : 'from another source';
+      return command === undefined ? [] : { command, chunk, reason };
     }),
+    ...listCommands(chunks)
+      .commands.filter(({ command }) => !instructions.some((item) => isSameCommand(item.command ?? '', command)))
+      .map((item) => ({ ...item, reason: 'not proposed by the LLM' })),
+  ];
+  const notes = rollback.filter((item) => !item.instruction.command).map((item) => `To undo: ${item.instruction.text}`);
+  return {
+    risk: 'medium',
+    parameters: mergeParameters(used),
+    prerequisites: before.map((item) => item.step),
+    steps,
+    verification: after.map((item) => item.step),
+    ...listOmissions(omissions, steps, notes),
   };
 }
 
+/** The first sentence names the step. The others, such as a condition or a warning, are shown at its checkpoint. */
+function buildInstructionStep({ text, command, chunk }: Instruction, guard: CommandGuard): DraftedStep {
+  const name = normalizeLine(toLiteral(text).split(/\.(?:\s|$)/)[0] ?? '', 100) || getSectionName(chunk);
+  return buildStep({ name, text, command, sources: [getSourceId(chunk)] }, guard);
+}
+
+const mergeParameters = (steps: readonly DraftedStep[]): DraftBody['parameters'] =>
+  Object.fromEntries(steps.flatMap(({ parameters }) => Object.entries(parameters)));
+
 /** Keeps a part of a procedure from passing for all of it. */
 const continueByHand = (chunk: Chunk): RunbookStep => ({
+  id: lastStepId,
   name: 'Continue with the page',
-  manual: toLiteral(
-    `The rest needs your judgment. Read ${chunk.title ? `"${chunk.title.split(' > ').slice(-2)[0]}" in ` : ''}${chunk.document.path}, and do what applies.`,
-  ),
+  manual: toLiteral(`This runbook has only a part of ${chunk.document.path}. Read the page, and do what applies.`),
   sources: [getSourceId(chunk)],
 });
 
-function convert(instruction: Instruction, guard: CommandGuard): Converted {
-  const text = toLiteral(instruction.text).replace(/:$/, '.');
-  const name =
-    normalizeLine(
-      text
-        .replace(/^(?:step )?\d+[.:)] /i, '')
-        .split(/\.(?:\s|$)|:?\n\n|: `/)[0]
-        ?.replace(/`|\*\*/g, '') ?? '',
-      100,
-    ) || 'Follow the source';
-  const sources = [getSourceId(instruction.chunk)];
-  const toManual = (...parts: string[]) => ({
-    instruction,
-    step: { name, manual: toLiteral(parts.join('\n\n')), sources },
-  });
-  const code = instruction.command;
-  if (code === undefined) return toManual(text);
-  if (toLiteral(code) !== code || /REDACTED/i.test(code)) return toManual(text, code);
-  const { verdict, reason } = checkCommand(code, guard);
-  if (verdict !== 'allow' && !isSql(code) && needsSession.test(omitComments(code))) return toManual(text, code);
-  if (verdict === 'refuse') return toManual(text, code, `Warning: the command guard refuses this command (${reason}).`);
-  const template = code.replace(placeholder, (_match, _quote, parameter) => referTo(toIdentifier(parameter)));
-  const command = { ...(isSql(code) ? { sql: template } : { run: template }), sources };
-  return {
-    instruction,
-    command,
-    step: {
-      name,
-      ...(verdict === 'review' && { checkpoint: (text !== name && text.replace(`${name}.`, '').trim()) || true }),
-      ...command,
-    },
-  };
+function listOmissions(
+  omissions: readonly Omission[],
+  steps: readonly RunbookStep[],
+  notes: readonly string[],
+): Pick<DraftBody, 'description' | 'leftOut'> {
+  const { length } = omissions;
+  const lines = [
+    ...notes,
+    ...(length > maxOmissions ? [`Only ${maxOmissions} of ${length} commands are listed.`] : []),
+  ];
+  const leftOut = omissions.slice(0, maxOmissions).map(({ command, chunk, reason, before }) => ({
+    text: toLiteral(command),
+    heading: getSectionName(chunk),
+    reason: normalizeLine(toLiteral(reason), 200),
+    sources: [getSourceId(chunk)],
+    before: [before, lastStepId].find((id) => id !== undefined && steps.some((step) => step.id === id)),
+  }));
+  return { ...(lines.length > 0 && { description: toLiteral(lines.join('\n')) }), ...(length > 0 && { leftOut }) };
 }
 
 /** Turns a catalog plan into a template for any resource. Its values become parameters with defaults. */

@@ -25,13 +25,12 @@ import { hashJson } from '../store/hash.ts';
 import { draftOutboxId, keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
 import { schemas, upsertItem } from '../store/schemas.ts';
-import { buildFromPlan, buildFromReading, type DraftBody, getSourceId, toLiteral } from './build.ts';
-import { classifyHeading } from './headings.ts';
-import { type Reading, readPage } from './instructions.ts';
+import { buildFromPage, buildFromPlan, buildFromProposal, type DraftBody, getSourceId } from './build.ts';
 import { findPauseReason, pendingResult } from './jobs.ts';
-import { checkClaims, isRecord, requestInstructions } from './llm.ts';
+import { requestInstructions } from './llm.ts';
 import { findSimilarRunbook, namesAlert, toAlertPattern } from './similarity.ts';
-import { findTopics, type Problem, type Topic } from './topics.ts';
+import { toLiteral } from './steps.ts';
+import { findTopics, isRecord, type Problem, type Topic } from './topics.ts';
 
 type DraftPorts = SearchPorts & LlmPorts;
 type Suggestion = DraftSuggestion | { kind: 'none'; reason: string };
@@ -53,8 +52,6 @@ interface Draft {
   origin: Omit<RunbookOrigin, 'incident'>;
   comment: string;
 }
-
-const maxInstructions = 40;
 
 /**
  * Finds or drafts a runbook if a user asked for one, or if the incident was escalated without one. An outbox row hands
@@ -133,11 +130,9 @@ async function findOwnPage(ports: DraftPorts, context: Context): Promise<Topic |
   );
   if (page === undefined) return undefined;
   const { document, section, chunks } = page;
-  const subject = section?.split(' > ').findLast((heading) => classifyHeading(heading) === undefined);
   return {
     id: section ? `${document.id}#${section}` : document.id,
-    title: subject ?? document.title,
-    section,
+    title: section ? `${document.title}: ${section.split(' > ').at(-1)}` : document.title,
     chunks,
     relevance: 1,
   };
@@ -156,7 +151,7 @@ async function suggestFromKnowledge(
   const topics = (page ? [page] : await findTopics(ports, incident.tenant, { ...problem, isDemo })).filter(
     ({ relevance }) => relevance >= context.settings.minRelevance,
   );
-  // If the closest page prescribes nothing, the steps of the next one are for another problem.
+  // If the closest page has no steps, the steps of the next one are for another problem.
   const best = topics.find((topic) => !isRecord(topic)) ?? topics[0];
   if (best === undefined) return undefined;
   const basis = hashJson([best.id, context.cause?.id ?? null]);
@@ -175,22 +170,27 @@ async function draftFromTopics(
   incident: Incident,
   { problem, best, sources, basis }: { problem: Problem; best: Topic; sources: Topic[]; basis: string },
 ): Promise<Draft | Suggestion> {
-  const chunks = sources.flatMap((source) => source.chunks);
-  const reply = ports.llm.models && (await requestInstructions(ports, incident, problem, chunks));
+  const reply = ports.llm.models && (await requestInstructions(ports, incident, problem, sources));
   const written = reply && 'instructions' in reply ? reply : undefined;
+  if (written && written.topic === undefined)
+    return { kind: 'none', reason: explainNoSteps(best, 'has no steps for this problem, according to the LLM') };
   const guard = await loadCommandGuard((await ports.settings.read(incident.tenant, 'guard')).value);
-  const checked = written && checkClaims(written.instructions, sources, guard);
-  const { topic, reading } = checked ?? { topic: best, reading: readPage(best, guard) };
-  const { instructions, stoppedAt } = reading;
-  if ((written && !checked) || !instructions.some(({ phase }) => phase === 'step'))
-    return { kind: 'none', reason: explainNoSteps(topic, reading) };
-  // Half a procedure is worse than none, so a long one is not cut.
-  if (instructions.length >= maxInstructions)
-    return { kind: 'none', reason: `"${topic.title}" is too long for one runbook. Split it.` };
-  const citations = topic.chunks
-    .filter((chunk) => chunk === stoppedAt || instructions.some((instruction) => instruction.chunk === chunk))
-    .map((chunk) => toCitation({ ...chunk, score: topic.relevance }, getSourceId(chunk)));
-  const body = buildFromReading(reading, guard);
+  const topic = written?.topic ?? best;
+  const body = written ? buildFromProposal(written, topic.chunks, guard) : buildFromPage(topic.chunks, guard);
+  if (body === undefined) return { kind: 'none', reason: explainNoSteps(topic, 'has no commands to draft from') };
+  const { prerequisites, steps, verification, leftOut = [] } = body;
+  const cited = [
+    ...prerequisites,
+    ...steps,
+    ...steps.flatMap(({ rollback }) => rollback ?? []),
+    ...verification,
+    ...leftOut,
+  ].flatMap((item) => item.sources ?? []);
+  const citations = sources.flatMap(({ chunks, relevance }) =>
+    chunks
+      .filter((chunk) => cited.includes(getSourceId(chunk)))
+      .map((chunk) => toCitation({ ...chunk, score: relevance }, getSourceId(chunk))),
+  );
   const notes = [
     `Drafted from "${topic.chunks[0]?.document.title}".`,
     body.leftOut && `Left out for review: ${body.leftOut.length}.`,
@@ -210,16 +210,8 @@ async function draftFromTopics(
   };
 }
 
-function explainNoSteps({ title }: Topic, { omissions, warnings }: Reading): string {
-  const listed = omissions.slice(0, 5).map(({ text, reason }) => `\`${normalizeLine(text, 80)}\` (${reason})`);
-  const more = omissions.length > listed.length ? `, and ${omissions.length - listed.length} more` : '';
-  const parts = [
-    `"${title}" has no step that clearly applies in every case. Read it and choose.`,
-    listed.length > 0 && `Left out: ${listed.join('; ')}${more}.`,
-    warnings.length > 0 && `Its warnings: ${warnings.join(' ')}`,
-  ];
-  return normalizeLine(toLiteral(parts.filter(Boolean).join(' ')), 1000);
-}
+const explainNoSteps = ({ title }: Topic, reason: string): string =>
+  `"${normalizeLine(toLiteral(title), 200)}" ${reason}. Read it and choose what to do.`;
 
 function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: string | undefined): Draft | undefined {
   const recovered = remediations.filter(({ outcome }) => outcome === 'recovered').map(({ proposal }) => proposal);

@@ -1,14 +1,14 @@
 import type { Chunk } from '../../contracts/knowledge/document.ts';
 import { getHeading, splitCamelCase } from '../../contracts/knowledge/text.ts';
-import { loadChunks, type Page } from '../knowledge/page.ts';
+import { loadChunks } from '../knowledge/page.ts';
 import { type SearchPorts, searchKnowledge } from '../knowledge/retrieval/search.ts';
-import { classifyHeading } from './headings.ts';
 import { getTerms, measureCoverage, measureMeaning } from './similarity.ts';
 
-/** A page that may be about a problem. */
-export interface Topic extends Page {
+/** A page, or a section of one, that may be about a problem. */
+export interface Topic {
   id: string;
   title: string;
+  chunks: Chunk[];
   /** How well it fits the problem, from 0 to 1. */
   relevance: number;
 }
@@ -24,6 +24,10 @@ export interface Problem {
 }
 
 const headingShare = 0.4;
+
+/** Whether a document reports what was done, and does not give instructions. */
+export const isRecord = ({ chunks }: Topic): boolean =>
+  ['incident', 'ticket', 'chat'].includes(chunks[0]?.document.type ?? '');
 
 /**
  * Finds what the team has written about a problem, most relevant first.
@@ -60,21 +64,18 @@ export async function findTopics(ports: SearchPorts, tenant: string, problem: Pr
     .sort((a, b) => b.relevance - a.relevance);
 }
 
+/** A page is about several problems if the heading of the hit names the problem, and does so better than the title. */
 function selectTopic(hit: Chunk, chunks: Chunk[], { alert, cause = '' }: Problem): Omit<Topic, 'relevance'> {
   const { id, title } = hit.document;
   const getSubject = (chunk: Chunk) => chunk.title.split(' > ')[0] ?? '';
-  const subjects = [...new Set(chunks.map(getSubject))].filter((subject) => !title.includes(subject));
-  const isOneProcedure = subjects.length < 2 || subjects.some((subject) => classifyHeading(subject) !== undefined);
-  if (isOneProcedure) return { id, title, chunks };
-  const subject = getSubject(hit);
+  const measureFit = (heading: string) =>
+    Math.max(...[alert, cause].map((name) => measureCoverage(getTerms(name), splitCamelCase(heading))));
+  const section = getSubject(hit);
+  if (measureFit(section) < 0.5 || measureFit(section) <= measureFit(title)) return { id, title, chunks };
   return {
-    id: `${id}#${subject}`,
-    title: subject || title,
-    // Any other heading, such as "Last resort", still qualifies what is below it.
-    ...([alert, cause].some((name) => measureCoverage(getTerms(name), splitCamelCase(subject)) > 0.6) && {
-      section: subject,
-    }),
-    chunks: chunks.filter((chunk) => getSubject(chunk) === subject),
+    id: `${id}#${section}`,
+    title: section,
+    chunks: chunks.filter((chunk) => getSubject(chunk) === section),
   };
 }
 

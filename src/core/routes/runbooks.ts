@@ -1,5 +1,6 @@
 import { loadCommandGuard } from '../command-guard/guard.ts';
 import { loadDraftResult, requestDraft } from '../drafting/jobs.ts';
+import { selectLeftOut } from '../drafting/steps.ts';
 import type { Clock, Ports } from '../ports.ts';
 import { parseRunbook } from '../runbooks/parse.ts';
 import { diffVersions, renderMarkdown } from '../runbooks/render.ts';
@@ -7,6 +8,7 @@ import {
   activateRunbook,
   deactivateRunbook,
   listRunbooks,
+  listStepsToConfirm,
   listVersions,
   type RunbookChange,
   requireRunbook,
@@ -25,11 +27,12 @@ export const runbookHandlers = defineHandlers('runbooks', {
     const { value: runbook } = await requireRunbook(store, tenant, params.runbook);
     const number = query.version ?? runbook.latestVersion;
     const version = await requireRunbookVersion(store, tenant, runbook.name, number);
-    const problems = await findProblems(settings, tenant, version.source);
+    const guard = await loadGuard(settings, tenant);
     return ok({
       runbook,
       version,
-      problems,
+      problems: parseRunbook(version.source, guard).problems,
+      stepsToConfirm: await listStepsToConfirm(store, runbook, version, guard),
       history: await listVersions(store, runbook),
       markdown: renderMarkdown(version),
     });
@@ -42,14 +45,14 @@ export const runbookHandlers = defineHandlers('runbooks', {
     const from = await requireRunbookVersion(store, tenant, name, query.from ?? baseline ?? to.version);
     return ok({ from: from.version, to: to.version, diff: diffVersions(from, to) });
   },
-  'save-runbook': async ({ store, clock }, request) => {
-    const { source, ...options } = request.body;
-    return ok(await saveRunbook(store, source, toChange(request, clock), options));
+  'save-runbook': async ({ store, clock, settings }, request) => {
+    const { source, select = [], ...options } = request.body;
+    const edited =
+      select.length === 0 ? source : selectLeftOut(source, select, await loadGuard(settings, request.user.tenant));
+    return ok(await saveRunbook(store, edited, toChange(request, clock), options));
   },
-  'validate-runbook': async ({ settings }, { user, body }) => {
-    const { source } = body;
-    return ok({ problems: await findProblems(settings, user.tenant, source) });
-  },
+  'validate-runbook': async ({ settings }, { user, body }) =>
+    ok({ problems: parseRunbook(body.source, await loadGuard(settings, user.tenant)).problems }),
   'activate-runbook': async (ports, request) => {
     const selected = { name: request.params.runbook, ...request.body };
     return ok(await activateRunbook(ports, selected, toChange(request, ports.clock)));
@@ -77,7 +80,5 @@ function toChange(request: UserRequest, clock: Clock): RunbookChange {
   return { tenant, actor: { kind: 'user', id }, now: clock.now() };
 }
 
-async function findProblems(settings: Ports['settings'], tenant: string, source: string) {
-  const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
-  return parseRunbook(source, guard).problems;
-}
+const loadGuard = async (settings: Ports['settings'], tenant: string) =>
+  loadCommandGuard((await settings.read(tenant, 'guard')).value);

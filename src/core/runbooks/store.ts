@@ -5,7 +5,7 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Runbook, RunbookVersion } from '../../contracts/runbooks/runbook.ts';
 import { type AccessScope, isInScope } from '../../contracts/tenancy/project.ts';
-import { loadCommandGuard } from '../command-guard/guard.ts';
+import { type CommandGuard, loadCommandGuard } from '../command-guard/guard.ts';
 import { redactText } from '../common/redaction.ts';
 import type { Ports, Store } from '../ports.ts';
 import { type ChangeSet, commit } from '../store/commit.ts';
@@ -15,6 +15,7 @@ import { listItems, loadItem, requireItem } from '../store/read.ts';
 import { createItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
 import { requireValidRunbook } from './parse.ts';
 import { diffVersions } from './render.ts';
+import { validateDefinition } from './validate.ts';
 
 /** Every investigation reads all runbooks. */
 const maxRunbooks = 1000;
@@ -76,7 +77,7 @@ export function listVersions(
   );
 }
 
-type SaveOptions = Omit<SaveRunbookRequest, 'source'> &
+type SaveOptions = Omit<SaveRunbookRequest, 'source' | 'select'> &
   Partial<Pick<RunbookVersion, 'citations'>> &
   Pick<Runbook, 'origin' | 'limitedTo'>;
 
@@ -184,22 +185,54 @@ function assertCurrent({ name, version, author }: RunbookVersion, base: SaveOpti
 }
 
 /**
+ * Returns the numbers of the steps that a reviewer must confirm, from 1. In a drafted runbook, these are the steps that
+ * the guard does not judge read-only and that the active version does not have. The method of drafting does not matter,
+ * because the untrusted LLM worker reports it.
+ */
+export async function listStepsToConfirm(
+  store: Store,
+  { tenant, name, origin, active }: Runbook,
+  { definition }: RunbookVersion,
+  guard: CommandGuard,
+): Promise<number[]> {
+  if (origin === undefined) return [];
+  const current = active && (await requireRunbookVersion(store, tenant, name, active.version));
+  const confirmed = new Set(current?.definition.steps.map((step) => JSON.stringify(step)));
+  const issues = validateDefinition(definition, guard).filter(({ severity }) => severity === 'review');
+  return definition.steps.flatMap((step, index) => {
+    const mayChange =
+      (step.uses ?? step.manual) !== undefined || issues.some(({ path }) => path[0] === 'steps' && path[1] === index);
+    return mayChange && !confirmed.has(JSON.stringify(step)) ? index + 1 : [];
+  });
+}
+
+/**
  * Makes a version the one that runs.
  *
- * @throws MendgateError `Unprocessable` if it has an error, such as a command that the guard refuses.
+ * @throws MendgateError `Unprocessable` if it has an error, such as a command that the guard refuses, or if a step of a
+ * drafted runbook is not confirmed.
  */
 export async function activateRunbook(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
-  { name, version }: { name: string; version: number },
+  { name, version, confirmedSteps = [] }: { name: string; version: number; confirmedSteps?: number[] | undefined },
   { tenant, actor, now }: RunbookChange,
 ): Promise<Runbook> {
-  const { source } = await requireRunbookVersion(store, tenant, name, version);
+  const selected = await requireRunbookVersion(store, tenant, name, version);
+  const { source } = selected;
   const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
   const active = { version, by: actor.id, at: now, match: requireValidRunbook(source, guard).match };
   await commit(store, { tenant, incident: tenantLogId }, async () => {
     const stored = await requireRunbook(store, tenant, name);
     const previous = stored.value.active?.version ?? null;
     if (previous === version) return { output: null };
+    const required = await listStepsToConfirm(store, stored.value, selected, guard);
+    const missing = required.filter((number) => !confirmedSteps.includes(number));
+    if (missing.length > 0)
+      throw new MendgateError(
+        'Unprocessable',
+        `version ${version} of the drafted runbook ${name} has steps that are not confirmed: ${missing.join(', ')}`,
+        `Read them with \`mendgate runbooks show ${name} ${version}\`, and pass their numbers to \`runbooks activate --confirm\`.`,
+      );
     return {
       output: null,
       writes: [
@@ -217,7 +250,12 @@ export async function activateRunbook(
           actor,
           event: 'runbook_activated',
           subject: name,
-          detail: { version, previous, sha256: sha256Hex(new TextEncoder().encode(source)) },
+          detail: {
+            version,
+            previous,
+            sha256: sha256Hex(new TextEncoder().encode(source)),
+            ...(required.length > 0 && { confirmedSteps: required }),
+          },
         },
       ],
     };

@@ -307,7 +307,7 @@ export const schemas = {
     1: (body) => (body.suggestion ? { ...body, suggestion: dropConfidence(body.suggestion as Item['body']) } : body),
   }),
   runbook: defineSchema('RUNBOOK', Runbook, undefined, 3, { 1: limitDraft, 2: dropConfidence }),
-  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 2),
+  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 3, { 2: (body) => body }),
   killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
   idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({
     list: indexes.idempotency(value.tenant),

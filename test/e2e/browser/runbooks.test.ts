@@ -3,8 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
 import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
+import { RunbookDefinition } from '../../../src/contracts/runbooks/definition.ts';
 import { keys } from '../../../src/core/store/keys.ts';
 import { createItem, schemas } from '../../../src/core/store/schemas.ts';
 import { type DemoServer, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
@@ -104,20 +106,38 @@ async function confirm(page: Page, label: string, role: 'button' | 'menuitem' = 
   await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
+/** Replaces the last step, which refers to the page, with a verification. */
+async function addVerification(server: DemoServer): Promise<void> {
+  const { stdout } = await runCli(['--data', server.data, 'runbooks', 'export', name]);
+  const definition = RunbookDefinition.parse(parse(stdout));
+  const check = {
+    name: 'No queue is paused',
+    sql: 'SELECT name FROM queues WHERE paused',
+    expect: 'result.rowCount == 0',
+  };
+  const source = stringify({ ...definition, steps: definition.steps.slice(0, -1), verification: [check] });
+  expect((await server.send('POST', '/api/v1/runbooks', { source })).status).toBe(200);
+}
+
 async function editAndActivate(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Edit' }).click();
   await page.locator('.cm-lintRange-error').first().waitFor();
   await capture(page, 'editor');
   await page.getByLabel('Runbook YAML').press('ControlOrMeta+End');
-  // The verification ends above the four lines of `leftOut`.
-  for (let line = 0; line < 4; line++) await page.keyboard.press('ArrowUp');
-  await page.keyboard.insertText('    expect: result.rowCount == 0\nconnection: billing\n');
+  await page.keyboard.insertText('connection: billing\n');
   await page.getByText('No errors').waitFor();
   await page.getByRole('button', { name: 'Save draft' }).click();
   await page.getByRole('tab', { name: 'Versions' }).click();
   await page.locator('.mg-diff-added', { hasText: 'connection: billing' }).waitFor();
-  await confirm(page, 'Activate');
-  await page.getByText('active v2').waitFor();
+  await page.getByRole('button', { name: 'Activate' }).click();
+  const activate = page.getByRole('dialog').getByRole('button', { name: 'Activate' });
+  expect(await activate.isDisabled()).toBe(true);
+  await page
+    .getByRole('dialog')
+    .getByRole('checkbox', { name: /^3\. .*UPDATE queues/ })
+    .check();
+  await activate.click();
+  await page.getByText('active v4').waitFor();
   await capture(page, 'versions');
 }
 
@@ -143,16 +163,15 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await page.getByRole('link', { name: `Review ${name}` }).waitFor();
   await capture(page, 'incident');
   await page.getByRole('link', { name: `Review ${name}` }).click();
-  await page.getByText('2. Resume the queue').waitFor();
-  await page
-    .getByRole('region', { name: /^Left out of .*Last resort/ })
-    .getByText('TRUNCATE queues')
-    .waitFor();
+  await page.getByRole('region', { name: 'Left out 2' }).getByText('TRUNCATE queues').waitFor();
   await capture(page, 'draft');
   expect(await findAccessibilityViolations(page)).toEqual([]);
-  await page.getByRole('listitem').filter({ hasText: '2. Resume the queue' }).getByRole('link').click();
+  await page.getByRole('checkbox', { name: '1. Resolution' }).check();
+  await page.getByRole('button', { name: 'Add as steps' }).click();
+  await page.getByRole('listitem').filter({ hasText: '3. Resolution: UPDATE queues' }).getByRole('link').click();
   await page.locator('[aria-current="location"]', { hasText: 'SET paused = false' }).waitFor();
-  await page.goBack();
+  await addVerification(server);
+  await page.goto(`${server.address}/runbooks/${name}`);
   expect((await server.send('POST', '/api/v1/executions', { runbook: name })).status).toBeGreaterThanOrEqual(400);
   await editAndActivate(page);
 
@@ -160,7 +179,7 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Export as YAML' }).click();
   expect((await runCli(['--data', server.data, 'runbooks', 'import', await (await download).path()])).stdout).toContain(
-    'v2 unchanged',
+    'v4 unchanged',
   );
 
   await page.goto(incidentUrl);
@@ -175,7 +194,7 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await confirm(page, 'Approve');
   await page.getByRole('button', { name: 'Run this step' }).waitFor();
   await page
-    .getByLabel(/^Output: .*List the paused queues/)
+    .getByLabel(/^Output: .*Resolution: SELECT name/)
     .getByText('invoices')
     .waitFor();
   expect(await sql('SELECT paused FROM queues')).toBe('t');
@@ -192,9 +211,9 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await page.getByText('recovered', { exact: true }).first().waitFor();
   await capture(page, 'recovered');
   await page.getByRole('link', { name: 'Runbooks', exact: true }).click();
-  await page.getByRole('row', { name: 'active v2' }).waitFor();
+  await page.getByRole('row', { name: 'active v4' }).waitFor();
   await page.setViewportSize({ width: 390, height: 844 });
-  const status = await page.getByRole('cell', { name: 'active v2' }).boundingBox();
+  const status = await page.getByRole('cell', { name: 'active v4' }).boundingBox();
   expect(status && status.x + status.width).toBeLessThan(390);
   await capture(page, 'list');
 

@@ -201,7 +201,7 @@ describe('a draft', () => {
     const steps = [{ name: 'Call', manual: 'Call Meredith.' }];
     const source = JSON.stringify({ name, title: 'Invoices', match: { alerts: ['Late'] }, steps });
     await administer(server, 'POST', '/runbooks', { source });
-    await administer(server, 'POST', `/runbooks/${name}/active`, { version: 2 });
+    await administer(server, 'POST', `/runbooks/${name}/active`, { version: 2, confirmedSteps: [1] });
     expectProblem(await hr('POST', '/executions', { runbook: name }), 404, 'NotFound');
     await hr('POST', '/incidents', { title: 'Late' });
     await server.drain();

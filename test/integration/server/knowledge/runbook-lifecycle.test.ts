@@ -1,7 +1,14 @@
 // @module-tag slow
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { IncidentDraft, RunbookDetails, RunbookList } from '../../../../src/contracts/api/runbooks.ts';
+import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
+import { incidentPartition, prefixes } from '../../../../src/core/store/keys.ts';
+import { loadItems } from '../../../../src/core/store/read.ts';
+import { schemas } from '../../../../src/core/store/schemas.ts';
+import { createTempDir, mendgate } from '../../../support/process/run-cli.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import {
   addDocument,
@@ -11,7 +18,7 @@ import {
   submitAlert,
 } from '../../../support/server/reasoning.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
-import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval, tenant, tokenFor } from '../../../support/server/test-server.ts';
 
 const page = {
   path: 'runbooks/invoices.md',
@@ -36,8 +43,13 @@ const save = (server: HttpTestServer, body: object) => server.send('POST', '/api
 const read = async (server: HttpTestServer, path: string) =>
   (await server.send('GET', `/api/v1/${path}`, { as: 'vera' })).body;
 const show = async (server: HttpTestServer, name = '') => RunbookDetails.parse(await read(server, `runbooks/${name}`));
-const activate = (server: HttpTestServer, version: number, as: 'ada' | 'owner' = 'owner', name = 'mail-queue') =>
-  server.send('POST', `/api/v1/runbooks/${name}/active`, { as, body: { version } });
+const activate = (
+  server: HttpTestServer,
+  version: number,
+  as: 'ada' | 'owner' = 'owner',
+  name = 'mail-queue',
+  confirmedSteps: number[] = [],
+) => server.send('POST', `/api/v1/runbooks/${name}/active`, { as, body: { version, confirmedSteps } });
 
 const waitForDraft = (server: HttpTestServer, incident: unknown) =>
   server.until('a draft', async () => {
@@ -90,33 +102,52 @@ test('an alert storm gets one cited draft, and loosely related alerts get none',
   expect(runbook.active).toBeUndefined();
   expect(version.definition).toMatchObject({
     match: { alerts: ['Invoice worker stuck on *'] },
-    parameters: { unit: { type: 'string' } },
-    prerequisites: [{ run: 'df -h /var' }],
-    steps: [{ run: `systemctl restart \${{ params.unit }}`, checkpoint: true }, { name: 'Continue with the page' }],
-    description: expect.stringContaining('Never run'),
+    steps: [{ run: 'df -h /var' }, { run: 'systemctl is-active invoices' }, { name: 'Continue with the page' }],
     leftOut: [
-      { text: 'systemctl stop postgresql', reason: 'the page warns against it' },
-      { text: 'rm -rf /var/lib/invoices', reason: 'depends on a condition' },
+      { text: 'systemctl stop postgresql' },
+      { text: 'systemctl restart <unit>' },
+      { text: 'rm -rf /var/lib/invoices' },
       { text: 'systemctl start invoices-old', heading: 'Rollback' },
     ],
-    verification: [{ run: 'systemctl is-active invoices' }],
   });
-  for (const { sources } of version.definition.steps)
-    expect(version.citations.find(({ id }) => id === sources?.[0])?.title).toBe('Fix');
-  await save(server, { source: `${version.source}connection: billing\n` });
-  expect((await activate(server, 2, 'owner', runbook.name)).body).toHaveProperty('active');
+});
+
+test('a reviewer reads the passages, selects a command and confirms it in the CLI', async () => {
+  const server = await startTestServer();
+  await addDocument(server, page);
+  await raise(server, 'Invoice worker stuck');
+  const name = 'invoice-worker-stuck';
+  const run = (...args: string[]) =>
+    mendgate('runbooks', ...args, '--server', server.address, '--token', tokenFor('owner'));
+  expect((await run('show', name)).stdout).toMatch(/2\. Fix .*\n {3}systemctl restart <unit>\n {3}> 1\. Never run/);
+  const file = join(createTempDir(), 'draft.yaml');
+  writeFileSync(file, `${(await run('export', name)).stdout}connection: billing\n`);
+  await run('import', file, '--select', '2');
+  expect((await run('show', name)).stdout).toContain('2. Fix: systemctl restart <unit>\n   systemctl restart $');
+  expect((await run('activate', name, '2', '--confirm', '2,4')).stdout).toContain('active v2');
+});
+
+test('on a page about several problems, only the section about the alert is drafted', async () => {
+  const server = await startTestServer();
+  const text = '# Billing\n## Ledger export late\nRun `df -h /ledger`.\n## Invoice worker stuck\nRun `df -h /var`.';
+  await addDocument(server, { path: 'billing.md', text });
+  const [draft] = await raise(server, 'Invoice worker stuck on app-1');
+  expect((await show(server, draft?.runbook?.name)).version.definition.steps).toMatchObject([
+    { run: 'df -h /var' },
+    {},
+  ]);
 });
 
 test('the page that an alert links is shown and drafted, and a sibling never takes its place', async () => {
   const server = await startTestServer();
   await addDocument(server, page);
-  await addDocument(server, { path: 'wiki/spool.md', text: '# Spool\n## Fix\nTry `systemctl restart spool`.' });
+  await addDocument(server, { path: 'wiki/spool.md', text: '# Spool\n## Fix\nTry a restart.' });
   const annotations = { runbook_url: 'https://wiki.example/ops/spool/' };
   await server.deliver({ alerts: [{ status: 'firing', labels: { alertname: 'InvoiceWorkerStuck' }, annotations }] });
   const { id } = await server.until('an incident', () => findEndedIncident(server));
   expect(await waitForDraft(server, id)).toMatchObject({
     status: 'skipped',
-    message: expect.stringContaining('`systemctl restart spool` (only a suggestion'),
+    message: expect.stringContaining('"Spool" has no commands'),
   });
   const { reasoning, alerts } = await getDetails(server);
   expect(reasoning?.page).toMatchObject({ document: { path: 'wiki/spool.md' }, text: expect.stringContaining('Try') });
@@ -131,7 +162,7 @@ test('automatic drafting pauses at the limit, and an archived draft does not ret
       .status,
   ).toBe(200);
   await addDocument(server, page);
-  await addDocument(server, { path: 'ledger.md', text: '# Ledger export late\n## Fix\nStart the export.' });
+  await addDocument(server, { path: 'ledger.md', text: '# Ledger export late\n## Fix\nRun `systemctl start export`.' });
   await raise(server, 'Invoice worker stuck');
   expect(await raise(server, 'Ledger export late')).toMatchObject([{ message: expect.stringContaining('limit of 1') }]);
   await server.send('DELETE', '/api/v1/runbooks/invoice-worker-stuck', { as: 'ada' });
@@ -171,10 +202,10 @@ test.each([
     { method: 'document' },
   ],
   [
-    'cut a command or pick a forbidden one',
+    'cut a command or cite another passage',
     [
       { ...check, command: 'df -h' },
-      { ...other, command: 'systemctl stop postgresql' },
+      { ...other, command: 'df -h /var' },
     ],
     { method: 'document' },
   ],
@@ -185,6 +216,38 @@ test.each([
   await addDocument(server, page);
   await raise(server, 'Invoice worker stuck');
   expect(RunbookList.parse(await read(server, 'runbooks')).items).toMatchObject([{ origin }]);
+});
+
+test('the steps that an LLM proposes are activated only when each change is confirmed', async () => {
+  const instructions = [
+    { ...check, phase: 'prerequisite' },
+    check,
+    { ...other, text: 'Restart the worker. Tell billing.', command: 'systemctl restart <unit>' },
+    { ...other, text: 'Remove the files.', command: 'rm -rf /var/lib/invoices' },
+  ];
+  const { server } = await startServerWithLlm({ instructions: () => ({ json: { instructions } }) });
+  await addDocument(server, page);
+  await raise(server, 'Invoice worker stuck');
+  const { name, source, definition } = (await show(server, 'invoice-worker-stuck')).version;
+  expect(definition).toMatchObject({
+    prerequisites: [{ run: 'df -h /var' }],
+    steps: [
+      { run: 'df -h /var' },
+      { run: `systemctl restart \${{ params.unit }}`, checkpoint: expect.stringContaining('Tell billing') },
+      { manual: expect.stringContaining('guard refuses') },
+    ],
+  });
+  expect(definition.leftOut?.map(({ text }) => text)).toContain('systemctl start invoices-old');
+
+  const edited = `${source}connection: billing\n`;
+  await save(server, { source: edited });
+  expect((await show(server, name)).stepsToConfirm).toEqual([2, 3]);
+  expect((await activate(server, 2, 'owner', name, [1, 3])).body.detail).toContain('not confirmed: 2');
+  expect((await activate(server, 2, 'owner', name, [2, 3])).status).toBe(200);
+  const log = await loadItems(server.ports.store, schemas.log, incidentPartition(tenant, tenantLogId), prefixes.log);
+  expect(log.at(-1)?.value).toMatchObject({ event: 'runbook_activated', detail: { confirmedSteps: [2, 3] } });
+  await save(server, { source: edited.replace('systemctl restart', 'systemctl stop') });
+  expect((await show(server, name)).stepsToConfirm).toEqual([2]);
 });
 
 test('a successful fix becomes a template that plans the fix in another cluster', async () => {
@@ -229,7 +292,7 @@ test('an earlier fix is drafted for another workload, and the template plans it 
 
   await disable([], 1);
   await save(server, { source: version.source.replace('default: 128Mi', 'default: 200Mi') });
-  await activate(server, 2, 'owner', version.name);
+  await activate(server, 2, 'owner', version.name, [1]);
   await server.send('POST', '/api/v1/executions', { as: 'ada', body: { runbook: version.name, incident } });
   await server.until('a plan', () => findPendingApproval(server));
   expect(IncidentDetails.parse(await read(server, `incidents/${incident}`)).proposals).toMatchObject([
