@@ -273,7 +273,7 @@ export const schemas = {
   ),
   draftJob: defineSchema('DRAFTJOB', DraftJob, undefined, 2),
   runbook: defineSchema('RUNBOOK', Runbook, undefined, 3),
-  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 2),
+  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 3),
   killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
   idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({
     list: indexes.idempotency(value.tenant),
