@@ -7,9 +7,11 @@ COPY tools/dynoxide tools/dynoxide
 COPY tools/verify-node.js tools/
 RUN npm ci
 COPY . .
-RUN npm run package -- /opt/mendgate
+RUN npm run package -- /opt/mendgate \
+ && node tools/package-renderers.ts /opt/renderers
 
 FROM docker.io/library/node:24-trixie-slim
+COPY --from=build /opt/renderers /usr/local
 COPY --from=build /opt/mendgate /opt/mendgate
 RUN ln -s /opt/mendgate/bin/mendgate.js /usr/local/bin/mendgate \
  && install -d -o 1000 -g 0 -m 0770 /var/lib/mendgate

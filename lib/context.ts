@@ -102,7 +102,7 @@ export const DeployContext = z
       .string()
       .regex(/^https:\/\/[a-z0-9.-]+(:\d{1,5})?$/, 'must be an HTTPS origin without a path')
       .optional(),
-    /** A Lambda layer with `bin/helm` and `bin/kustomize` for Linux on Arm. Without it, edits in Git are not proven. */
+    /** A Lambda layer with `bin/helm` and `bin/kustomize` for Linux on x86-64. It replaces the included one. */
     rendererLayer: z
       .string()
       .regex(/^arn:[\w-]+:lambda:[\w-]+:\d{12}:layer:[\w-]+:\d+$/, 'must be the ARN of a layer version')

@@ -84,7 +84,7 @@ export class MendgateStack extends Stack {
     const functionProps: FunctionsProps = {
       code,
       layers,
-      rendererLayer: renderer.layer,
+      rendererLayers: renderer.layers,
       reservedConcurrency: context.reservedConcurrency,
       environment: {
         MENDGATE_TENANT: context.tenant,

@@ -36,9 +36,9 @@ export interface FunctionsProps {
   environment: Omit<Environment, 'SITE_URL'>;
   arns: ResourceArns;
   layers: LayerVersion[];
-  /** Has the programs that the `renderer` function runs. */
-  rendererLayer?: ILayerVersion | undefined;
-  /** Default: Arm. */
+  /** They have the programs that the `renderer` function runs. */
+  rendererLayers: ILayerVersion[];
+  /** Default: Arm, but x86-64 for `renderer`, because its programs are built for that. */
   architecture?: Architecture;
   reservedConcurrency: Partial<Record<FunctionId, number>>;
 }
@@ -124,7 +124,7 @@ export class Functions extends Construct {
       functionName,
       description: `Mendgate: ${name}`,
       runtime: Runtime.NODEJS_24_X,
-      architecture: props.architecture ?? Architecture.ARM_64,
+      architecture: props.architecture ?? (name === 'renderer' ? Architecture.X86_64 : Architecture.ARM_64),
       code,
       handler: `${name}.handler`,
       memorySize: getMemorySize(name),
@@ -137,7 +137,7 @@ export class Functions extends Construct {
       ...(reserved !== undefined && { reservedConcurrentExecutions: reserved }),
       // Their jobs queue further jobs. By default, Lambda stops such a chain after 16 invocations.
       ...(['knowledge-worker', 'channel-worker'].includes(name) && { recursiveLoop: RecursiveLoop.ALLOW }),
-      layers: name === 'renderer' && props.rendererLayer ? [props.rendererLayer] : props.layers,
+      layers: name === 'renderer' ? props.rendererLayers : props.layers,
       role,
       logGroup,
     });

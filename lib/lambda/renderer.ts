@@ -1,15 +1,23 @@
+import { KubectlV34Layer } from '@aws-cdk/lambda-layer-kubectl-v34';
 import { ArnFormat, type Stack } from 'aws-cdk-lib';
-import { LayerVersion } from 'aws-cdk-lib/aws-lambda';
+import { type ILayerVersion, LayerVersion } from 'aws-cdk-lib/aws-lambda';
 import type { DeployContext } from '../context.ts';
+import { defaultConfigMountPath } from '../paths.ts';
 
-/** Returns the layer of the `renderer` function and what its callers need. Without a layer, nothing may call it. */
-export function getRendererAccess(stack: Stack, { rendererLayer }: DeployContext) {
-  if (rendererLayer === undefined) return { layer: undefined, environment: {}, arns: { Renderer: [] } };
+/** Returns the layers of the `renderer` function and what its callers need. */
+export function getRendererAccess(stack: Stack, context: DeployContext) {
   const resourceName = `${stack.stackName}-renderer`;
   const arnFormat = ArnFormat.COLON_RESOURCE_NAME;
   return {
-    layer: LayerVersion.fromLayerVersionArn(stack, 'RendererLayer', rendererLayer),
+    layers: createLayers(stack, context),
     environment: { RENDERER: resourceName },
     arns: { Renderer: [stack.formatArn({ service: 'lambda', resource: 'function', resourceName, arnFormat })] },
   };
+}
+
+function createLayers(stack: Stack, { rendererLayer, localStack, defaultConfig }: DeployContext): ILayerVersion[] {
+  if (rendererLayer !== undefined) return [LayerVersion.fromLayerVersionArn(stack, 'RendererLayer', rendererLayer)];
+  // Emulators do not mount layers, so uploading 37 MB to one would have no effect.
+  const isEmulated = localStack !== undefined || defaultConfig !== defaultConfigMountPath;
+  return isEmulated ? [] : [new KubectlV34Layer(stack, 'RendererLayer')];
 }

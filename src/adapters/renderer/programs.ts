@@ -33,17 +33,25 @@ export function openPrograms(searchPath = process.env.PATH ?? ''): Programs {
   let isolation: Promise<string[]> | undefined;
   return {
     async list() {
-      const paths = await Promise.all(RenderProgram.options.map((name) => findProgram(searchPath, name)));
+      const paths = await Promise.all(RenderProgram.options.map((name) => findCommand(searchPath, name)));
       return RenderProgram.options.filter((_, index) => paths[index] !== undefined);
     },
     async run(job, signal) {
-      const path = await findProgram(searchPath, job.command.program);
-      if (path === undefined) throw fail(`${job.command.program} is not installed`);
+      const program = await findCommand(searchPath, job.command.program);
+      if (program === undefined) throw fail(`${job.command.program} is not installed`);
       isolation ??= findIsolation();
-      const command = [...(await isolation), path, ...listArguments(job.command)];
+      const command = [...(await isolation), ...program, ...listArguments(job.command)];
       return queue(() => runInDirectory(job, command, signal));
     },
   };
+}
+
+/** kubectl includes Kustomize, and is used where that is not installed by itself. */
+async function findCommand(searchPath: string, program: RenderProgram): Promise<string[] | undefined> {
+  const path = await findProgram(searchPath, program);
+  if (path !== undefined) return [path, program === 'helm' ? 'template' : 'build'];
+  const kubectl = program === 'kustomize' ? await findProgram(searchPath, 'kubectl') : undefined;
+  return kubectl === undefined ? undefined : [kubectl, 'kustomize'];
 }
 
 async function findProgram(searchPath: string, name: string): Promise<string | undefined> {
@@ -69,9 +77,8 @@ async function findIsolation(): Promise<string[]> {
 
 /** Without further flags, neither program runs plugins, resolves names or contacts a cluster. */
 function listArguments(command: RenderCommand): string[] {
-  if (command.program === 'kustomize') return ['build', './0'];
+  if (command.program === 'kustomize') return ['./0'];
   return [
-    'template',
     `--namespace=${command.namespace}`,
     '--skip-tests',
     ...command.valueFiles.map((file) => `--values=${file}`),

@@ -87,12 +87,15 @@ async function checkHost(session: Session, overrides: object, isRunning: boolean
   ];
 }
 
-/** They are optional, so their absence is not a failure. */
+/** Only GitOps repositories need them, so their absence is not a failure. */
 async function checkRenderers(): Promise<CheckResult> {
   const name = 'GitOps renderers';
   const missing = await listMissingRenderers();
   if (missing.length === 0) return { name, status: 'ok', message: 'helm and kustomize are on the PATH' };
-  return skipCheck(name, `install ${missing.join(' and ')} on the server's PATH to prove edits in Git`);
+  return skipCheck(
+    name,
+    `install ${missing.join(' and ')} on the server's PATH to get pull requests for charts and overlays`,
+  );
 }
 
 function checkStoredData(data: string): CheckResult[] {

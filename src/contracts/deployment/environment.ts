@@ -43,8 +43,8 @@ export const Environment = z.object({
   WEBSOCKET_ENDPOINT: z.url(),
   /** The name of the function that tests connections. */
   CONNECTION_TESTER: z.string().min(1),
-  /** The name of the function that runs Helm and Kustomize. Without it, no edit is proven. */
-  RENDERER: z.string().min(1).optional(),
+  /** The name of the function that runs Helm and Kustomize. */
+  RENDERER: z.string().min(1),
   /** Without it, callers are not rate limited. */
   REQUEST_COUNTS_TABLE: z.string().min(1).optional(),
   AUDIT_TABLE: z.string().min(1),

@@ -58,6 +58,7 @@ beforeAll(async () => {
     UPLOADS_BUCKET: 'unused',
     KNOWLEDGE_QUEUE_URL: 'https://unused.invalid',
     CONNECTION_TESTER: 'unused',
+    RENDERER: 'unused',
     CHANNEL_QUEUE_URL: 'https://unused.invalid',
     PROBE_QUEUE_URL: 'https://unused.invalid',
     REPORTS_BUCKET: 'unused',

@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, symlinkSync
 import { dirname, join } from 'node:path';
 import { copyLibraries, copyProgram, copyToLayer, pushImage } from '../../../tools/node/images.ts';
 import { ensureNodeTools } from '../../../tools/node/install.ts';
+import { writeRenderers } from '../../../tools/package-renderers.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 import { docker, nodeDirectory, run } from './environment.ts';
 
@@ -49,6 +50,8 @@ export async function buildImage(tag: string): Promise<void> {
 
   const context = join(directory, 'context');
   await run(process.execPath, [repoPath('tools/package.ts'), join(context, 'package')]);
-  writeFileSync(join(context, 'Dockerfile'), `FROM scratch AS build\nCOPY package /opt/mendgate\n${lastStage}`);
+  writeRenderers(join(context, 'renderers'));
+  const firstStage = 'FROM scratch AS build\nCOPY package /opt/mendgate\nCOPY renderers /opt/renderers';
+  writeFileSync(join(context, 'Dockerfile'), `${firstStage}\n${lastStage}`);
   await docker('build', '-t', tag, context);
 }

@@ -144,7 +144,8 @@ describe('functions', () => {
 
   test.each(functionIds)('%s has the shared bundle, its own handler and the variables it needs', (id) => {
     const [, { Properties }] = getFunction(id);
-    expect(Properties).toMatchObject({ Handler: `${id}.handler`, Runtime: 'nodejs24.x', Architectures: ['arm64'] });
+    const Architectures = [id === 'renderer' ? 'x86_64' : 'arm64'];
+    expect(Properties).toMatchObject({ Handler: `${id}.handler`, Runtime: 'nodejs24.x', Architectures });
     expect(Properties.Code).toEqual(getFunction('sweeper')[1].Properties.Code);
     const ports = getFunctionPorts(id);
     const portVariables = (Object.entries(environmentByPort) as [PortName, readonly string[]][]).flatMap(
@@ -157,21 +158,22 @@ describe('functions', () => {
         rows.length === 0 || (rows.some(([port]) => ports.includes(port)) && !(behindGateway && name === 'SITE_URL'))
       );
     });
-    // Email, AWS targets, the renderer's layer and custom model endpoints are not configured in this template.
+    // Email, AWS targets and custom model endpoints are not configured in this template.
     const expected = configured.filter(
-      (name) => !/^EMAIL_|SES|^TARGET_|^CLUSTER_IDS|^DEFAULT_CLUSTER|^MULTI_|^RENDERER|_BASE_URL$/.test(name),
+      (name) => !/^EMAIL_|SES|^TARGET_|^CLUSTER_IDS|^DEFAULT_CLUSTER|^MULTI_|_BASE_URL$/.test(name),
     );
     expect(Object.keys(Properties.Environment.Variables).toSorted()).toEqual(expected.toSorted());
   });
 
   test('only the renderer gets the layer with Helm, and it may only write its log', () => {
-    const rendererLayer = 'arn:aws:lambda:eu-west-1:111122223333:layer:renderers:1';
-    const withLayer = synthesizeStack({ rendererLayer }).template;
-    const functions = findResources(withLayer, 'AWS::Lambda::Function').map(([, item]) => item.Properties);
-    const [renderer, ...others] = functions.filter(({ Layers }) => Layers?.includes(rendererLayer));
+    const [layer] = findResources(template, 'AWS::Lambda::LayerVersion')
+      .filter(([, { Properties }]) => Properties.Description.includes('helm'))
+      .map(([id]) => id);
+    const functions = findResources(template, 'AWS::Lambda::Function').map(([, item]) => item.Properties);
+    const [renderer, ...others] = functions.filter(({ Layers }) => Layers?.map(getLogicalId).includes(layer));
     expect([renderer?.FunctionName, others]).toEqual(['mendgate-renderer', []]);
-    const role = withLayer.Resources[getLogicalId(renderer?.Role) ?? ''] as Resource;
-    const actions = listStatements({ ...withLayer, Resources: { role } }).flatMap(({ statement }) => statement.Action);
+    const role = template.Resources[getLogicalId(renderer?.Role) ?? ''] as Resource;
+    const actions = listStatements({ ...template, Resources: { role } }).flatMap(({ statement }) => statement.Action);
     // The trust policy has the only other action.
     expect(actions.filter((action) => !String(action).startsWith('logs:'))).toEqual(['sts:AssumeRole']);
     const callers = functions.filter(({ Environment }) => Environment?.Variables.RENDERER === 'mendgate-renderer');
@@ -179,6 +181,17 @@ describe('functions', () => {
       'mendgate-diagnosis-api',
       'mendgate-cluster-reader',
     ]);
+  });
+
+  const rendererLayer = 'arn:aws:lambda:eu-west-1:111122223333:layer:renderers:1';
+  test.each([
+    [{ rendererLayer }, [rendererLayer]],
+    [{ defaultConfig: '/emulator/default-config' }, undefined],
+  ])('the included layer with Helm is left out with %j', (context, layers) => {
+    const other = synthesizeStack(context).template;
+    const functions = findResources(other, 'AWS::Lambda::Function').map(([, item]) => item.Properties);
+    expect(functions.find(({ FunctionName }) => FunctionName === 'mendgate-renderer')?.Layers).toEqual(layers);
+    expect(findResources(other, 'AWS::Lambda::LayerVersion')).toHaveLength(1);
   });
 
   test('reports functions with no bundle', () => {

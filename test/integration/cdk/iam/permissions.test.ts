@@ -73,8 +73,8 @@ function getExpectedPermissions(id: FunctionId, emailEnabled = false): string[] 
     .flatMap((port) => portPermissions[port])
     .flatMap((grant) => {
       if (!emailEnabled && grant.resource.startsWith('Email')) return [];
-      // The default deployment uses a collection and Bedrock, and has no layer to render with.
-      if (/^Domain|ApiKey$|^Renderer$/.test(grant.resource)) return [];
+      // The default deployment uses a collection and Bedrock.
+      if (/^Domain|ApiKey$/.test(grant.resource)) return [];
       const actions = grant.actions.filter((action) => !withheld.includes(action));
       if (grant.resource === 'Secrets') return actions.map((action) => `${action} Secrets ${secrets}`);
       const part = grant.prefix ? ` ${grant.prefix}` : grant.executions ? ' executions' : '';
@@ -143,6 +143,7 @@ function getResourceName(resource: unknown): string {
     [/:secret:\*$/, 'TaggedSecrets'],
     [/:role\/mendgate\.default\.\*$/, 'TargetRoles'],
     [/:function:mendgate-connection-tester$/, 'ConnectionTester'],
+    [/:function:mendgate-renderer$/, 'Renderer'],
     [/:ses:.*:identity\/\*$/, 'EmailIdentity'],
     [/:ses:.*:configuration-set\/mendgate$/, 'EmailConfiguration'],
     [/^\{DeploymentKey\w+\.Arn\}$/, 'EncryptionKey'],
