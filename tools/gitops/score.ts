@@ -1,16 +1,24 @@
 // Usage: [WORKLOADS=8] node tools/gitops/score.ts CHARTS REPOSITORY...
-// Plans an image, memory, replica and probe change for workloads in each repository, and judges every edit by rendering.
+// Plans an image, memory, replica and probe change for workloads in each repository, as Mendgate does, and judges every edit
+// by rendering it independently.
 // Each REPOSITORY is a disposable copy. CHARTS has a directory for each remote chart.
-import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, lstatSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { openPrograms } from '../../src/adapters/renderer/programs.ts';
+import { createRenderer } from '../../src/adapters/renderer/renderer.ts';
 import type { Json } from '../../src/contracts/common/json.ts';
-import type { FieldPath } from '../../src/contracts/gitops/source.ts';
+import type { FieldPath, RenderedEffect } from '../../src/contracts/gitops/source.ts';
 import { locateSource } from '../../src/core/gitops/locate.ts';
+import { chooseEdit } from '../../src/core/gitops/proof/choose.ts';
+import { openProver } from '../../src/core/gitops/proof/prove.ts';
+import { toBytes } from '../../src/core/gitops/proof/tree.ts';
 import { createCheckout, type FileEdit } from '../../src/core/gitops/sources/checkout.ts';
 import { listCandidates } from '../../src/core/gitops/sources/edit.ts';
 import { diffSource, formatFieldPath, readField, withField } from '../../src/core/planning/source-changes.ts';
+import type { ChartRef, FileTree } from '../../src/core/ports.ts';
 import { hashJson } from '../../src/core/store/hash.ts';
 import { type Loose, listUnits, type Unit, url } from './corpus.ts';
+import { ensureRenderers } from './install.ts';
 
 const workloadsPerRepository = Number(process.env.WORKLOADS ?? 8);
 const [charts = '', ...roots] = process.argv.slice(2);
@@ -34,6 +42,34 @@ function listChanges({ kind, metadata, spec }: Loose): [string, FieldPath, Json]
   if (probe) changes.push(['probe', [...path, probe, 'failureThreshold'], 17]);
   return changes;
 }
+
+function readTree(root: string): FileTree {
+  const paths = globSync(['**/*', '**/.*'], { cwd: root }).filter((path) => lstatSync(join(root, path)).isFile());
+  return { files: new Map(paths.sort().map((path) => [path, readFileSync(join(root, path))])), links: new Map() };
+}
+
+const programs = openPrograms(ensureRenderers());
+
+/** Takes published charts from CHARTS. As in the corpus, one that is missing there is empty. */
+function openRenderer() {
+  const session = createRenderer(programs).open({ seconds: 600, repository: url });
+  const published = new Map<Uint8Array, FileTree>();
+  return {
+    ...session,
+    fetchRepository: () => Promise.reject(new Error('remote bases are not available')),
+    async downloadChart({ name, version }: ChartRef) {
+      const metadata = toBytes(`apiVersion: v2\nname: ${name}\nversion: ${version}\n`);
+      const empty = { files: new Map([['Chart.yaml', metadata]]), links: new Map() };
+      published.set(metadata, existsSync(join(charts, name)) ? readTree(join(charts, name)) : empty);
+      return metadata;
+    },
+    unpack: async (archive: Uint8Array) => published.get(archive) ?? session.unpack(archive),
+  };
+}
+
+/** Whether an effect is about a difference, such as `Deployment/cart.spec.replicas`. */
+const isShown = (difference: string, { object, field }: RenderedEffect): boolean =>
+  difference === [object.replace(' ', '/'), field ?? []].flat().join('.');
 
 function tryRender(unit: Unit): Loose[] {
   try {
@@ -61,6 +97,7 @@ for (const root of roots) {
     statSync(join(root, path), { throwIfNoEntry: false })?.isFile(),
   );
   const files = new Map(paths.sort().map((path) => [path, readFileSync(join(root, path), 'utf8')]));
+  const tree = readTree(root);
   const git = {
     readFile: async (_: string, path: string) => files.get(path),
     async listDirectory(_: string, directory: string) {
@@ -74,7 +111,7 @@ for (const root of roots) {
   const units = listUnits(root, charts, files).sort((a, b) => (hashJson(a.owner) < hashJson(b.owner) ? -1 : 1));
   const rendered = new Map<Unit, Loose[]>();
   const getRendered = (unit: Unit) => rendered.get(unit) ?? rendered.set(unit, tryRender(unit)).get(unit) ?? [];
-  const totals = { planned: 0, certain: 0, wrong: 0, withRendering: 0 };
+  const totals = { planned: 0, right: 0, withEffects: 0, wrong: 0, suggested: 0 };
   let sampled = 0;
   for (const unit of units) {
     if (sampled === workloadsPerRepository) break;
@@ -114,7 +151,7 @@ for (const root of roots) {
     for (const [field, path, value] of listChanges(live)) {
       const wanted = withField(live, path, value);
       let differences: string[] = [];
-      const isRight = (edits: FileEdit[]) => {
+      const isRight = (edits: FileEdit[], effects: RenderedEffect[]) => {
         // Helm reads an environment's values file only for that environment.
         const isOwnValues = edits.every(
           ({ path: file }) =>
@@ -126,36 +163,41 @@ for (const root of roots) {
         const results = [unit, ...affected].map(tryRender);
         for (const { path: file, before } of edits) writeFileSync(join(root, file), before);
         const expected = [objects.map((item) => (item === live ? wanted : item)), ...affected.map(getRendered)];
-        differences = expected.flatMap((items, index) => listDifferences(items, results[index] ?? []));
+        // Only the application itself may differ in more than the planned field, and only in what the approver is shown.
+        differences = expected.flatMap((items, index) =>
+          listDifferences(items, results[index] ?? []).filter(
+            (difference) => index > 0 || !effects.some((effect) => isShown(difference, effect)),
+          ),
+        );
         // Some charts generate passwords and certificates.
         if (differences.length > 0)
           random ??= [unit, ...affected].flatMap((item) => listDifferences(getRendered(item), tryRender(item)));
         differences = differences.filter((path) => !random?.includes(path));
         return differences.length === 0;
       };
-      let reason = '';
-      const candidates = await locateSource(
-        { cluster, clusterName: 'corpus', repositories: [] },
-        live,
-        diffSource(live, wanted),
-      )
-        .then(({ edit }) => listCandidates(() => createCheckout(git, 'HEAD'), edit, files))
-        .catch((error: Error) => {
-          reason = error.message;
-          return [];
-        });
-      const certain = candidates.find(({ needsProof }) => !needsProof);
-      const isCertainRight = certain !== undefined && isRight(certain.files);
-      const evidence = differences.slice(0, 3).join(', ');
-      const isFound = isCertainRight || candidates.slice(0, 4).some((item) => item !== certain && isRight(item.files));
+      const changes = diffSource(live, wanted);
+      const context = { cluster, clusterName: 'corpus' };
+      const plan = async () => {
+        const { edit } = await locateSource({ ...context, repositories: [] }, live, changes);
+        const candidates = await listCandidates(() => createCheckout(git, 'HEAD'), edit);
+        // The corpus does not know the address of the repository, so every Git source is taken to name it.
+        const proof = { ...context, renderer: openRenderer(), tree, isEdited: () => true, mappings: [] };
+        return chooseEdit(candidates, (await openProver(proof, live, changes)).prove);
+      };
+      const choice = await plan().catch(({ message }: Error) => ({ is: 'refused' as const, reason: message }));
+      const report = (outcome: string) =>
+        console.log(`  ${live.metadata.name} ${field} (${readField(live, path)}) ${outcome}`);
       totals.planned++;
-      totals.certain += Number(isCertainRight);
-      totals.wrong += Number(certain !== undefined && !isCertainRight);
-      totals.withRendering += Number(isFound);
-      const outcome = certain
-        ? `WRONG ${certain.files[0]?.path}: ${evidence}`
-        : `${isFound ? 'needs proof' : 'none'}: ${candidates[0]?.doubt ?? reason}`;
-      if (!isCertainRight) console.log(`  ${live.metadata.name} ${field} (${readField(live, path)}) ${outcome}`);
+      if (choice.is !== 'proven') {
+        totals.suggested += Number(choice.is === 'suggestion');
+        report(`${choice.is}: ${choice.reason}`);
+      } else if (isRight(choice.candidate.files, choice.effects)) {
+        totals.right++;
+        totals.withEffects += Number(choice.effects.some(({ isMetadata }) => !isMetadata));
+      } else {
+        totals.wrong++;
+        report(`WRONG ${choice.candidate.files[0]?.path}: ${differences.slice(0, 3).join(', ')}`);
+      }
     }
   }
   console.log(basename(root), JSON.stringify(totals));

@@ -66,8 +66,6 @@ export const SourceEdit = z.strictObject({
   /** The components that the managing object adds to the kustomization. */
   components: z.array(z.string()).optional(),
   release: Release.optional(),
-  /** The directories and values files that other Applications render too. */
-  sharedPaths: z.array(z.string()).optional(),
   /** Why the value cannot be traced. A revert is still possible. */
   untraceable: z.string().optional(),
   /** A commit that made the opposite changes, and the files in which it did. */
@@ -85,6 +83,27 @@ export const Assignment = z.strictObject({
 });
 export type Assignment = z.infer<typeof Assignment>;
 
+/** Something that an edit changes in the rendered source besides the planned fields. */
+export const RenderedEffect = z.strictObject({
+  type: z.enum(['added', 'changed', 'removed']),
+  /** Such as `CronJob cleanup`. */
+  object: z.string(),
+  field: z.string().optional(),
+  /** The values as they are shown, with secrets hidden. A Secret has none. */
+  before: z.string().optional(),
+  after: z.string().optional(),
+  /** Set for a checksum annotation or version label that only follows the planned change. */
+  isMetadata: z.boolean().optional(),
+});
+export type RenderedEffect = z.infer<typeof RenderedEffect>;
+
+/** Formats an effect as one line that needs no heading. */
+export function formatEffect({ type, object, field, before, after }: RenderedEffect): string {
+  const subject = { added: `adds ${object}`, changed: `changes ${field} of ${object}`, removed: `removes ${object}` };
+  const values = [before, after].filter((value) => value !== undefined).join(' -> ');
+  return `Also ${subject[type]}${values && `: ${values}`}`;
+}
+
 /** A pull request that a plan will open. */
 export const PlannedPullRequest = z.strictObject({
   /** The URL of a connected repository. */
@@ -93,12 +112,12 @@ export const PlannedPullRequest = z.strictObject({
   /** The commit that the approved diff is based on. */
   commit: z.string(),
   edit: SourceEdit,
-  /** The hash of the added and removed lines. Execution edits the latest commit and must get the same lines. */
+  /** The hash of the added and removed lines and their fields. Execution edits the latest commit and must get the same. */
   digest: z.string(),
-  /** Whether rendering `commit` showed that the edit makes the planned change and no other. */
-  isProven: z.boolean().optional(),
-  /** Why it is not proven. */
-  doubt: z.string().optional(),
+  /** All that rendering `commit` with the edit changes besides the planned fields. */
+  effects: z.array(RenderedEffect).optional(),
+  /** Why rendering could not prove the edit. Only a revert gets a pull request then. */
+  unprovenReason: z.string().optional(),
   /** The edit, if an LLM found it instead of tracing. Such an edit is always proven. */
   suggested: z.array(Assignment).optional(),
 });

@@ -1,5 +1,6 @@
 import type { Severity } from '../alerts/alert.ts';
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
+import { formatEffect } from '../gitops/source.ts';
 import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from './plan.ts';
 import type { PolicyDecision } from './policy.ts';
 import type { ApprovalRequest, Confirmation } from './remediation.ts';
@@ -141,8 +142,17 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
 function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
   if (kind === 'confirmation' && confirmation?.command !== undefined)
     return [{ label: 'Command', text: confirmation.command, hasSteps: true }];
+  const effects = plan.steps.flatMap((step) => (step.type === 'git.change' && step.pullRequest?.effects) || []);
+  const listEffects = (isMetadata: boolean) =>
+    effects
+      .filter((effect) => Boolean(effect.isMetadata) === isMetadata)
+      .map(formatEffect)
+      .join('\n');
   return [
+    // An email shows only the first lines, and the diff does not reveal these effects.
+    { label: 'Other effects', text: listEffects(false) },
     { label: 'Diff', text: plan.diff, isDiff: true },
+    { label: 'Labels and checksums', text: listEffects(true) },
     { label: 'Commands', text: plan.runbook ? plan.preview : '', hasSteps: true },
     { label: 'Patch to commit', text: !plan.runbook && needsManualCommit(plan) ? plan.preview : '' },
   ].filter(({ text }) => text !== '');

@@ -1,78 +1,30 @@
-import * as z from 'zod';
-import { Json } from '../../contracts/common/json.ts';
+import type { Json } from '../../contracts/common/json.ts';
 import type { Repository } from '../../contracts/gitops/repository.ts';
-import { type GitOpsKind, gitOpsKinds, type SourceChange, type SourceEdit } from '../../contracts/gitops/source.ts';
+import type { SourceChange, SourceEdit } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { findResourceManager } from '../actions/resource-manager.ts';
 import { formatFieldPath, isRecord, readField } from '../planning/source-changes.ts';
 import type { Cluster } from '../ports.ts';
-import { identifyRepository, resolveMapping } from './repositories.ts';
+import {
+  ApplicationSpec,
+  type ArgoSource,
+  FluxSourceSpec,
+  getArgoRevision,
+  HelmReleaseSpec,
+  isRendered,
+  KustomizationSpec,
+  listArgoSources,
+  listArgoValueFiles,
+  listReferenced,
+  parseSpec,
+  type SourceRef,
+} from './objects.ts';
 import { cannotEdit, resolvePath } from './sources/checkout.ts';
 import { isImage, parseImage } from './sources/images.ts';
 import { mergeValues } from './sources/manifests.ts';
-import { addNames, describeRelease, listPeers } from './sources/release.ts';
+import { addNames, describeRelease } from './sources/release.ts';
 import { parseInlineValues } from './sources/values/edit-values.ts';
 import { traceValues } from './sources/values/trace.ts';
-
-const text = z.string().optional();
-const strings = z.array(z.string()).optional();
-const SourceRef = z.object({ kind: z.string(), name: z.string(), namespace: text });
-
-/** Source: the CRDs of Argo CD (argoproj.io/v1alpha1) and Flux (toolkit.fluxcd.io). */
-const ArgoSource = z.object({
-  repoURL: z.string(),
-  targetRevision: text,
-  path: text,
-  chart: text,
-  ref: text,
-  directory: z.object({ recurse: z.boolean().optional() }).optional(),
-  kustomize: z.looseObject({ namespace: text, images: strings, components: strings }).optional(),
-  plugin: z.unknown().optional(),
-  helm: z
-    .object({
-      valueFiles: z.array(z.string()).optional(),
-      releaseName: text,
-      values: text,
-      valuesObject: Json.optional(),
-      parameters: z.array(z.object({ name: z.string(), value: z.string().default('') })).optional(),
-    })
-    .optional(),
-});
-type ArgoSource = z.infer<typeof ArgoSource>;
-const ApplicationSpec = z.object({
-  source: ArgoSource.optional(),
-  sources: z.array(ArgoSource).optional(),
-  destination: z.object({ namespace: text }),
-});
-const KustomizationSpec = z.object({
-  sourceRef: SourceRef,
-  path: text,
-  targetNamespace: text,
-  components: strings,
-  patches: z.array(z.object({ patch: z.string(), target: z.object({ kind: text }).optional() })).default([]),
-  images: z.array(z.object({ name: z.string(), newName: text, newTag: text, digest: text })).default([]),
-});
-const HelmReleaseSpec = z.looseObject({
-  targetNamespace: text,
-  values: Json.optional(),
-  releaseName: text,
-  chartRef: SourceRef.optional(),
-  valuesFrom: z.array(z.object({ kind: z.string(), name: z.string(), valuesKey: text, targetPath: text })).default([]),
-  chart: z
-    .object({
-      spec: z.object({
-        chart: z.string(),
-        sourceRef: SourceRef,
-        reconcileStrategy: text,
-        valuesFiles: z.array(z.string()).default([]),
-      }),
-    })
-    .optional(),
-});
-const GitRepositorySpec = z.object({
-  url: z.string(),
-  ref: z.object({ branch: text, name: text, tag: text, semver: text, commit: text }).default({}),
-});
 
 /** Where to make a change. `url` may come from the cluster and is untrusted. */
 export interface SourceLocation {
@@ -84,7 +36,7 @@ export interface SourceLocation {
 
 /** What is needed to find the source of an object. */
 export interface LocateContext {
-  cluster: Partial<Pick<Cluster, 'findGitOpsObjects' | 'get' | 'list' | 'listObjects' | 'demo'>>;
+  cluster: Partial<Pick<Cluster, 'findGitOpsObjects' | 'get' | 'list' | 'demo'>>;
   clusterName: string;
   repositories: readonly Repository[];
   /** How many managing objects have been followed. */
@@ -159,42 +111,18 @@ function findMapping({ repositories, clusterName }: LocateContext, edit: SourceE
   if (found === undefined) return undefined;
   const directory = resolvePath('', found.path);
   const valueFiles = found.valueFiles?.map((file) => resolvePath(directory, file));
-  const sharedPaths = all
-    .filter(({ url, branch }) => url === found.url && isSameBranch(branch, found.branch))
-    .filter((item) => !inNamespace.includes(item))
-    .flatMap((item) => {
-      const [path, ...files] = resolveMapping(item);
-      // One directory can hold the manifests of several namespaces.
-      return path === undefined || (item.cluster === clusterName && files.length === 0) ? [] : [path, ...files];
-    })
-    .filter((path) => path === directory || valueFiles?.includes(path));
-  return {
-    url: found.url,
-    branch: found.branch,
-    edit: { ...edit, directory, valueFiles, recursive: true, sharedPaths: [...new Set(sharedPaths)] },
-  };
+  return { url: found.url, branch: found.branch, edit: { ...edit, directory, valueFiles, recursive: true } };
 }
-
-/** The default branch has two names. */
-const isSameBranch = (a: string | undefined, b: string | undefined): boolean =>
-  a === b || [a, b].every((name) => /^(?:main|master)$/.test(name ?? 'main'));
 
 async function requireObject(
   { cluster }: LocateContext,
-  { kind, namespace, name }: { kind: GitOpsKind; namespace?: string | undefined; name: string },
+  ref: Parameters<typeof listReferenced>[1],
 ): Promise<KubeObject> {
-  const named = (await cluster.findGitOpsObjects?.(kind, name)) ?? [];
-  const [found, other] = named.filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace);
+  const [found, other] = await listReferenced(cluster, ref);
   if (found !== undefined && other === undefined) return found;
   throw cannotEdit(
-    `the cluster has ${other ? 'more than one' : 'no'} ${kind} ${name}: add a mapping to the repository`,
+    `the cluster has ${other ? 'more than one' : 'no'} ${ref.kind} ${ref.name}: add a mapping to the repository`,
   );
-}
-
-function parseSpec<T>(schema: z.ZodType<T>, { kind, metadata, spec }: KubeObject): T {
-  const parsed = schema.safeParse(spec);
-  if (parsed.success) return parsed.data;
-  throw cannotEdit(`the spec of ${kind} ${metadata.name} is not supported`);
 }
 
 /** Patches in the managing object apply after the source is rendered, so none may mention a changed field. */
@@ -233,7 +161,7 @@ const listInlinePaths = (layers: readonly InlineValues[]): string[] =>
  * Continues with the object whose values decide the changed fields.
  *
  * @param layers - Later ones override earlier ones.
- * @param hasFiles - Whether the release also has values files. A doubtful value is then looked for there.
+ * @param hasFiles - Whether the release also has values files. A value that no layer is likely to hold is then looked for there.
  */
 function locateInline(
   context: LocateContext,
@@ -246,9 +174,8 @@ function locateInline(
   const holds = (layer: InlineValues, depth?: number) =>
     best?.changes.some(({ path }) => readField(readInline(layer), path.slice(0, depth)) !== undefined);
   const deciding = layers.findLast((layer) => holds(layer));
-  const isCertain = best !== undefined && best.doubt === undefined;
   const isPresent = deciding !== undefined && best?.changes.every(({ before }) => before !== undefined);
-  if (hasFiles && !isCertain && !isPresent) return undefined;
+  if (hasFiles && !best?.isLikely && !isPresent) return undefined;
   const layer = deciding ?? layers.findLast((item) => holds(item, -2)) ?? layers.at(-1);
   // Without files or a layer, there is nothing to edit.
   if (layer === undefined || (hasFiles && !isPresent && !holds(layer, -1))) return undefined;
@@ -271,11 +198,8 @@ function locateField(
   path: string[],
   after: Json,
 ): Promise<SourceLocation> {
-  const [peer] = edit.changes.flatMap((change) =>
-    listPeers(edit.release, change).filter(({ image }) => parseImage(image).name === parseImage(change.before).name),
-  );
-  if (peer !== undefined || edit.changes.length > 1)
-    throw cannotEdit(`the images of ${owner.kind} ${owner.metadata.name} may override more than the changed field`);
+  if (edit.changes.length > 1)
+    throw cannotEdit(`${owner.kind} ${owner.metadata.name} sets the image, and the other changes belong in its source`);
   return locateObject(context, owner, {
     object: toName(owner),
     changes: [{ path, before: readField(owner, path), after }],
@@ -292,9 +216,9 @@ function listValuePaths(values: unknown): string[] {
 async function locateApplication(context: LocateContext, owner: KubeObject, edit: SourceEdit): Promise<SourceLocation> {
   const spec = parseSpec(ApplicationSpec, owner);
   requireManaged(owner, spec.destination.namespace, edit);
-  const sources = spec.sources ?? (spec.source ? [spec.source] : []);
+  const sources = listArgoSources(spec);
   const source = selectSource(owner, sources, edit);
-  const field = ['spec', ...(spec.sources ? ['sources', String(sources.indexOf(source))] : ['source'])];
+  const field = ['spec', ...(spec.sources.length > 0 ? ['sources', String(sources.indexOf(source))] : ['source'])];
   const { images = [], components, ...kustomize } = source.kustomize ?? {};
   const image = edit.changes.find(isImage);
   const index = images.findIndex(
@@ -308,15 +232,15 @@ async function locateApplication(context: LocateContext, owner: KubeObject, edit
   }
   rejectOverrides(owner, kustomize, edit);
 
-  const { helm = {}, chart, path, plugin } = source;
-  const named = addNames(edit, [owner.metadata.name, helm.releaseName, chart]);
-  const layers = [helm.valuesObject === undefined ? 'values' : 'valuesObject', 'parameters']
+  const { helm, chart, path, plugin } = source;
+  const named = addNames(edit, [owner.metadata.name, helm?.releaseName, chart]);
+  const layers = [helm?.valuesObject === undefined ? 'values' : 'valuesObject', 'parameters']
     .map((key) => ({ holder: owner, path: [...field, 'helm', key] }))
     .filter((layer) => readField(owner, layer.path) !== undefined);
-  const hasFiles = path !== undefined || (helm.valueFiles ?? []).length > 0;
+  const hasFiles = path !== undefined || (helm?.valueFiles ?? []).length > 0;
   const inline = edit.inline === undefined && locateInline(context, layers, named, hasFiles);
   if (inline) return inline;
-  const location = locateArgoFiles(source, sources, {
+  return locateArgoFiles(source, sources, {
     ...named,
     recursive: source.directory?.recurse,
     targetNamespace: source.kustomize?.namespace,
@@ -327,12 +251,11 @@ async function locateApplication(context: LocateContext, owner: KubeObject, edit
       untraceable: `Application ${owner.metadata.name} uses a plugin: add a mapping to the repository`,
     }),
   });
-  return { ...location, edit: { ...location.edit, sharedPaths: await listSharedPaths(context, owner, location) } };
 }
 
 /** Selects the source that renders an object. Among several, the object's chart label decides. */
 function selectSource(owner: KubeObject, sources: readonly ArgoSource[], { release, inline }: SourceEdit): ArgoSource {
-  const rendered = sources.filter(({ path, chart }) => path !== undefined || chart !== undefined);
+  const rendered = sources.filter(isRendered);
   const label = inline === undefined ? release?.chart : undefined;
   const charts = rendered.filter(({ chart, helm }) => chart !== undefined || helm !== undefined);
   const named = charts.filter(({ chart, path }) => (chart ?? path)?.split('/').at(-1) === label);
@@ -345,50 +268,18 @@ function selectSource(owner: KubeObject, sources: readonly ArgoSource[], { relea
   );
 }
 
-/** Generated Applications are not in Git, so only the cluster shows which of them render the same files. */
-async function listSharedPaths(
-  { cluster }: LocateContext,
-  owner: KubeObject,
-  { url, branch, edit }: SourceLocation,
-): Promise<string[]> {
-  const { group, versions, plural } = gitOpsKinds.Application;
-  const type = { kind: 'Application', group, version: versions[0], plural, namespaced: true };
-  const others = ((await cluster.listObjects?.(type, {})) ?? []).filter(
-    ({ metadata }) => metadata.name !== owner.metadata.name || metadata.namespace !== owner.metadata.namespace,
-  );
-  const used = others.flatMap((other) => {
-    const { source, sources = source ? [source] : [] } = ApplicationSpec.safeParse(other.spec).data ?? {};
-    return sources
-      .filter(({ path, chart }) => path !== undefined || chart !== undefined)
-      .flatMap((item) => {
-        try {
-          const found = locateArgoFiles(item, sources, { object: edit.object, changes: [] });
-          return identifyRepository(found.url) === identifyRepository(url) && isSameBranch(found.branch, branch)
-            ? [found.edit.directory, ...(found.edit.valueFiles ?? [])]
-            : [];
-        } catch {
-          // It has no files in Git.
-          return [];
-        }
-      });
-  });
-  return [edit.directory ?? [], edit.valueFiles ?? []].flat().filter((path) => used.includes(path));
-}
-
-/** A values file named `$name/path` is in the source whose `ref` is `name`. The last file has the highest precedence. */
+/** Selects the repository of the values file with the highest precedence. */
 function locateArgoFiles(source: ArgoSource, sources: readonly ArgoSource[], edit: SourceEdit): SourceLocation {
   const directory = resolvePath('', source.path ?? '');
-  const files = (source.helm?.valueFiles ?? []).map((file) => {
-    const origin = sources.find(({ ref }) => file.startsWith(`$${ref}/`));
-    return { origin: origin ?? source, path: resolvePath(directory, origin ? file.slice(file.indexOf('/')) : file) };
-  });
-  const { repoURL, targetRevision, chart } = files.at(-1)?.origin ?? source;
+  const files = listArgoValueFiles(source, sources);
+  const last = files.at(-1)?.origin ?? source;
+  const { repoURL, targetRevision, chart } = last;
   if (chart !== undefined) throw cannotEdit(`the chart ${chart} has no values file in Git`);
   const isSameTree = (other: ArgoSource) => other.repoURL === repoURL && other.targetRevision === targetRevision;
-  const valueFiles = files.filter(({ origin }) => isSameTree(origin)).map(({ path }) => path);
+  const valueFiles = files.filter(({ origin }) => isSameTree(origin)).map(({ file }) => resolvePath(directory, file));
   return {
     url: repoURL,
-    branch: targetRevision === 'HEAD' ? undefined : targetRevision || undefined,
+    branch: getArgoRevision(last),
     edit: { ...edit, valueFiles, ...(isSameTree(source) && { directory }) },
   };
 }
@@ -398,7 +289,14 @@ async function locateKustomization(
   owner: KubeObject,
   edit: SourceEdit,
 ): Promise<SourceLocation> {
-  const { sourceRef, path = '', targetNamespace, patches, images, components } = parseSpec(KustomizationSpec, owner);
+  const {
+    sourceRef,
+    path = '',
+    targetNamespace,
+    patches = [],
+    images = [],
+    components,
+  } = parseSpec(KustomizationSpec, owner);
   const image = edit.inline === undefined ? edit.changes.find(isImage) : undefined;
   const index = images.findIndex(({ name, newName }) => image && (newName ?? name) === parseImage(image.before).name);
   const entry = images[index];
@@ -477,11 +375,11 @@ async function locateHelmRelease(context: LocateContext, owner: KubeObject, edit
 async function locateGitRepository(
   context: LocateContext,
   owner: KubeObject,
-  { kind, name, namespace = owner.metadata.namespace }: z.infer<typeof SourceRef>,
+  { kind, name, namespace = owner.metadata.namespace }: SourceRef,
 ): Promise<Omit<SourceLocation, 'edit'>> {
   if (kind !== 'GitRepository')
     throw cannotEdit(`the source is ${kind} ${name}: add a mapping to the repository that it is built from`);
-  const { url, ref } = parseSpec(GitRepositorySpec, await requireObject(context, { kind, namespace, name }));
+  const { url, ref } = parseSpec(FluxSourceSpec, await requireObject(context, { kind, namespace, name }));
   if (ref.commit || ref.semver || ref.tag)
     throw cannotEdit(`GitRepository ${name} follows a tag or commit, so a merge would not be deployed`);
   return { url, branch: ref.name ?? ref.branch ?? 'master' };

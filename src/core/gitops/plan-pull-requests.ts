@@ -1,7 +1,7 @@
 import { shortenRevision } from '../../contracts/changes/commits.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
-import type { Assignment, PlannedPullRequest } from '../../contracts/gitops/source.ts';
+import { type Assignment, formatEffect, type PlannedPullRequest } from '../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../contracts/gitops/suggestion.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
@@ -13,18 +13,19 @@ import { setsSecret } from '../planning/source-changes.ts';
 import type { GitRepository, Ports } from '../ports.ts';
 import { locateSource } from './locate.ts';
 import { type Choice, chooseEdit } from './proof/choose.ts';
-import { memoize, openRevision } from './proof/open.ts';
+import { openRevision } from './proof/open.ts';
 import { openProver } from './proof/prove.ts';
+import { memoize } from './proof/tree.ts';
 import { listRepositories, openRepository } from './repositories.ts';
 import { cannotEdit, createCheckout } from './sources/checkout.ts';
 import { digestEdits, listCandidates, renderFileDiff } from './sources/edit.ts';
 import { addRevert } from './sources/revert.ts';
-import { decodeYamlFiles } from './sources/sharing.ts';
 import { applyAssignments, buildEditQuestion, isPermitted } from './suggestions.ts';
 
 type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'renderer'>;
 
-const maxDiffLength = 30_000;
+/** In characters, for the diff and the other effects together. */
+const maxReviewLength = 30_000;
 /** The time for rendering one plan. A submitted plan is drafted while its API request waits. */
 const proofSeconds = { workflow: 60, request: 12 };
 
@@ -35,8 +36,8 @@ const describeRefusal = (reason: string): string =>
 
 /**
  * Prepares a pull request for each Git step of a proposal, and puts its diff first in the plan. Where that fails, even
- * because the host is down, the plan says why and keeps the patch for a human to commit. If an edit could have been
- * proven but none was found, the proposal gets a question for the LLM.
+ * because the host is down, the plan says why and keeps the patch for a human to commit. An edit that cannot be rendered
+ * is only suggested. If an edit could have been proven but none was found, the proposal gets a question for the LLM.
  */
 export async function attachPullRequests(ports: PlanningPorts, proposal: Proposal): Promise<Proposal> {
   if (!proposal.plan.steps.some(({ type }) => type === 'git.change')) return proposal;
@@ -47,21 +48,28 @@ export async function attachPullRequests(ports: PlanningPorts, proposal: Proposa
     let source: Source | undefined;
     try {
       source = await openSource(ports, proposal, step);
-      const candidates = await listCandidates(source.checkOut, source.planned.edit, await source.readTree());
-      addPullRequest(plan, index, step, source, await chooseEdit(candidates, source.prove));
+      const candidates = await listCandidates(source.checkOut, source.planned.edit);
+      const choice = await chooseEdit(candidates, source.prove);
+      if (choice.is === 'suggestion') addSuggestion(plan, index, step, choice);
+      else addPullRequest(plan, index, step, source, choice);
     } catch (error) {
       const problem = toReason(error);
       plan.solution += describeRefusal(problem);
-      const prover =
-        toMendgateError(error).code === 'Unprocessable' && (await source?.getProver().catch(() => undefined));
-      if (prover && prover.inputs.length > 0)
-        editQuestion ??= buildEditQuestion(prover.tree, prover.inputs, step, { step: index, problem });
+      if (source !== undefined && toMendgateError(error).code === 'Unprocessable')
+        editQuestion ??= await askForEdit(source, step, { step: index, problem }).catch(() => undefined);
     }
   }
   return { ...proposal, plan, planHash: computePlanHash(plan), editQuestion };
 }
 
-/** Adds the first of an LLM's edits that is proven to the plan, and removes the question. It does not throw. */
+/** @throws MendgateError if the source cannot be rendered, so that no answer could be proven. */
+async function askForEdit(source: Source, step: GitStep, about: Pick<EditQuestion, 'step' | 'problem'>) {
+  const prover = await source.getProver();
+  const inputs = await prover.listInputs();
+  return inputs.length > 0 ? buildEditQuestion(prover.tree, inputs, step, about) : undefined;
+}
+
+/** Adds the best of an LLM's edits that is proven to the plan, and removes the question. It does not throw. */
 export async function attachSuggestedEdit(
   ports: PlanningPorts,
   { editQuestion: question, ...proposal }: Proposal,
@@ -75,9 +83,10 @@ export async function attachSuggestedEdit(
     const candidates = [];
     for (const suggested of edits.filter((edit) => isPermitted(edit, question, step.changes))) {
       const files = await applyAssignments(source.checkOut(), suggested).catch(() => undefined);
-      if (files) candidates.push({ files, needsProof: true, suggested });
+      if (files) candidates.push({ files, suggested });
     }
     const choice = await chooseEdit(candidates, source.prove);
+    if (choice.is !== 'proven') throw cannotEdit(choice.reason);
     addPullRequest(plan, question.step, step, source, choice, choice.candidate.suggested);
     plan.solution = plan.solution.replace(describeRefusal(question.problem), '');
   } catch {
@@ -99,8 +108,7 @@ async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitSte
   const live = await cluster.get(step.ref);
   if (live === undefined) throw cannotEdit('the object no longer exists');
   const location = await locateSource({ cluster, clusterName, repositories }, live, step.changes);
-  const { url, git: host } = await openRepository(ports, tenant, location.url);
-  const git = { ...host, readArchive: memoize(host.readArchive) };
+  const { url, git } = await openRepository(ports, tenant, location.url);
   const { defaultBranch, isReadOnly } = await git.describe();
   if (isReadOnly) throw cannotEdit(`the token cannot write to ${url}`);
   const branch = location.branch?.replace(/^refs\/heads\//, '') ?? defaultBranch;
@@ -112,15 +120,31 @@ async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitSte
     const context = await openRevision(ports, revision, { tenant, repositories, seconds });
     return openProver({ ...context, cluster, clusterName }, live, step.changes);
   });
-  // Without the history the value is still traced, and without the archive the edit is shown as not proven.
+  // Without the history the value is still traced.
   const edit = await addRevert(git, commit, location.edit).catch(() => location.edit);
   return {
     planned: { repository: url, branch, commit, edit },
-    readTree: () => git.readArchive(commit).then(decodeYamlFiles, () => undefined),
     checkOut: () => createCheckout(git, commit),
     getProver,
     prove: (async (files) => (await getProver()).prove(files)) satisfies Parameters<typeof chooseEdit>[1],
   };
+}
+
+/** Returns the diff of a choice, and the files that it edits. */
+function describeChoice(choice: Choice): { diff: string; paths: string } {
+  const { files } = choice.candidate;
+  const diff = files.map(renderFileDiff).join('');
+  if (diff.length + choice.effects.map(formatEffect).join('').length > maxReviewLength)
+    throw cannotEdit('the diff and its rendered effects are too large to review');
+  return { diff, paths: files.map(({ path }) => path).join(', ') };
+}
+
+function addSuggestion(plan: Plan, index: number, step: GitStep, choice: Choice & { reason: string }): void {
+  const { diff, paths } = describeChoice(choice);
+  plan.steps[index] = { ...step, title: `${step.title}. The diff of ${paths} is a suggestion that is NOT PROVEN` };
+  plan.diff = diff + plan.diff;
+  plan.solution += describeRefusal(`rendering cannot prove the edit: ${toLine(choice.reason)}`);
+  plan.solution += ` The diff of ${paths} is a suggestion: check that it makes this change, and none in another environment.`;
 }
 
 function addPullRequest(
@@ -132,26 +156,34 @@ function addPullRequest(
   suggested?: Assignment[],
 ): void {
   const { files, reverts } = choice.candidate;
-  const diff = files.map(renderFileDiff).join('');
-  if (diff.length > maxDiffLength) throw cannotEdit('the diff is too large to review');
-  const doubt = choice.doubt && toLine(choice.doubt);
+  const { diff, paths } = describeChoice(choice);
+  const { effects } = choice;
+  const unprovenReason = choice.is === 'proven' ? undefined : toLine(choice.reason);
   const pullRequest: PlannedPullRequest = {
     ...planned,
     digest: digestEdits(files),
-    isProven: doubt === undefined,
-    ...(doubt && { doubt }),
+    ...(effects.length > 0 && { effects }),
+    ...(unprovenReason !== undefined && { unprovenReason }),
     ...(suggested && { suggested }),
   };
-  const paths = files.map(({ path }) => path).join(', ');
-  const status = doubt ? `The edit is NOT PROVEN, because ${doubt}` : 'The edit is proven by rendering';
+  const status = unprovenReason
+    ? `The revert is NOT PROVEN, because ${unprovenReason}`
+    : 'The edit is proven by rendering';
   const title = `Open a pull request for ${paths} on ${planned.branch} of ${planned.repository}, then wait for the merge and sync. ${status}`;
   plan.steps[index] = { ...step, title, pullRequest };
   plan.diff = diff + plan.diff;
-  if (reverts) plan.solution += ` The pull request reverts the relevant lines of commit ${shortenRevision(reverts)}.`;
+  if (reverts)
+    plan.solution += ` The pull request reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
   if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
-  plan.solution += doubt
+  plan.solution += unprovenReason
     ? ` The edit to ${paths} is not proven: check that it makes this change and no other.`
     : ` Rendering ${paths} shows this change, and none in another environment of the repository.`;
+  const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));
+  // The safety check and the policy only see the planned change. A warning makes a human review the rest.
+  if (objects.size > 0) {
+    const message = toLine(`The edit to ${paths} has other effects, on ${[...objects].join(', ')}.`);
+    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message }];
+  }
 }
 
 /** Returns the latest commit of a branch. The name may come from the cluster. */

@@ -1,15 +1,15 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
-import type { PlannedPullRequest } from '../../contracts/gitops/source.ts';
+import { formatEffect, type PlannedPullRequest } from '../../contracts/gitops/source.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { isJsonEqual } from '../common/json.ts';
 import { redactText } from '../common/redaction.ts';
 import { readField } from '../planning/source-changes.ts';
 import type { GitRepository, PullRequest } from '../ports.ts';
 import { requireHead } from './plan-pull-requests.ts';
-import { memoize } from './proof/open.ts';
+import { memoize } from './proof/tree.ts';
 import { cannotEdit, createCheckout, type FileEdit } from './sources/checkout.ts';
-import { digestEdits, listCandidates } from './sources/edit.ts';
+import { digestEdits, listCandidates, listEditedFields } from './sources/edit.ts';
 import { parseYaml } from './sources/yaml.ts';
 import { applyAssignments } from './suggestions.ts';
 
@@ -108,8 +108,13 @@ async function buildRevert({ git, planned }: PullRequestJob, head: string): Prom
   }
   const candidates = await listCandidates(open, { ...edit, changes: edit.changes.map(invert) });
   const inverse = digestEdits(fix.map(invert));
+  // Nothing is rendered here, so the revert may only change fields that the fix changed.
+  const fixed = fix.flatMap(listEditedFields);
+  const isFixed = (field: string) =>
+    fixed.some((own) => [`${own}.`, `${own}[`].some((start) => `${field}.`.startsWith(start)));
   const found =
-    candidates.find(({ files }) => digestEdits(files) === inverse) ?? candidates.find(({ needsProof }) => !needsProof);
+    candidates.find(({ files }) => digestEdits(files) === inverse) ??
+    candidates.find(({ files }) => files.flatMap(listEditedFields).every(isFixed));
   if (found === undefined) throw cannotEdit('the lines of the fix have changed since');
   return found.files;
 }
@@ -152,16 +157,20 @@ function describePullRequest(
 }
 
 function describeProof(planned: PlannedPullRequest, parent: string, isPublic: boolean): string[] {
-  const { isProven, doubt = 'it was not rendered', suggested, commit } = planned;
-  if (!isProven)
+  const { effects = [], unprovenReason, suggested, commit } = planned;
+  // A rendered value can come from the cluster.
+  const shown = effects.map((effect) => (isPublic ? { ...effect, before: undefined, after: undefined } : effect));
+  const others = shown.length > 0 ? ['## Other effects', quote(shown.map(formatEffect))] : [];
+  if (unprovenReason !== undefined)
     return [
-      '**This edit is not proven.** Check that it makes the planned change, and none in another environment.',
-      isPublic ? 'The plan in Mendgate says why.' : quote([doubt]),
+      '**This revert is not proven.** Check that it makes the planned change, and none in another environment.',
+      isPublic ? 'The plan in Mendgate says why.' : quote([unprovenReason]),
+      ...others,
     ];
   const sentences = [
     `Mendgate rendered this edit on ${commit}. It makes the planned change, and none in another environment of this repository.`,
     ...(parent === commit ? [] : ['**The branch has moved since, and the newer commits were not rendered.**']),
     ...(suggested ? ['An LLM found the place to edit.'] : []),
   ];
-  return [sentences.join(' ')];
+  return [sentences.join(' '), ...others];
 }

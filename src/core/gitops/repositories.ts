@@ -34,7 +34,7 @@ export function identifyRepository(url: string): string {
 }
 
 /** Returns the directory of a mapping and then its values files, or nothing if one is outside the repository. */
-export function resolveMapping({ path, valueFiles = [] }: SourceMapping): string[] {
+function resolveMapping({ path, valueFiles = [] }: SourceMapping): string[] {
   try {
     const directory = resolvePath('', path);
     return [directory, ...valueFiles.map((file) => resolvePath(directory, file))];
@@ -175,7 +175,7 @@ export async function testRepository(
     const proof =
       missing.length === 0
         ? 'Edits are proven with helm and kustomize.'
-        : `Edits that need ${missing.join(' or ')} are not proven, because the server lacks ${missing.length > 1 ? 'them' : 'it'}.`;
+        : `Sources that need ${missing.join(' or ')} get no pull request, because the server lacks ${missing.length > 1 ? 'them' : 'it'}.`;
     return { ok: true, message: `Connected to ${url}, whose default branch is ${defaultBranch}. ${proof}` };
   } catch (error) {
     const { message, hint } = toMendgateError(error);

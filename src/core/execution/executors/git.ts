@@ -42,8 +42,8 @@ export const gitExecutor: Executor<GitStep> = {
 
 async function dryRun(step: GitStep, context: DryRunContext): Promise<StepDryRun> {
   const rollback = { ok: true, message: 'The change can be reverted in Git.' };
-  const { isProven, doubt = 'no edit was rendered' } = step.pullRequest ?? {};
-  const rendering = isProven ? [] : [`what ${step.manager} renders from the source: ${doubt}`];
+  const reason = step.pullRequest === undefined ? 'no edit is proven' : step.pullRequest.unprovenReason;
+  const rendering = reason === undefined ? [] : [`what ${step.manager} renders from the source: ${reason}`];
   try {
     const result = await patchExecutor.dryRun(step.equivalent, context);
     return { ...result, rollback, limitations: [...(result.limitations ?? []), ...rendering] };

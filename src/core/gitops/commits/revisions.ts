@@ -1,6 +1,4 @@
-import * as z from 'zod';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
-import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
 import type { Container, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { findResourceManager } from '../../actions/resource-manager.ts';
 import { asRecord } from '../../model/cluster-state/parse.ts';
@@ -8,6 +6,16 @@ import type { ClusterState } from '../../model/types.ts';
 import { findLastGoodRevision, type Revision } from '../../model/workloads/revisions.ts';
 import type { WorkloadView } from '../../model/workloads/workload-view.ts';
 import type { Cluster } from '../../ports.ts';
+import {
+  ApplicationSpec,
+  ApplicationStatus,
+  FluxSourceSpec,
+  FluxStatus,
+  HelmReleaseSpec,
+  KustomizationSpec,
+  listArgoSources,
+  listReferenced,
+} from '../objects.ts';
 
 /** Two Git revisions of a workload. All of it comes from the cluster and is untrusted. */
 export interface RevisionPair {
@@ -89,45 +97,6 @@ function parseImage(container: Container | undefined) {
   return image && tag ? { image, tag } : undefined;
 }
 
-const text = z.string().optional();
-const ArgoSource = z.object({ repoURL: z.string(), chart: text });
-const ArgoSync = z.object({
-  revision: text,
-  revisions: z.array(z.string()).optional(),
-  source: ArgoSource.optional(),
-  sources: z.array(ArgoSource).optional(),
-});
-/** Source: the CRDs of Argo CD (argoproj.io/v1alpha1) and Flux (toolkit.fluxcd.io). */
-const Application = z.object({
-  spec: z.object({ destination: z.object({ namespace: text }) }),
-  status: z.object({
-    history: z.array(ArgoSync.extend({ deployedAt: text })).default([]),
-    operationState: z.object({ startedAt: text, syncResult: ArgoSync.optional() }).optional(),
-  }),
-});
-const SourceRef = z.object({ kind: z.string(), name: z.string(), namespace: text });
-const FluxObject = z.object({
-  spec: z.object({
-    targetNamespace: text,
-    sourceRef: SourceRef.optional(),
-    chart: z.object({ spec: z.object({ sourceRef: SourceRef }) }).optional(),
-  }),
-  status: z.object({
-    lastAppliedRevision: text,
-    lastAttemptedRevision: text,
-    history: z
-      .array(
-        z.object({
-          firstReconciled: text,
-          lastDeployed: text,
-          chartVersion: text,
-          metadata: z.object({ revision: text }).optional(),
-        }),
-      )
-      .default([]),
-  }),
-});
-
 /** A revision that was applied, and when. */
 type Sync = { url: string; revision: string; at: Instant };
 type GitOpsReader = Pick<Cluster, 'findGitOpsObjects'>;
@@ -162,38 +131,38 @@ export async function findDeployedRevisions(
   });
 }
 
-async function findObject(
-  reader: GitOpsReader,
-  { kind, namespace, name }: { kind: GitOpsKind; namespace?: string | undefined; name: string },
-) {
-  const named = (await reader.findGitOpsObjects?.(kind, name)) ?? [];
-  const matching = named.filter(({ metadata }) => (namespace ?? metadata.namespace) === metadata.namespace);
+async function findObject(...args: Parameters<typeof listReferenced>) {
+  const matching = await listReferenced(...args);
   return matching.length === 1 ? matching[0] : undefined;
 }
 
 function readApplication(owner: KubeObject) {
-  const { data } = Application.safeParse(owner);
-  if (data === undefined) return undefined;
-  const { history, operationState } = data.status;
+  const [spec, status] = [ApplicationSpec.safeParse(owner.spec).data, ApplicationStatus.safeParse(owner.status).data];
+  if (spec === undefined || status === undefined) return undefined;
+  const { history, operationState } = status;
   // The history has only the syncs that succeeded.
   const entries = [...history, { ...operationState?.syncResult, deployedAt: operationState?.startedAt }];
-  const syncs = entries.flatMap(({ source, sources, revision, revisions, deployedAt }) =>
-    (sources?.length ? sources : [source]).flatMap((item, index): Sync[] => {
+  const syncs = entries.flatMap(({ revision, revisions, deployedAt, ...sync }) =>
+    listArgoSources(sync).flatMap((item, index): Sync[] => {
       const [value, at] = [revisions?.[index] ?? revision, parseInstant(deployedAt)];
-      return item && !item.chart && value && at ? [{ url: item.repoURL, revision: value, at }] : [];
+      return !item.chart && value && at ? [{ url: item.repoURL, revision: value, at }] : [];
     }),
   );
-  return { syncs, namespace: data.spec.destination.namespace };
+  return { syncs, namespace: spec.destination.namespace };
 }
 
 async function readFluxObject(reader: GitOpsReader, owner: KubeObject, now: Instant) {
-  const { spec, status } = FluxObject.safeParse(owner).data ?? {};
-  const ref = spec?.sourceRef ?? spec?.chart?.spec.sourceRef;
+  const status = FluxStatus.safeParse(owner.status).data;
+  const [kustomization, release] = [
+    KustomizationSpec.safeParse(owner.spec).data,
+    HelmReleaseSpec.safeParse(owner.spec).data,
+  ];
+  const ref = kustomization?.sourceRef ?? release?.chart?.spec.sourceRef;
   if (status === undefined || ref?.kind !== 'GitRepository') return undefined;
   const { namespace } = owner.metadata;
   const repository = await findObject(reader, { namespace, ...ref, kind: 'GitRepository' });
-  const { url } = asRecord(repository?.spec);
-  if (typeof url !== 'string') return undefined;
+  const url = FluxSourceSpec.safeParse(repository?.spec).data?.url;
+  if (url === undefined) return undefined;
   const { history, lastAppliedRevision: applied, lastAttemptedRevision: attempted } = status;
   // They differ while a revision fails its health checks. Flux before 2.7 keeps no history of a Kustomization.
   const isFailing = applied !== undefined && applied !== attempted;
@@ -213,5 +182,5 @@ async function readFluxObject(reader: GitOpsReader, owner: KubeObject, now: Inst
     const [revision, at] = [toGitRevision(value), parseInstant(time)];
     return isCommitHash(revision) && at ? [{ url, revision, at }] : [];
   });
-  return { syncs, namespace: spec?.targetNamespace ?? namespace };
+  return { syncs, namespace: (kustomization ?? release)?.targetNamespace ?? namespace };
 }

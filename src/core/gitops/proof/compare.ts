@@ -1,5 +1,5 @@
 import type { Json } from '../../../contracts/common/json.ts';
-import type { FieldPath, SourceChange } from '../../../contracts/gitops/source.ts';
+import type { SourceChange } from '../../../contracts/gitops/source.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { parseYamlDocuments } from '../../common/parse-yaml.ts';
@@ -35,6 +35,9 @@ const defaults: Record<string, Json> = {
   protocol: 'TCP',
 };
 const optionalMaps = /^(?:resources|limits|requests|annotations|labels|nodeSelector|securityContext|affinity)$/;
+
+/** Whether a document is a CustomResourceDefinition, which can be too large to parse. */
+export const isDefinition = (text: string): boolean => /^kind: CustomResourceDefinition/m.test(text);
 
 /** Parses rendered documents as Kubernetes does. Those that are not objects are left out. */
 export function parseObjects(documents: readonly string[]): KubeObject[] {
@@ -106,25 +109,5 @@ export function listDeviations(
   const expected = planned.reduce<unknown>((object, { path, after: value }) => withField(object, path, value), before);
   return diffSource(normalize(expected), normalize(after)).filter(
     ({ path }) => !unstable.includes(formatFieldPath(path)),
-  );
-}
-
-const isMetadata = (path: FieldPath, field: string): boolean => path.at(-2) === field && path.at(-3) === 'metadata';
-
-/** Whether a change is to an annotation with a hash, which charts use to restart pods when their configuration changes. */
-export const isChecksum = ({ path, before, after }: SourceChange): boolean =>
-  isMetadata(path, 'annotations') &&
-  /checksum|hash|sha/i.test(String(path.at(-1))) &&
-  [before, after].every((value) => /^[0-9a-f]{8,128}$/.test(String(value)));
-
-/** Whether a change is to a version label that follows the tag of a planned image. */
-export function isVersionLabel({ path, before, after }: SourceChange, planned: readonly SourceChange[]): boolean {
-  const hasTag = (image: unknown, tag: unknown) => `${image}@`.includes(`:${tag}@`);
-  return (
-    isMetadata(path, 'labels') &&
-    path.at(-1) === 'app.kubernetes.io/version' &&
-    planned.some(
-      (change) => change.path.at(-1) === 'image' && hasTag(change.before, before) && hasTag(change.after, after),
-    )
   );
 }

@@ -1,13 +1,25 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
+import { gitOpsKinds } from '../../../contracts/gitops/source.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { isJsonEqual } from '../../common/json.ts';
 import { readField } from '../../planning/source-changes.ts';
-import type { FileTree } from '../../ports.ts';
-import { expandList, isManifest, listSourcePaths, mayHoldValues } from '../sources/sharing.ts';
+import type { Cluster, FileTree } from '../../ports.ts';
+import {
+  ApplicationSpec,
+  type ArgoSource,
+  getArgoRevision,
+  HelmReleaseSpec,
+  isGitOpsVersion,
+  isOwner,
+  KustomizationSpec,
+  listArgoSources,
+  listArgoValueFiles,
+} from '../objects.ts';
 import { parseYaml } from '../sources/yaml.ts';
-import { parseObjects } from './compare.ts';
+import { isDefinition, parseObjects } from './compare.ts';
 import { findKustomization } from './kustomize.ts';
-import { ApplicationSpec, describeMapping, describeOwner, type OwnerContext } from './owners.ts';
+import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
 import {
   attempt,
   isChart,
@@ -35,6 +47,8 @@ export interface Survey {
   renderer: RenderContext;
   tree: FileTree;
   declared: readonly Declared[];
+  /** The cluster's Applications, except those that deploy the changed object. */
+  applications: readonly KubeObject[];
   owners: OwnerContext;
   mappings: Repository['mappings'];
 }
@@ -46,31 +60,45 @@ export function listDeclared(tree: FileTree): Declared[] {
     .filter((file) => /\.(?:ya?ml|json)$/.test(file))
     .flatMap((file) =>
       splitDocuments(readText(tree, file))
-        .filter((text) => gitOpsKind.test(text) && !/^kind: CustomResourceDefinition/m.test(text))
+        .filter((text) => gitOpsKind.test(text) && !isDefinition(text))
         .flatMap((text) => {
           bytes += text.length;
           if (bytes > maxScannedBytes)
             throw cannotRender('the repository is too large to search for other environments');
           return attempt(() => parseYaml(text, file))
-            .flatMap(expandList)
+            .flatMap((document) => [readField(document, ['items']) ?? document].flat())
             .flatMap((content) => {
               const object = KubeObject.safeParse(content).data;
-              return object && /^argoproj\.io\/|\.toolkit\.fluxcd\.io\//.test(object.apiVersion)
-                ? [{ file, object }]
-                : [];
+              return object && isGitOpsVersion(object.apiVersion) ? [{ file, object }] : [];
             });
         }),
     );
 }
 
-const isOwner = ({ kind }: KubeObject): boolean => ['Application', 'Kustomization', 'HelmRelease'].includes(kind);
+/**
+ * Lists the Applications in the cluster other than an object's owners. Generated ones are not in Git, so only the
+ * cluster shows which files they render.
+ */
+export async function listOtherApplications(
+  cluster: Pick<Cluster, 'listObjects'>,
+  owners: readonly KubeObject[],
+): Promise<KubeObject[]> {
+  const own = owners.filter(({ kind }) => kind === 'Application');
+  if (own.length === 0) return [];
+  const { group, versions, plural } = gitOpsKinds.Application;
+  const type = { kind: 'Application', group, version: versions[0], plural, namespaced: true };
+  return ((await cluster.listObjects?.(type, {})) ?? []).filter(({ metadata: { name, namespace } }) =>
+    own.every(({ metadata }) => metadata.name !== name || metadata.namespace !== namespace),
+  );
+}
+
 const getDirectoryOf = ({ from }: RenderSource): string | undefined => ('path' in from ? from.path : undefined);
 const identify = (source: RenderSource): string =>
   JSON.stringify([getDirectoryOf(source), source.helm?.valueFiles.map(({ path }) => path) ?? []]);
 
 /**
- * Lists the other sources in a repository that read an edited file: Argo CD and Flux objects, mappings, kustomizations
- * that nothing includes, and a chart with each of its other values files.
+ * Lists the other sources in a repository that read an edited file: Argo CD and Flux objects in Git, Applications in
+ * the cluster, mappings, kustomizations that nothing includes, and a chart with each of its other values files.
  *
  * @param own - The sources through which the changed object is deployed.
  * @returns `gaps` says where another environment may exist that cannot be rendered.
@@ -81,24 +109,32 @@ export async function listOtherSources(
   edited: readonly string[],
 ): Promise<{ sources: RenderSource[]; gaps: string[] }> {
   const { tree } = survey;
+  const ownInputs = own.map((source) => listInputs(tree, source));
+  // A plugin or Jsonnet can read any file in its directory.
+  const unfollowed = edited.filter((path) => !ownInputs.some((inputs) => inputs.has(path)));
   const reads = (source: RenderSource, files = edited) => {
-    const inputs = listInputs(tree, source);
-    return files.some((path) => inputs.has(path));
+    const [inputs, { from }] = [listInputs(tree, source), source];
+    const contains = (path: string) => 'path' in from && !from.remote && isWithin(path, from.path);
+    return files.some((path) => inputs.has(path) || (unfollowed.includes(path) && contains(path)));
   };
   const gaps = listHiddenUses(survey, edited);
   const roots = listRootKustomizations(tree);
   const sources: RenderSource[] = [];
   const known = [...own];
   const unmatched = new Set(own);
-  for (const { file, object } of [...survey.declared, ...(await listGenerated(survey, gaps))]) {
-    if (!isOwner(object)) continue;
-    const source = await describeOwner(survey.owners, object).catch((error) => {
-      if (mayRead(survey, object, edited))
+  const describe = (object: KubeObject, place: string) =>
+    describeOwner(survey.owners, object).catch((error) => {
+      const label = `${object.kind} ${object.metadata.name}`;
+      const same = [...unmatched].find((item) => item.label === label && 'problem' in item.from);
+      if (same !== undefined) unmatched.delete(same);
+      else if (mayRead(survey, object, edited))
         gaps.push(
-          `${object.kind} ${object.metadata.name} in ${file} may read an edited file and cannot be rendered (${toMendgateError(error).message})`,
+          `${label} in ${place} may read an edited file and cannot be rendered (${toMendgateError(error).message})`,
         );
       return undefined;
     });
+  for (const { file, object } of [...survey.declared, ...(await listGenerated(survey, gaps))]) {
+    const source = isOwner(object) ? await describe(object, file) : undefined;
     if (source === undefined) continue;
     known.push(source);
     if (!reads(source)) continue;
@@ -110,10 +146,17 @@ export async function listOtherSources(
     else if (roots.filter((root) => reads(root, [file])).length > 1)
       gaps.push(`several kustomizations deploy ${source.label}`);
   }
+  unmatched.clear();
+  for (const application of survey.applications) {
+    const source = await describe(application, 'the cluster');
+    if (source === undefined) continue;
+    known.push(source);
+    const isDeclared = sources.some((item) => isJsonEqual({ ...item, label: '' }, { ...source, label: '' }));
+    if (!isDeclared && reads(source)) sources.push({ ...source, label: `${source.label} in the cluster` });
+  }
   const mapped: RenderSource[] = [];
   for (const source of survey.mappings.map((mapping) => describeMapping(mapping, 'release')))
     if (reads(source) && !(await isOwnMapping(survey, own, source))) mapped.push(source);
-  const ownInputs = own.map((source) => listInputs(tree, source));
   const implied = [
     ...mapped,
     ...roots.filter((root) => !ownInputs.some((inputs) => inputs.has(getDirectoryOf(root) ?? ''))),
@@ -124,22 +167,34 @@ export async function listOtherSources(
 
 /** Whether an owner that cannot be described names a path that leads to an edited file. */
 function mayRead({ tree, owners }: Survey, owner: KubeObject, edited: readonly string[]): boolean {
-  const spec = ApplicationSpec.safeParse(owner.spec).data;
-  const isElsewhere = [spec?.source ?? [], spec?.sources ?? []]
-    .flat()
-    .every(
-      ({ repoURL, targetRevision }) => !owners.isEdited(repoURL, targetRevision?.replace(/^HEAD$/, '') || undefined),
-    );
-  if (spec !== undefined && isElsewhere) return false;
-  const sourceKind = readField(owner, ['spec', 'sourceRef', 'kind']);
-  const paths = listSourcePaths({ spec: { ...(sourceKind !== undefined && { path: '' }), ...(owner.spec as object) } });
-  // The root of an artifact says nothing about the directory that it was built from.
-  return paths
-    .filter((path) => path !== '' || sourceKind === undefined || sourceKind === 'GitRepository')
-    .some((path) => {
-      const inputs = listInputs(tree, { label: '', from: { path }, namespace: '', recursive: true });
-      return edited.some((file) => inputs.has(file) || (spec !== undefined && isWithin(file, path)));
-    });
+  return listNamedPaths(owners, owner).some((named) => {
+    const path = findPath('', named.replace(/^\/+/, ''));
+    if (path === undefined) return false;
+    const inputs = listInputs(tree, { label: '', from: { path }, namespace: '', recursive: true });
+    return edited.some((file) => inputs.has(file) || (owner.kind === 'Application' && isWithin(file, path)));
+  });
+}
+
+/** Lists the directories and values files that an owner may read in the edited repository, relative to its root. */
+function listNamedPaths({ isEdited }: OwnerContext, { kind, spec }: KubeObject): string[] {
+  if (kind === 'HelmRelease') {
+    const chart = HelmReleaseSpec.safeParse(spec).data?.chart?.spec;
+    return chart?.sourceRef.kind === 'GitRepository' ? [chart.chart, ...chart.valuesFiles] : [];
+  }
+  if (kind === 'Kustomization') {
+    const { sourceRef, path = '', components = [] } = KustomizationSpec.safeParse(spec).data ?? {};
+    // The root of an artifact says nothing about the directory that it was built from.
+    if (sourceRef?.kind !== 'GitRepository' && findPath('', path) === '') return [];
+    return [path, ...components.map((component) => `${path}/${component}`)];
+  }
+  const sources = listArgoSources(ApplicationSpec.safeParse(spec).data ?? {});
+  const isHere = (source: ArgoSource) => isEdited(source.repoURL, getArgoRevision(source));
+  return sources.flatMap((source) => [
+    ...(source.path !== undefined && isHere(source) ? [source.path] : []),
+    ...listArgoValueFiles(source, sources)
+      .filter(({ origin }) => isHere(origin))
+      .map(({ file }) => (file.startsWith('/') ? file : `${source.path}/${file}`)),
+  ]);
 }
 
 /** Mappings by name can share a source. A chart may then be one release with both objects, or a release for each. */
@@ -193,6 +248,15 @@ function listEnvironmentFiles(tree: FileTree, chart: string): string[] {
     return isValuesFile(path, chart) || (!isLoaded && mayHoldValues(relative) && !isManifest(readText(tree, path)));
   });
 }
+
+/** Whether a file may hold the values of an environment, judged by its path inside a chart. */
+const mayHoldValues = (path: string): boolean =>
+  /\.ya?ml$/.test(path) &&
+  !/^(?:\.|(?:Chart|values|requirements|helmfile|kustomization|artifacthub-\w+)\.ya?ml$|(?:templates|charts|crds|ci|tests)\/)/.test(
+    path,
+  );
+
+const isManifest = (text: string): boolean => /^apiVersion:/m.test(text) && /^kind:/m.test(text);
 
 /** Renders the charts whose templates are Applications, with each of their values files. */
 async function listGenerated({ tree, renderer }: Survey, gaps: string[]): Promise<Declared[]> {
@@ -260,7 +324,7 @@ function maySharePath(tree: FileTree, set: KubeObject, edited: readonly string[]
     const [start = '', ...rest] = pattern.split(variable);
     return rest.length === 0 ? path === start : path.startsWith(start) && rest.every((part) => path.includes(part));
   };
-  return [...spec.sources, ...(spec.source ? [spec.source] : [])].some(({ path, helm }) => {
+  return listArgoSources(spec).some(({ path, helm }) => {
     const resolve = (file: string) =>
       findPath(/^[$/]/.test(file) ? '' : (path ?? ''), file.replace(/^(?:\$\w+)?\//, ''));
     const files = (helm?.valueFiles ?? []).map((file) => resolve(file) ?? file.replace(/^(?:\.\.\/)+/, '{{path}}'));

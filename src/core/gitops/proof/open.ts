@@ -3,7 +3,7 @@ import type { Repository } from '../../../contracts/gitops/repository.ts';
 import type { FileTree, GitRepository, Ports, RenderSession } from '../../ports.ts';
 import { identifyRepository, openRepository } from '../repositories.ts';
 import type { ProofContext } from './prove.ts';
-import { cannotRender } from './tree.ts';
+import { cannotRender, memoize } from './tree.ts';
 
 const maxRepositories = 8;
 
@@ -20,7 +20,7 @@ export interface Revision {
  * Downloads a commit, and prepares to render it.
  *
  * @param options.seconds - The time for all renderings and dependencies.
- * @throws MendgateError if no program is installed or the commit cannot be downloaded.
+ * @throws MendgateError if the commit cannot be downloaded.
  */
 export async function openRevision(
   ports: Pick<Ports, 'store' | 'secrets' | 'git' | 'renderer'>,
@@ -28,7 +28,6 @@ export async function openRevision(
   options: { tenant: string; repositories: readonly Repository[]; seconds: number },
 ): Promise<Omit<ProofContext, 'cluster' | 'clusterName'>> {
   const { tenant, repositories, seconds } = options;
-  if ((await ports.renderer.listPrograms()).length === 0) throw cannotRender('helm and kustomize are not installed');
   const session = ports.renderer.open({ seconds, repository: url });
   const isEdited = (other: string, revision = defaultBranch) =>
     identifyRepository(other) === identifyRepository(url) && revision.replace(/^refs\/heads\//, '') === branch;
@@ -63,18 +62,4 @@ async function fetchPublicRepository(session: RenderSession, url: string, revisi
   } catch (error) {
     throw cannotRender(`${name} is not connected and cannot be downloaded (${toMendgateError(error).message})`);
   }
-}
-
-/** Calls `load` once for each key, so that every rendering gets the same dependencies. */
-export function memoize<Args extends unknown[], T>(
-  load: (...args: Args) => Promise<T>,
-  getKey: (...args: Args) => unknown = (...args) => JSON.stringify(args),
-): (...args: Args) => Promise<T> {
-  const results = new Map<unknown, Promise<T>>();
-  return (...args) => {
-    const key = getKey(...args);
-    const result = results.get(key) ?? load(...args);
-    results.set(key, result);
-    return result;
-  };
 }

@@ -1,70 +1,31 @@
-import * as z from 'zod';
-import { Json } from '../../../contracts/common/json.ts';
+import type { Json } from '../../../contracts/common/json.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { readField } from '../../planning/source-changes.ts';
+import {
+  ApplicationSpec,
+  type ArgoSource,
+  FluxSourceSpec,
+  getArgoRevision,
+  HelmReleaseSpec,
+  isRendered,
+  KustomizationSpec,
+  listArgoSources,
+  listArgoValueFiles,
+  parseSpec,
+  type SourceRef,
+} from '../objects.ts';
 import { isExactVersion } from './helm.ts';
 import type { Overrides } from './kustomize.ts';
 import type { Place, RenderSource } from './render.ts';
 import { cannotRender, requirePath } from './tree.ts';
-
-const text = z.string().optional();
-const list = <T extends z.ZodType>(item: T) => z.array(item).default([]);
-const Ref = z.object({ kind: z.string(), name: z.string(), namespace: text });
-type Ref = z.infer<typeof Ref>;
-const Fields = z.record(z.string(), Json);
-
-/** Source: the CRDs of Argo CD (argoproj.io/v1alpha1) and Flux (toolkit.fluxcd.io). */
-const ArgoSource = z.object({
-  repoURL: z.string(),
-  targetRevision: text,
-  path: text,
-  chart: text,
-  ref: text,
-  plugin: z.unknown().optional(),
-  directory: z.object({ recurse: z.boolean().optional() }).optional(),
-  kustomize: Fields.optional(),
-  helm: z
-    .object({
-      releaseName: text,
-      valueFiles: list(z.string()),
-      ignoreMissingValueFiles: z.boolean().optional(),
-      values: text,
-      valuesObject: Json.optional(),
-      parameters: list(z.object({ name: z.string(), value: z.coerce.string(), forceString: z.boolean().optional() })),
-      fileParameters: list(z.unknown()),
-    })
-    .optional(),
-});
-/** The fields of an Application, or of the template of an ApplicationSet, that decide what is rendered. */
-export const ApplicationSpec = z.object({
-  source: ArgoSource.optional(),
-  sources: list(ArgoSource),
-  destination: z.object({ namespace: text, server: text, name: text }),
-});
-const KustomizationSpec = z.object({ sourceRef: Ref, path: text, targetNamespace: text }).catchall(Json);
-const HelmReleaseSpec = z.object({
-  releaseName: text,
-  targetNamespace: text,
-  values: Json.optional(),
-  valuesFrom: list(z.object({ kind: z.string(), name: z.string(), valuesKey: text, targetPath: text })),
-  postRenderers: list(z.object({ kustomize: Fields })),
-  chartRef: Ref.optional(),
-  chart: z
-    .object({ spec: z.object({ chart: z.string(), version: text, sourceRef: Ref, valuesFiles: list(z.string()) }) })
-    .optional(),
-});
-const FluxSourceSpec = z.object({
-  url: z.string(),
-  ref: z.object({ branch: text, name: text, tag: text, commit: text, semver: text }).default({}),
-});
 
 /** Resolves what an owner refers to. */
 export interface OwnerContext {
   /** Whether a URL and a revision name the edited branch. Undefined is the default branch. */
   isEdited(url: string, revision: string | undefined): boolean;
   /** Finds a Flux source or a ConfigMap. */
-  find(ref: Ref): Promise<KubeObject | undefined>;
+  find(ref: SourceRef): Promise<KubeObject | undefined>;
 }
 
 /**
@@ -96,15 +57,9 @@ export function describeMapping(mapping: Repository['mappings'][number], release
 const fromRoot = (path = ''): string => requirePath('', path.replace(/^\/+/, ''));
 const resolveFile = (directory: string, file: string): string =>
   file.startsWith('/') ? fromRoot(file) : requirePath(directory, file);
-const pick = (fields: Overrides, keys: readonly string[]): Overrides =>
+const pick = (fields: object, keys: readonly string[]): Overrides =>
   Object.fromEntries(Object.entries(fields).filter(([key]) => keys.includes(key)));
 const sharedOverrides = ['namePrefix', 'nameSuffix', 'patches', 'components', 'images'];
-
-function parseSpec<T>(schema: z.ZodType<T>, { kind, metadata, spec }: KubeObject): T {
-  const parsed = schema.safeParse(spec);
-  if (!parsed.success) throw cannotRender(`the spec of ${kind} ${metadata.name} is not supported`);
-  return parsed.data;
-}
 
 /** A range is replaced by the version that is deployed. */
 const pinVersion = (version: string | undefined, ...deployed: unknown[]): string =>
@@ -114,32 +69,29 @@ type Described = Omit<RenderSource, 'label'>;
 
 function describeApplication({ isEdited }: OwnerContext, owner: KubeObject): Described {
   const spec = parseSpec(ApplicationSpec, owner);
-  const sources = spec.sources.length > 0 ? spec.sources : [spec.source ?? []].flat();
-  const rendered = sources.filter(({ path, chart }) => path !== undefined || chart !== undefined);
+  const sources = listArgoSources(spec);
+  const rendered = sources.filter(isRendered);
   const source = rendered.find(({ helm, chart }) => helm ?? chart) ?? rendered[0];
   if (source === undefined || source.plugin !== undefined)
     throw cannotRender(`Application ${owner.metadata.name} uses a plugin`);
-  const toPlace = ({ repoURL: url, targetRevision }: z.infer<typeof ArgoSource>, path: string): Place => {
-    const revision = targetRevision === 'HEAD' ? undefined : targetRevision || undefined;
+  const toPlace = (origin: ArgoSource, path: string): Place => {
+    const [url, revision] = [origin.repoURL, getArgoRevision(origin)];
     return isEdited(url, revision) ? { path } : { path, remote: { url, revision } };
   };
-  const { repoURL, chart, helm, kustomize = {} } = source;
+  const { repoURL, chart, helm, kustomize } = source;
   const directory = fromRoot(source.path);
-  const valueFiles = (helm?.valueFiles ?? []).map((file) => {
-    const origin = sources.find(({ ref }) => file.startsWith(`$${ref}/`));
-    return origin
-      ? toPlace(origin, fromRoot(file.slice(file.indexOf('/'))))
-      : toPlace(source, resolveFile(directory, file));
-  });
+  const valueFiles = listArgoValueFiles(source, sources).map(({ origin, file }) =>
+    toPlace(origin, resolveFile(directory, file)),
+  );
   const synced = spec.sources.length > 0 ? ['revisions', String(sources.indexOf(source))] : ['revision'];
   const version = pinVersion(source.targetRevision, readField(owner, ['status', 'sync', ...synced]));
   const repository = repoURL.includes('://') ? repoURL : `oci://${repoURL}`;
-  const images = Array.isArray(kustomize.images) && { images: kustomize.images.map(parseImageOverride) };
+  const images = kustomize?.images && { images: kustomize.images.map(parseImageOverride) };
   return {
     from: chart === undefined ? toPlace(source, directory) : { repository, name: chart, version },
     namespace: spec.destination.namespace ?? 'default',
     recursive: source.directory?.recurse === true,
-    overrides: { ...pick(kustomize, [...sharedOverrides, 'namespace', 'replicas', 'commonLabels']), ...images },
+    overrides: { ...pick(kustomize ?? {}, [...sharedOverrides, 'namespace', 'replicas', 'commonLabels']), ...images },
     helm: {
       release: helm?.releaseName ?? owner.metadata.name,
       valueFiles,
@@ -159,8 +111,8 @@ function describeApplication({ isEdited }: OwnerContext, owner: KubeObject): Des
 }
 
 /** Reads `old=new:tag`, `name:tag` or `name@digest`. */
-function parseImageOverride(entry: Json): Json {
-  const [first = '', second] = String(entry).split('=');
+function parseImageOverride(entry: string): Json {
+  const [first = '', second] = entry.split('=');
   const [reference = '', digest] = (second ?? first).split('@');
   const [newName = '', newTag] = reference.split(/:(?=[^/]*$)/);
   return {
@@ -171,14 +123,18 @@ function parseImageOverride(entry: Json): Json {
   };
 }
 
-async function requireSource({ find }: OwnerContext, owner: KubeObject, ref: Ref) {
+async function requireSource({ find }: OwnerContext, owner: KubeObject, ref: SourceRef) {
   const found = await find({ ...ref, namespace: ref.namespace ?? owner.metadata.namespace });
   if (found === undefined) throw cannotRender(`the address of ${ref.kind} ${ref.name} is unknown`);
   return parseSpec(FluxSourceSpec, found);
 }
 
 /** Returns a function that places a path in the repository of a Flux source. */
-async function openGitSource(context: OwnerContext, owner: KubeObject, source: Ref): Promise<(path?: string) => Place> {
+async function openGitSource(
+  context: OwnerContext,
+  owner: KubeObject,
+  source: SourceRef,
+): Promise<(path?: string) => Place> {
   if (source.kind !== 'GitRepository') throw cannotRender(`the source is ${source.kind} ${source.name}`);
   const { url, ref } = await requireSource(context, owner, source);
   const revision = ref.commit ?? ref.name ?? ref.semver ?? ref.tag ?? ref.branch;
@@ -222,7 +178,7 @@ async function describeRelease(context: OwnerContext, owner: KubeObject): Promis
 async function findReleaseChart(
   context: OwnerContext,
   owner: KubeObject,
-  { chart, chartRef }: z.infer<typeof HelmReleaseSpec>,
+  { chart, chartRef }: HelmReleaseSpec,
 ): Promise<{ from: RenderSource['from']; valueFiles: Place[] }> {
   const deployed = [['history', '0', 'chartVersion'], ['lastAppliedRevision']].map((path) =>
     readField(owner, ['status', ...path]),

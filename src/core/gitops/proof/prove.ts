@@ -1,26 +1,27 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
-import type { SourceChange } from '../../../contracts/gitops/source.ts';
+import type { FieldPath, RenderedEffect, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { findResourceManager } from '../../actions/resource-manager.ts';
 import { isJsonEqual } from '../../common/json.ts';
 import { formatFieldPath, isSourceOf, readField, withField } from '../../planning/source-changes.ts';
 import type { Cluster, FileTree } from '../../ports.ts';
+import { isOwner, listReferenced } from '../objects.ts';
 import type { FileEdit } from '../sources/checkout.ts';
 import {
   type Difference,
   describeDifference,
-  isChecksum,
-  isVersionLabel,
+  isDefinition,
   listDeviations,
   listDifferences,
   parseObjects,
   type Renderings,
 } from './compare.ts';
-import { type Declared, listDeclared, listOtherSources } from './environments.ts';
+import { isChecksum, isVersionLabel, listEffects } from './effects.ts';
+import { type Declared, listDeclared, listOtherApplications, listOtherSources, type Survey } from './environments.ts';
 import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
 import { listInputs, type RenderSource, renderSource } from './render.ts';
-import { cannotRender, type RenderContext, readText, withFiles } from './tree.ts';
+import { cannotRender, memoize, type RenderContext, readText, withFiles } from './tree.ts';
 
 const maxOwners = 3;
 const maxOtherSources = 12;
@@ -28,15 +29,21 @@ const maxOtherSources = 12;
 const renderedField =
   /^spec\.(?:values|valuesFrom|postRenderers|patches|images|components|chart\.spec\.version|source\.(?:helm|kustomize))\b/;
 
-/** The result of rendering an edit. A reason completes the words "The edit is not proven, because". */
-export type Proof = { verdict: 'proven' } | { verdict: 'unproven' | 'disproved'; reason: string };
+/**
+ * The result of rendering an edit. `effects` is what the rendering shows besides the planned fields. `mayBeShared`
+ * is false only if it is known that no other environment reads the edited files.
+ */
+export type Proof =
+  | { verdict: 'proven'; effects: RenderedEffect[] }
+  | { verdict: 'disproved'; reason: string }
+  | { verdict: 'unproven'; reason: string; effects: RenderedEffect[]; mayBeShared: boolean };
 
 /** The repository and the cluster in which an edit is proven. */
 export interface ProofContext {
   renderer: RenderContext;
   tree: FileTree;
   isEdited: OwnerContext['isEdited'];
-  cluster: Pick<Cluster, 'findGitOpsObjects'>;
+  cluster: Pick<Cluster, 'findGitOpsObjects' | 'listObjects'>;
   clusterName: string;
   /** The mappings to the edited branch. */
   mappings: Repository['mappings'];
@@ -53,37 +60,46 @@ interface Level {
 
 /** Proves edits for one planned change. */
 export interface Prover {
-  /** The files that the object is rendered from, nearest first. */
-  inputs: string[];
   tree: FileTree;
+  /**
+   * Lists the files that the object is rendered from, nearest first.
+   *
+   * @throws MendgateError if its source cannot be rendered.
+   */
+  listInputs(): Promise<string[]>;
+  /** @throws MendgateError if the repository cannot be searched for other environments. */
   prove(files: readonly FileEdit[]): Promise<Proof>;
 }
 
 /**
- * Finds how a live object is rendered. An edit is proven if the rendered difference is the planned change, and nothing
- * else in the repository renders differently.
+ * Finds how a live object is rendered. An edit is proven if it makes the planned change, and no other environment
+ * renders differently.
  *
- * @throws MendgateError `Unprocessable` if the object's own source is not supported.
+ * @throws MendgateError if the object's owner is unknown, or the repository or the cluster cannot be searched.
  */
 export async function openProver(
   context: ProofContext,
   live: KubeObject,
   planned: readonly SourceChange[],
 ): Promise<Prover> {
-  const declared = listDeclared(context.tree);
+  const { tree, renderer, cluster } = context;
+  const declared = listDeclared(tree);
   const owners = createOwnerContext(context, declared);
   const levels = await listLevels(context, owners, live);
-  const setup = { ...context, declared, owners, levels, planned };
-  const sources = levels.map(({ source }) => source);
+  const applications = await listOtherApplications(
+    cluster,
+    levels.flatMap(({ owner }) => owner ?? []),
+  );
+  const renderOriginal = memoize((source: RenderSource) => renderSource(renderer, tree, source));
+  const setup = { ...context, declared, applications, owners, levels, planned, renderOriginal };
   return {
-    tree: context.tree,
-    inputs: [...new Set(sources.flatMap((source) => [...listInputs(context.tree, source)]))].filter((path) =>
-      context.tree.files.has(path),
-    ),
-    prove: (files) =>
-      proveEdit(setup, files).catch(
-        (error): Proof => ({ verdict: 'unproven', reason: toMendgateError(error).message }),
-      ),
+    tree,
+    async listInputs() {
+      for (const { source } of levels.slice(0, 1)) await renderOriginal(source);
+      const inputs = new Set(levels.flatMap(({ source }) => [...listInputs(tree, source)]));
+      return [...inputs].filter((path) => tree.files.has(path));
+    },
+    prove: (files) => proveEdit(setup, files),
   };
 }
 
@@ -116,6 +132,7 @@ async function listLevels(context: ProofContext, owners: OwnerContext, live: Kub
     });
     // A root Application or Kustomization manages itself.
     if (level === undefined || levels.some(({ source }) => isJsonEqual(source, level.source))) break;
+    if (levels.length > 0 && 'problem' in level.source.from) break;
     levels.push(level);
     deploys = level.owner;
   }
@@ -131,28 +148,38 @@ async function findLevel(context: ProofContext, owners: OwnerContext, deploys: K
   const release = annotations?.['meta.helm.sh/release-name'] ?? labels?.['app.kubernetes.io/instance'] ?? name;
   if (mapping !== undefined) return { deploys, source: describeMapping(mapping, release) };
   const ref = findResourceManager(deploys)?.definedBy;
-  const named = (ref && (await context.cluster.findGitOpsObjects?.(ref.kind, ref.name))) ?? [];
-  const [owner, other] = named.filter(({ metadata }) => (ref?.namespace ?? metadata.namespace) === metadata.namespace);
+  const [owner, other] = ref ? await listReferenced(context.cluster, ref) : [];
   if (owner === undefined || other !== undefined)
     throw cannotRender(`the source of ${deploys.kind} ${name} is unknown`);
-  return { deploys, owner, source: await describeOwner(owners, owner) };
+  const source = await describeOwner(owners, owner).catch((error) => ({
+    label: `${owner.kind} ${owner.metadata.name}`,
+    from: { problem: toMendgateError(error).message },
+    namespace: 'default',
+  }));
+  return { deploys, owner, source };
 }
 
-interface Setup extends ProofContext {
-  declared: readonly Declared[];
-  owners: OwnerContext;
+interface Setup extends ProofContext, Survey {
   levels: readonly Level[];
   planned: readonly SourceChange[];
+  /** Renders a source without the edit, once for all candidates. */
+  renderOriginal(source: RenderSource): Promise<string[]>;
+}
+
+/** What an edit does to the sources that deploy the object. */
+interface OwnResult {
+  differences: Difference[];
+  effects: RenderedEffect[];
 }
 
 /** Renders without and with the edit. The order lets the third rendering show any change of the time. */
 async function renderBoth(
-  { renderer, tree }: Setup,
+  { renderer, tree, renderOriginal }: Setup,
   edited: FileTree,
   from: RenderSource,
   to = from,
 ): Promise<Renderings | string> {
-  const before = await renderSource(renderer, tree, from);
+  const before = await renderOriginal(from);
   const after = await renderSource(renderer, edited, to).catch((error) => toMendgateError(error).message);
   if (typeof after !== 'string' && isJsonEqual(before, after)) return { before, after, again: before };
   // This also fails if the rendering with the edit failed only because the time is up.
@@ -170,9 +197,9 @@ async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proo
   const edited = withFiles(tree, files);
   const gaps: string[] = [];
   // Another environment can disprove an edit even if the object's own source cannot be rendered.
-  const own = await checkOwnSources(setup, edited, paths, gaps).catch((error) => {
+  const own = await checkOwnSources(setup, edited, paths, gaps).catch((error): OwnResult => {
     gaps.unshift(toMendgateError(error).message);
-    return [];
+    return { differences: [], effects: [] };
   });
   if (typeof own === 'string') return disprove(own);
 
@@ -185,12 +212,12 @@ async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proo
     try {
       const renderings = await renderBoth(setup, edited, source);
       if (typeof renderings === 'string') return disprove(renderings);
-      const differences = listDifferences(renderings);
+      const differences = listDifferences(renderings).filter((item) => !isOutsideMapping(setup, source, item));
       // A kustomization that only collects the object's own directory may or may not be deployed.
       const inputs = listInputs(tree, source);
       const isCollection = sources.some(({ from }) => 'path' in from && source.isAssumed && inputs.has(from.path));
       const foreign = differences.find(
-        ({ after }) => !isCollection || !own.some((item) => isJsonEqual(item.after, after)),
+        ({ after }) => !isCollection || !own.differences.some((item) => isJsonEqual(item.after, after)),
       );
       if (foreign) return disprove(`also ${describeDifference(foreign)} for ${source.label}`);
       if (differences.length > 0)
@@ -200,22 +227,35 @@ async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proo
       gaps.push(`${source.label} reads an edited file and cannot be rendered (${toMendgateError(error).message})`);
     }
   }
-  return gaps[0] === undefined ? { verdict: 'proven' } : { verdict: 'unproven', reason: gaps[0] };
+  const [reason] = gaps;
+  if (reason === undefined) return { verdict: 'proven', effects: own.effects };
+  return {
+    verdict: 'unproven',
+    reason,
+    effects: own.effects,
+    mayBeShared: others.sources.length + others.gaps.length > 0,
+  };
 }
+
+/** One directory can hold the manifests of several namespaces of a cluster, each with its own mapping. */
+const isOutsideMapping = ({ clusterName }: Setup, { mapping }: RenderSource, { before, after }: Difference): boolean =>
+  mapping?.cluster === clusterName &&
+  ((after ?? before)?.metadata.namespace ?? mapping.namespace) !== mapping.namespace;
 
 /**
  * Renders from the outermost source that reads an edited file down to the object. Each level may only change the owner
  * of the next, and that change is applied to the live owner, which has its variables substituted.
  *
- * @returns The differences at all levels, or the effect that disproves the edit.
+ * @returns What differs at all levels, or the effect that disproves the edit.
  */
 async function checkOwnSources(
   setup: Setup,
   edited: FileTree,
   paths: readonly string[],
   gaps: string[],
-): Promise<Difference[] | string> {
+): Promise<OwnResult | string> {
   const { levels, tree, owners } = setup;
+  for (const { source } of levels) if ('problem' in source.from) throw cannotRender(source.from.problem);
   const inputs = levels.map(({ source }) => listInputs(tree, source));
   const unread = paths.find((path) => !inputs.some((set) => set.has(path)));
   if (unread) throw cannotRender(`Mendgate cannot follow how ${unread} reaches ${levels[0]?.source.label}`);
@@ -224,7 +264,7 @@ async function checkOwnSources(
     ({ deploys }, index) =>
       paths.some((path) => inputs[index]?.has(path)) || readField(deploys, ['spec', 'valuesFrom', '0']) !== undefined,
   );
-  const all: Difference[] = [];
+  const result: OwnResult = { differences: [], effects: [] };
   let outer: Renderings = { before: [], after: [], again: [] };
   let ownerChanges: readonly SourceChange[] = [];
   for (const level of levels.slice(0, top + 1).reverse()) {
@@ -248,16 +288,17 @@ async function checkOwnSources(
       ({ before }) => before?.kind === kind && isJsonEqual(before.metadata, rendered.metadata),
     );
     const others = differences.filter((item) => item !== target);
-    const effect =
+    const effects =
       level === levels[0]
-        ? checkObject(setup, renderings, rendered, target, others)
-        : checkOwner(level.deploys, target, others);
-    if (effect !== undefined) return effect;
-    all.push(...differences);
+        ? checkObject(setup, source, renderings, rendered, target, others)
+        : (checkOwner(level.deploys, renderings, target, others) ?? []);
+    if (typeof effects === 'string') return effects;
+    result.differences.push(...differences);
+    result.effects.push(...effects);
     outer = renderings;
     ownerChanges = target?.changes ?? [];
   }
-  return all;
+  return result;
 }
 
 function findObjects(
@@ -266,9 +307,7 @@ function findObjects(
   namespace: string | undefined,
 ): KubeObject[] {
   return parseObjects(
-    documents.filter(
-      (text) => text.includes(ref.kind) && text.includes(ref.name) && !/^kind: CustomResourceDefinition/m.test(text),
-    ),
+    documents.filter((text) => text.includes(ref.kind) && text.includes(ref.name) && !isDefinition(text)),
   ).filter(
     ({ kind, metadata }) =>
       kind === ref.kind &&
@@ -277,16 +316,27 @@ function findObjects(
   );
 }
 
+/** Any other change at the level of an owner is refused, because what follows from it is not rendered. */
 function checkOwner(
   live: KubeObject,
+  { after }: Renderings,
   target: Difference | undefined,
   others: readonly Difference[],
 ): string | undefined {
-  const references = [live, target?.after].flatMap((owner) => readField(owner, ['spec', 'valuesFrom']) ?? []);
-  const isValues = ({ label }: Difference) =>
-    references.some((ref) => label === `ConfigMap ${readField(ref, ['name'])}`);
-  const other = others.find((item) => !isValues(item));
+  const isValuesOf = (owner: unknown, { label }: Difference) =>
+    [readField(owner, ['spec', 'valuesFrom']) ?? []]
+      .flat()
+      .some((ref) => label === `ConfigMap ${readField(ref, ['name'])}`);
+  const other = others.find((item) => !isValuesOf(live, item) && !isValuesOf(target?.after, item));
   if (other) return `also ${describeDifference(other)}`;
+  const releases = parseObjects(after.filter((text) => text.includes('valuesFrom') && !isDefinition(text)));
+  const sharing = releases.find(
+    ({ metadata, spec }) =>
+      metadata.name !== live.metadata.name &&
+      (metadata.namespace ?? live.metadata.namespace) === live.metadata.namespace &&
+      others.some((item) => isValuesOf({ spec }, item)),
+  );
+  if (sharing) return `also changes the values of ${sharing.kind} ${sharing.metadata.name}`;
   if (target === undefined) return undefined;
   // The list of sources is compared as a whole.
   const omitRendered = (sources: unknown) =>
@@ -299,13 +349,15 @@ function checkOwner(
   return changes.length > 0 ? `also ${describeDifference({ ...target, changes })}` : undefined;
 }
 
+/** Returns the other effects of an edit that makes the planned change, or else the effect that disproves it. */
 function checkObject(
   { planned }: Setup,
+  { namespace }: RenderSource,
   { again }: Renderings,
   rendered: KubeObject,
   target: Difference | undefined,
   others: readonly Difference[],
-): string | undefined {
+): RenderedEffect[] | string {
   const label = `${rendered.kind} ${rendered.metadata.name}`;
   const [repeated] = findObjects(
     again,
@@ -322,16 +374,33 @@ function checkObject(
   }
   if (target === undefined) return `does not change ${label}`;
   if (target.after === undefined) return describeDifference(target);
-  const [deviation] = listDeviations(target, planned).filter(
-    (change) => !isChecksum(change) && !isVersionLabel(change, planned),
+  const deviations = listDeviations(target, planned);
+  const missed = deviations.find(({ path }) => planned.some((change) => overlaps(change.path, path)));
+  if (missed) return `gives ${formatFieldPath(missed.path)} of ${label} a value that is not planned`;
+  const effects = listEffects(
+    { ...target, changes: deviations },
+    (change) => isChecksum(change) || isVersionLabel(change, planned),
   );
-  if (deviation) return `gives ${formatFieldPath(deviation.path)} of ${label} a value that is not planned`;
-  // A new checksum restarts the pods of another workload, which is intended only if their configuration is the change.
-  const isExpected = (change: SourceChange) =>
+  // A new checksum restarts the pods of another workload, which is expected only if their configuration is the change.
+  const follows = (change: SourceChange) =>
     (rendered.kind === 'ConfigMap' && isChecksum(change)) ||
     (change.path.length === 3 && isVersionLabel(change, planned));
-  const other = others
-    .map((item) => ({ ...item, changes: item.changes.filter((change) => !isExpected(change)) }))
-    .find(({ changes }) => changes.length > 0);
-  return other && `also ${describeDifference(other)}`;
+  const own = rendered.metadata.namespace ?? namespace;
+  for (const other of others) {
+    const object = other.after ?? other.before;
+    if (object !== undefined && !other.changes.every(follows)) {
+      // One source can hold several environments, each in its namespace.
+      const place = object.metadata.namespace ?? namespace;
+      if (place !== own) return `also ${describeDifference(other)} in namespace ${place}`;
+      if (isOwner(object)) return `also ${describeDifference(other)}, which deploys other objects`;
+    }
+    effects.push(...listEffects(other, follows));
+  }
+  return effects;
+}
+
+/** Whether one field contains the other. */
+function overlaps(a: FieldPath, b: FieldPath): boolean {
+  const depth = Math.min(a.length, b.length);
+  return formatFieldPath(a.slice(0, depth)) === formatFieldPath(b.slice(0, depth));
 }

@@ -4,6 +4,7 @@ import type { SourceMapping } from '../../../contracts/gitops/repository.ts';
 import { isRecord } from '../../planning/source-changes.ts';
 import type { ChartRef, FileTree } from '../../ports.ts';
 import { parseYaml } from '../sources/yaml.ts';
+import { isDefinition, parseObjects } from './compare.ts';
 import { collectChart, fetchChart, listDependencies } from './helm.ts';
 import { buildKustomizeJob, findKustomization, type Overrides } from './kustomize.ts';
 import {
@@ -35,8 +36,8 @@ export interface RenderSource {
   mapping?: SourceMapping;
   /** Set for a kustomization that is taken to be deployed only because nothing includes it. */
   isAssumed?: boolean;
-  /** A directory with manifests, a kustomization or a chart, or a published chart. */
-  from: Place | ChartRef;
+  /** A directory with manifests, a kustomization or a chart, or a published chart. `problem` says why it is unknown. */
+  from: Place | ChartRef | { problem: string };
   /** The namespace of objects that have none. */
   namespace: string;
   recursive?: boolean;
@@ -56,6 +57,7 @@ export interface RenderSource {
 /** Renders a source, and returns the text of each YAML document. */
 export async function renderSource(context: RenderContext, edited: FileTree, source: RenderSource): Promise<string[]> {
   const { from, overrides = {} } = source;
+  if ('problem' in from) throw cannotRender(from.problem);
   const open = async ({ remote }: Place) => (remote ? context.fetchRepository(remote.url, remote.revision) : edited);
   const [tree, directory] = 'path' in from ? [await open(from), from.path] : [await fetchChart(context, from), ''];
   const kustomize = async (files: FileTree, path: string, added: Overrides) =>
@@ -73,6 +75,11 @@ export async function renderSource(context: RenderContext, edited: FileTree, sou
       );
   }
   if (Object.keys(overrides).length === 0) return documents;
+  // Flux often sets only the namespace, and plain manifests must not need a program for that.
+  if (Object.keys(overrides).join() === 'namespace' && !isChart(tree, directory))
+    return parseObjects(documents.filter((text) => !isDefinition(text))).map((object) =>
+      JSON.stringify({ ...object, metadata: { ...object.metadata, namespace: overrides.namespace } }),
+    );
   const wrapper = [
     { path: requirePath(directory, 'kustomization.yaml'), after: 'resources: [.rendered]' },
     {

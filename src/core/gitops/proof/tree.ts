@@ -66,3 +66,17 @@ export const withFiles = (tree: FileTree, edits: readonly Pick<FileEdit, 'path' 
   links: tree.links,
   files: new Map([...tree.files, ...edits.map(({ path, after }) => [path, toBytes(after)] as const)]),
 });
+
+/** Calls `load` once for each key, so that every rendering gets the same dependencies. */
+export function memoize<Args extends unknown[], T>(
+  load: (...args: Args) => Promise<T>,
+  getKey: (...args: Args) => unknown = (...args) => JSON.stringify(args),
+): (...args: Args) => Promise<T> {
+  const results = new Map<unknown, Promise<T>>();
+  return (...args) => {
+    const key = getKey(...args);
+    const result = results.get(key) ?? load(...args);
+    results.set(key, result);
+    return result;
+  };
+}

@@ -25,14 +25,10 @@ export interface Checkout {
   listEdits(): FileEdit[];
 }
 
-/** One way to make changes in a checkout. `apply` may throw `Unprocessable`. */
-export interface Attempt {
-  apply(checkout: Checkout): Promise<void>;
-  /** Why it may not have the planned effect. */
-  doubt?: string | undefined;
-}
+/** One way to make changes in a checkout. It may throw `Unprocessable`. */
+export type Attempt = (checkout: Checkout) => Promise<void>;
 
-/** Creates the error for a source that cannot be edited with certainty. */
+/** Creates the error for a source that cannot be edited. */
 export const cannotEdit = (reason: string): MendgateError =>
   new MendgateError('Unprocessable', reason, 'Commit the patch manually.');
 

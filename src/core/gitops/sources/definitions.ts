@@ -29,8 +29,6 @@ const Kustomization = z.object({
   patchesJson6902: list(Patch),
   images: list(z.object({ name: z.string(), newName: text, newTag: text, digest: text })),
   replicas: list(z.object({ name: z.string(), count: z.number() })),
-  replacements: list(z.unknown()),
-  transformers: list(z.unknown()),
   configMapGenerator: list(z.object({ name: z.string(), namespace: text, files: list(z.string()) })),
   helmCharts: list(
     z.object({

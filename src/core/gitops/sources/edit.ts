@@ -1,17 +1,15 @@
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { SourceEdit } from '../../../contracts/gitops/source.ts';
-import { isJsonEqual } from '../../common/json.ts';
 import { createMasker } from '../../common/masking.ts';
 import { parseYamlDocuments } from '../../common/parse-yaml.ts';
 import { redactText } from '../../common/redaction.ts';
-import { formatFieldPath, readField } from '../../planning/source-changes.ts';
+import { diffSource, formatFieldPath, readField } from '../../planning/source-changes.ts';
 import { hashJson } from '../../store/hash.ts';
 import { type Attempt, type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
 import { findDefinition } from './definitions.ts';
 import { editManifests } from './manifests.ts';
 import { planRevert } from './revert.ts';
-import { rejectShared } from './sharing.ts';
 import { listChartAttempts, listInflatedAttempts, listInlineAttempts } from './values/edit-values.ts';
 import { parseYaml } from './yaml.ts';
 
@@ -22,26 +20,18 @@ const minSecretLength = 4;
 /** One way to make the changes in the source. */
 export interface CandidateEdit {
   files: FileEdit[];
-  /** If set, tracing is not certain of the place, and the edit is used only if rendering proves it. */
-  needsProof: boolean;
-  /** Why it needs proof. */
-  doubt?: string | undefined;
-  /** The commit whose lines it reverts. */
-  reverts?: string | undefined;
+  /** The commit whose lines it reverts, and whether those can only be about the planned fields. */
+  reverts?: { commit: string; isExact: boolean };
 }
 
 /**
- * Lists the edits that may make the changes, best first. The same files always give the same list.
+ * Lists the edits that may make the changes, most likely first. Only rendering shows which of them does. The same files
+ * always give the same list.
  *
  * @param open - Opens a checkout without edits.
- * @param tree - The text of all files. With it, edits of files that other environments include are left out.
  * @throws MendgateError `Unprocessable` with the reason if there is none.
  */
-export async function listCandidates(
-  open: () => Checkout,
-  edit: SourceEdit,
-  tree?: ReadonlyMap<string, string>,
-): Promise<CandidateEdit[]> {
+export async function listCandidates(open: () => Checkout, edit: SourceEdit): Promise<CandidateEdit[]> {
   const checkout = open();
   const refusals: MendgateError[] = [];
   const refuse = (error: unknown): [] => {
@@ -49,25 +39,18 @@ export async function listCandidates(
     refusals.push(error);
     return [];
   };
-  const run = async ({ apply, doubt }: Attempt): Promise<CandidateEdit[]> => {
+  const run = async (apply: Attempt): Promise<CandidateEdit[]> => {
     const fork = checkout.fork();
     await apply(fork);
     const files = fork.listEdits();
     if (files.length === 0) throw cannotEdit('the source already has these values');
-    for (const { path } of files) rejectShared(path, edit, tree);
-    return [{ files, needsProof: doubt !== undefined, doubt }];
+    return [{ files }];
   };
-  const traced: CandidateEdit[] = [];
+  const all: CandidateEdit[] = [];
   for (const attempt of await listAttempts(checkout, edit).catch(refuse))
-    traced.push(...(await run(attempt).catch(refuse)));
-  const certain = traced.find(({ needsProof }) => !needsProof);
-  const revert = await planRevert(checkout, edit).catch(refuse);
-  const reverted = (await Promise.all(revert.map((attempt) => run(attempt).catch(refuse)))).flat().map((candidate) => {
-    const isTraced = certain && hasSameContent(candidate.files, certain.files);
-    const doubt = certain ? (isTraced ? undefined : 'the value was traced to another line') : candidate.doubt;
-    return { ...candidate, doubt, needsProof: doubt !== undefined, reverts: edit.revert?.commit };
-  });
-  const all = [...reverted, ...traced];
+    all.push(...(await run(attempt).catch(refuse)));
+  for (const { apply, ...reverts } of await planRevert(checkout, edit).catch(refuse))
+    all.unshift(...(await run(apply).catch(refuse)).map(({ files }) => ({ files, reverts })));
   if (all.length === 0)
     throw (
       refusals[0] ??
@@ -75,9 +58,8 @@ export async function listCandidates(
         `no Helm value was found that sets ${edit.changes.map(({ path }) => formatFieldPath(path)).join(' and ')}`,
       )
     );
-  // Execution finds the approved edit by its digest, which is the same for equal lines in different places.
-  const alike = Map.groupBy(all, ({ files }) => digestEdits(files)).values();
-  return [...alike].flatMap((group) => group.find(({ needsProof }) => !needsProof) ?? group.slice(0, 1));
+  // Execution finds the approved edit by its digest, so no two candidates may have the same one.
+  return [...Map.groupBy(all, ({ files }) => digestEdits(files)).values()].flatMap((group) => group.slice(0, 1));
 }
 
 async function listAttempts(checkout: Checkout, edit: SourceEdit): Promise<Attempt[]> {
@@ -99,21 +81,28 @@ async function listAttempts(checkout: Checkout, edit: SourceEdit): Promise<Attem
     for (const change of edit.changes) await editManifests(target, edit, change);
   };
   // A patch has the planned effect on any chart, but a value is easier to maintain.
-  return [...inValues.slice(0, 2), { apply }];
+  return [...inValues.slice(0, 2), apply];
 }
 
-function hasSameContent(a: readonly FileEdit[], b: readonly FileEdit[]): boolean {
-  const parse = (files: readonly FileEdit[]) =>
-    Object.fromEntries(files.map(({ path, after }) => [path, parseYaml(after, path)]));
-  return a.every(({ path }) => b.some((other) => other.path === path)) && isJsonEqual(parse(a), parse(b));
+/** Lists the fields that an edit changes, each with its file and object. A file that is not YAML counts as one field. */
+export function listEditedFields({ path: file, before, after }: FileEdit): string[] {
+  try {
+    const edited = parseYaml(after, file);
+    return parseYaml(before, file).flatMap((document, index) => {
+      const object = [['kind'], ['metadata', 'namespace'], ['metadata', 'name']].map((key) => readField(document, key));
+      return diffSource(document, edited[index]).map(({ path }) => `${[file, ...object]}.${formatFieldPath(path)}`);
+    });
+  } catch {
+    return [file];
+  }
 }
 
-/** Hashes the added and removed lines of each file. Their positions and surroundings do not count. */
+/** Hashes the added and removed lines of each file, and the fields that they set. Line numbers do not count. */
 export function digestEdits(files: readonly FileEdit[]): string {
   return hashJson(
-    files.map(({ path, before, after }) => {
-      const changed = diffLines(before, after).filter(({ added, removed }) => added || removed);
-      return [path, changed.map(({ added, value }) => [added, value])];
+    files.map((file) => {
+      const changed = diffLines(file.before, file.after).filter(({ added, removed }) => added || removed);
+      return [file.path, listEditedFields(file), changed.map(({ added, value }) => [added, value])];
     }),
   );
 }

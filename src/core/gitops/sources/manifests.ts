@@ -1,5 +1,5 @@
 import type { Json } from '../../../contracts/common/json.ts';
-import type { FieldPath, ReleaseContainer, SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
+import type { FieldPath, SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
 import { parsePointer } from '../../common/json.ts';
 import {
   buildMergePatch,
@@ -10,7 +10,7 @@ import {
   toPatchValue,
   withField,
 } from '../../planning/source-changes.ts';
-import { type Checkout, cannotEdit, resolvePath } from './checkout.ts';
+import { type Checkout, cannotEdit } from './checkout.ts';
 import { type Definition, findDefinition, type Layer, type Overlay } from './definitions.ts';
 import { isImage, parseImage } from './images.ts';
 import { listPeers } from './release.ts';
@@ -33,20 +33,14 @@ const unpatchableLists: readonly unknown[] = ['ports', 'topologySpreadConstraint
 export async function editManifests(checkout: Checkout, edit: SourceEdit, change: SourceChange): Promise<void> {
   const definition = await findDefinition(checkout, edit);
   const { manifest, patches, overlays } = definition;
-  await rejectReplacements(checkout, overlays, change);
   const setters = [manifest, ...patches].flatMap((layer) => listSetters(layer, change.path));
   const last = setters.at(-1);
   const value = overlays.reduce((current, overlay) => transform(overlay, definition, change, current), last?.value);
   checkCurrentValue(definition, change, value);
-  const peer = listPeers(edit.release, change).find(
+  const hasPeer = listPeers(edit.release, change).some(
     ({ image }) => parseImage(image).name === parseImage(change.before).name,
   );
-  // A `replicas` entry selects by name, whatever the kind.
-  const hasNamesake = listPeers(edit.release, change).some(({ workload }) => workload === edit.object.name);
-  const scaling = overlays.find(({ replicas }) => replicas.some(({ name }) => definition.names.includes(name)));
-  if (isReplicas(change) && hasNamesake && scaling)
-    throw cannotEdit(`the replicas entry in ${scaling.file} also scales another workload named ${edit.object.name}`);
-  if (await editTransformer(checkout, definition, change, last?.value, peer)) return;
+  if (await editTransformer(checkout, definition, change, last?.value, hasPeer)) return;
 
   const place = last ?? { layer: manifest, path: change.path };
   const isRemovalFromPatch = change.after === undefined && place.layer !== manifest;
@@ -124,23 +118,6 @@ function checkCurrentValue(
     throw cannotEdit(`${field} does not come from ${manifest.file}`);
 }
 
-/** Replacements and custom transformers run last and are not evaluated, so none may mention the field. */
-async function rejectReplacements(
-  checkout: Checkout,
-  overlays: readonly Overlay[],
-  { path }: SourceChange,
-): Promise<void> {
-  const field = path.findLast((segment) => typeof segment === 'string') ?? '';
-  for (const { file, directory, replacements, transformers } of overlays)
-    for (const entry of [...replacements, ...transformers]) {
-      const reference = readField(entry, ['path']) ?? entry;
-      const isFile = typeof reference === 'string' && !reference.includes('\n');
-      const text = isFile ? await checkout.read(resolvePath(directory, reference)) : JSON.stringify(entry);
-      if (text === undefined || text.toLowerCase().includes(field.toLowerCase()))
-        throw cannotEdit(`a replacement or transformer in ${file} may use ${formatFieldPath(path)}`);
-    }
-}
-
 const isReplicas = ({ path }: SourceChange): boolean => formatFieldPath(path) === 'spec.replicas';
 
 /** Applies an overlay's `replicas` and `images` to the value of a field. */
@@ -165,7 +142,7 @@ async function editTransformer(
   definition: Definition,
   change: SourceChange,
   original: Json | undefined,
-  peer: ReleaseContainer | undefined,
+  hasPeer: boolean,
 ): Promise<boolean> {
   const { overlays, names } = definition;
   const top = overlays.at(-1);
@@ -178,14 +155,11 @@ async function editTransformer(
   if (name === undefined && transform(top, definition, change, change.after) !== change.after)
     throw cannotEdit(`the images in ${top.file} would replace the new image`);
   if (name === undefined && render(change.after) === change.after && render(original) === original) return false;
-  if (name === undefined && peer !== undefined) {
+  // A new entry would also set the image of the other containers that have it.
+  if (name === undefined && hasPeer) {
     await overrideInOverlay(checkout, definition, change, undefined);
     return true;
   }
-  if (peer !== undefined)
-    throw cannotEdit(
-      `the images entry in ${top.file} also sets the image of container ${peer.name} in ${peer.workload}`,
-    );
 
   const image = parseImage(change.after);
   const values = isImage(change)

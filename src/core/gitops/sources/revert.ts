@@ -51,7 +51,10 @@ const isInSource = (file: string, { directory, valueFiles = [] }: SourceEdit): b
   valueFiles.includes(file) || directory === '' || file.startsWith(`${directory}/`);
 
 /** Returns the attempt that restores the relevant lines of the edit's commit, if it has one. */
-export async function planRevert(checkout: Checkout, edit: SourceEdit): Promise<Attempt[]> {
+export async function planRevert(
+  checkout: Checkout,
+  edit: SourceEdit,
+): Promise<{ apply: Attempt; commit: string; isExact: boolean }[]> {
   const { revert } = edit;
   const hunks = revert && (await findHunks(checkout, revert, edit.changes));
   if (revert === undefined || hunks === undefined) return [];
@@ -61,15 +64,16 @@ export async function planRevert(checkout: Checkout, edit: SourceEdit): Promise<
       await target.update(file, (text) => restoreLines(committed, toLines(text), own).join('\n'));
     }
   };
-  return [{ apply, doubt: await findDoubt(checkout, edit, revert, hunks) }];
+  return [{ apply, commit: revert.commit, isExact: await isExactRevert(checkout, edit, revert, hunks) }];
 }
 
-async function findDoubt(
+/** Whether the lines can only be about the planned fields. Such a revert is used even if it cannot be rendered. */
+async function isExactRevert(
   checkout: Checkout,
   edit: SourceEdit,
   { commit }: Revert,
   hunks: readonly Hunk[],
-): Promise<string | undefined> {
+): Promise<boolean> {
   const { valueFiles = [], inline, changes, release } = edit;
   const definition = await findDefinition(checkout, { ...edit, ...(inline && { object: inline.object }) }).catch(
     () => undefined,
@@ -80,17 +84,16 @@ async function findDoubt(
       ? file === valueFiles.at(-1)
       : isInSource(file, edit) &&
         (layers?.some((layer) => layer.file === file) ?? edit.targetNamespace ?? edit.defaultNamespace);
-  const foreign = hunks.find(({ file }) => !isOwn(file));
-  if (foreign) return `${foreign.file} may belong to another environment`;
-  if (hunks.some(({ added, removed }) => added.length !== 1 || removed.length !== 1))
-    return 'the effect of added or removed lines is not known';
-  if (release === undefined || changes.some((change) => listPeers(release, change).length > 0))
-    return 'another container has the same value, so the commit may be about that one';
+  // The effect of added or removed lines is not known.
+  if (hunks.some(({ file, added, removed }) => !isOwn(file) || added.length !== 1 || removed.length !== 1))
+    return false;
+  // If another container has the same value, the commit may be about that one.
+  if (release === undefined || changes.some((change) => listPeers(release, change).length > 0)) return false;
   // The same two numbers could be those of any setting.
   const words = toWords(hunks.flatMap(({ added }) => added));
   const isNamed = (change: SourceChange) =>
     isImage(change) || toWords(getInnerPath(change.path).slice(-1)).some((word) => words.includes(word));
-  if (!changes.every(isNamed)) return 'the lines of the commit do not name the field';
+  if (!changes.every(isNamed)) return false;
   const planned = toWords(changes.flatMap(({ path }) => getInnerPath(path)));
   for (const { file, start } of hunks) {
     const around = listEnclosingLines(toLines(await checkout.readAt(commit, file)), start).map((line) =>
@@ -101,9 +104,9 @@ async function findDoubt(
       const isRelevant = names.some((name) => planned.includes(name));
       return isRelevant && (named ? named.some((name) => !planned.includes(name)) : isRequired);
     });
-    if (isOtherBlock) return `the line in ${file} may set the same key of another block`;
+    if (isOtherBlock) return false;
   }
-  return undefined;
+  return true;
 }
 
 /** Blocks of a container that have the same keys, as `toWords` spells them. A bare `memory` often means the limit. */

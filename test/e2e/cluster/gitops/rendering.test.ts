@@ -1,4 +1,4 @@
-// Mendgate edits sources without rendering them. Here the real tools confirm that each edit changes exactly what was planned.
+// The real tools confirm that the first candidate that tracing finds changes exactly what was planned.
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -101,7 +101,7 @@ const releases: Record<string, () => Release> = {
       lastAttemptedRevision: `main@sha1:${bad}`,
     }),
   'a HelmRelease': () =>
-    flux('HelmRelease', 'helm', (sourceRef) => ({ chart: { spec: { sourceRef } } }), {
+    flux('HelmRelease', 'helm', (sourceRef) => ({ chart: { spec: { chart: 'cart', sourceRef } } }), {
       history: [
         { chartVersion: `0.1.0+${bad}`, lastDeployed: ago(890) },
         { chartVersion: `0.1.0+${good}`, lastDeployed: ago(8000) },

@@ -71,7 +71,6 @@ const chart = (values: object, ...limits: string[]) => ({
   'values.yaml': stringify(values, { aliasDuplicateObjects: false }),
   'templates/all.yaml': limits.map((limit) => manifest.replace('64Mi', limit)).join('---\n'),
 });
-const limit = '{{ .Values.resources.limits.memory }}';
 
 test.each<[Record<string, string>, RegExp]>([
   [{ 'a.yaml': manifest, 'b.yaml': manifest }, /both a.yaml and b.yaml/],
@@ -81,11 +80,6 @@ test.each<[Record<string, string>, RegExp]>([
   [{ 'a.yaml': `${manifest}sops: {}` }, /SOPS/],
   [{ 'kustomization.yaml': 'resources: [.]' }, /include each other/],
   [{ 'kustomization.yaml': 'resources: [../other]' }, /outside the repository/],
-  [chart({ worker: resources }), /another component/],
-  [chart(resources, '64Mi'), /templates\/all.yaml may render another object/],
-  [chart(resources, '{{ .Values.other }}'), /no template of a Deployment uses/],
-  [chart({ cart: resources, app: resources }), /either cart/],
-  [chart(resources, limit, limit), /several workloads/],
 ])('does not guess in case %#', async (files, reason) => {
   await expect(editFiles(files, edit)).rejects.toThrow(reason);
 });
@@ -96,7 +90,10 @@ test.each([
 ])('finds the Helm value in case %#', async (files, name) => {
   const edited = await editFiles(files, edit);
   expect(parse(edited['values.yaml'] ?? '')).toEqual(withField(parse(files['values.yaml']), name.split('.'), '1Gi'));
-  await expect(editFiles(files, { ...edit, overriddenValues: [name] })).rejects.toThrow(/overridden/);
+});
+
+test('does not edit a Helm value that is overridden outside the files', async () => {
+  await expect(editFiles(chart(resources), { ...edit, overriddenValues: ['resources'] })).rejects.toThrow(/overridden/);
 });
 
 test('the diff hides secrets in the surrounding lines', () => {

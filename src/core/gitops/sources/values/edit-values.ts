@@ -6,7 +6,6 @@ import { type Attempt, type Checkout, cannotEdit, resolvePath } from '../checkou
 import { type Definition, findDefinition } from '../definitions.ts';
 import { editManifests, mergeValues, readDefinedValue } from '../manifests.ts';
 import { addNames } from '../release.ts';
-import { isManifest, mayHoldValues } from '../sharing.ts';
 import { parseYaml, setYamlValue } from '../yaml.ts';
 import { getMergedPath, readTemplates, replaceLiteral } from './templates.ts';
 import { type Chart, traceValues } from './trace.ts';
@@ -43,20 +42,15 @@ export async function listChartAttempts(checkout: Checkout, edit: SourceEdit): P
   };
   const layers = [resolvePath(directory, 'values.yaml'), ...valueFiles].map((path) => ({ file: path }));
   const inValues = await listFileAttempts(checkout, addNames(edit, [name]), layers, chart);
-  if (inValues.some(({ doubt }) => doubt === undefined)) return inValues;
   const inTemplates = templates.flatMap(({ file: path, text }): Attempt[] => {
     const edited = edit.changes.reduce<string | undefined>(
       (current, change) => current && replaceLiteral(current, change),
       text,
     );
     if (edited === undefined || !text.includes(edit.object.kind)) return [];
-    const apply = async (target: Checkout) => {
-      await rejectInherited(target, directory, valueFiles);
-      await target.update(path, () => edited);
-    };
-    return [{ apply, doubt: `${path} may render another object` }];
+    return [(target) => target.update(path, () => edited)];
   });
-  return [...inTemplates.slice(0, 2), ...inValues];
+  return [...inValues.slice(0, 1), ...inTemplates.slice(0, 2), ...inValues.slice(1)];
 }
 
 /** Lists the ways to make changes in the values of the only chart that a kustomization renders. */
@@ -94,52 +88,34 @@ async function listFileAttempts(
       layers.push({ ...layer, content: readField(parseYaml(text, layer.file)[0], layer.path ?? []) ?? {} });
   }
   const values = layers.reduce<Json | undefined>((merged, { content }) => mergeValues(merged, content), {}) ?? {};
-  return traceValues(values, edit, chart).flatMap(({ changes, doubt }) => {
+  return traceValues(values, edit, chart).flatMap(({ changes }, rank) => {
     const deciding = layers.findLastIndex(({ content }) =>
       changes.some(({ path }) => readField(content, getMergedPath(path)) !== undefined),
     );
     // The chart's own values.yaml is the default of every environment.
     const usable = layers.filter(
-      (_, index) => index === layers.length - 1 || index >= Math.max(deciding, chart ? 1 : 0),
+      ({ file }, index) => index === layers.length - 1 || (index >= deciding && !(chart && file === all[0]?.file)),
     );
     return usable
       .reverse()
-      .slice(0, doubt ? 1 : undefined)
-      .map((layer) => ({
-        doubt,
-        async apply(target: Checkout) {
-          rejectOverridden(edit, changes);
-          if (chart && layer.file === all[0]?.file) await rejectInherited(target, edit.directory ?? '');
-          const updated = changes.reduce<Json>(
-            (current, { path, after }) => withField(current, path, after) ?? null,
-            values,
+      .slice(0, rank === 0 ? undefined : 1)
+      .map((layer) => async (target: Checkout) => {
+        rejectOverridden(edit, changes);
+        const updated = changes.reduce<Json>(
+          (current, { path, after }) => withField(current, path, after) ?? null,
+          values,
+        );
+        for (const { path, after } of changes) {
+          // Helm replaces lists as a whole, and only null removes an inherited value.
+          const merged = getMergedPath(path);
+          const isInOwnList = merged.length < path.length && readField(layer.content, merged) !== undefined;
+          const value = isInOwnList ? after : (readField(updated, merged) ?? null);
+          await target.update(layer.file, (text) =>
+            setYamlValue(text, 0, [...(layer.path ?? []), ...(isInOwnList ? path : merged)], value),
           );
-          for (const { path, after } of changes) {
-            // Helm replaces lists as a whole, and only null removes an inherited value.
-            const merged = getMergedPath(path);
-            const isInOwnList = merged.length < path.length && readField(layer.content, merged) !== undefined;
-            const value = isInOwnList ? after : (readField(updated, merged) ?? null);
-            await target.update(layer.file, (text) =>
-              setYamlValue(text, 0, [...(layer.path ?? []), ...(isInOwnList ? path : merged)], value),
-            );
-          }
-        },
-      }));
+        }
+      });
   });
-}
-
-/** Other values files in a chart belong to environments that inherit its templates and values.yaml. */
-async function rejectInherited(
-  checkout: Checkout,
-  directory: string,
-  valueFiles: readonly string[] = [],
-): Promise<void> {
-  for (const { name } of await checkout.list(directory)) {
-    const path = resolvePath(directory, name);
-    if (valueFiles.includes(path) || /^values\.yaml$|schema|example|sample|secret/.test(name)) continue;
-    if (/values/.test(name) || (mayHoldValues(name) && !isManifest((await checkout.read(path)) ?? '')))
-      throw cannotEdit(`the environment of ${path} inherits the chart's templates and values.yaml`);
-  }
 }
 
 function rejectOverridden({ overriddenValues = [] }: SourceEdit, changes: readonly SourceChange[]): void {
@@ -167,10 +143,7 @@ export async function listInlineAttempts(
   const holder = { ...edit, object, release: undefined };
   const definition = await findDefinition(checkout, holder);
   const { origin, manifest } = definition;
-  if (origin === 'generator') {
-    if (manifest.isShared) throw cannotEdit(`other environments may use ${manifest.file}`);
-    return listFileAttempts(checkout, edit, [{ file: manifest.file }]);
-  }
+  if (origin === 'generator') return listFileAttempts(checkout, edit, [{ file: manifest.file }]);
   const inline = readDefinedValue(definition, path);
   const values = parseInlineValues(inline);
   const toHolderChanges = (changes: SourceChange[]): SourceChange[] => {
@@ -199,11 +172,8 @@ export async function listInlineAttempts(
       before: readField(values, change.path),
     }));
   };
-  return traceValues(isRecord(values) ? values : {}, edit).map(({ changes, doubt }) => ({
-    doubt,
-    async apply(target) {
-      rejectOverridden(edit, changes);
-      for (const change of toHolderChanges(changes)) await editManifests(target, holder, change);
-    },
-  }));
+  return traceValues(isRecord(values) ? values : {}, edit).map(({ changes }) => async (target) => {
+    rejectOverridden(edit, changes);
+    for (const change of toHolderChanges(changes)) await editManifests(target, holder, change);
+  });
 }

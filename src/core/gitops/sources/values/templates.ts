@@ -1,6 +1,6 @@
 // What the text of a chart's templates says about its values. The templates are never run.
 import type { FieldPath, SourceChange } from '../../../../contracts/gitops/source.ts';
-import { formatFieldPath, isSourceOf } from '../../../planning/source-changes.ts';
+import { isSourceOf } from '../../../planning/source-changes.ts';
 import { type Checkout, resolvePath } from '../checkout.ts';
 
 /** Reads all templates in a directory. */
@@ -14,31 +14,6 @@ export async function readTemplates(checkout: Checkout, directory: string): Prom
 
 /** Returns the kind that a template renders. */
 export const getKind = (template: string): string | undefined => /^kind: *["']?(\w+)/m.exec(template)?.[1];
-
-/** Lists the dotted paths of the values that templates refer to. */
-export const listReferences = (templates: readonly string[]): string[] =>
-  templates.flatMap((template) => [...template.matchAll(/\.Values\.([\w.]+)/g)].map(([, name = '']) => name));
-
-/** Whether a template refers to a value or to a block that contains it. */
-export const isReferenced = (path: FieldPath, references: readonly string[]): boolean =>
-  references.some((name) => `${formatFieldPath(getMergedPath(path))}.`.startsWith(`${name}.`));
-
-/** Lists the lines of a template that print a value, or a block that contains it and has more than `depth` keys. */
-export function listUses(template: string, path: FieldPath, depth: number): string[] {
-  const refersTo = (text: string) =>
-    listReferences([text]).some((name) => name.split('.').length > depth && isReferenced(path, [name]));
-  const lines = template.split('\n').map((line) => line.replace(/\{\{-? *(?:else )?if [^{}]*\}\}/g, ''));
-  // A `with` is only a condition if its body names the value again.
-  const isCondition = (line: string, index: number) =>
-    /\{\{-? *with /.test(line) &&
-    refersTo(
-      lines
-        .slice(index + 1, index + 20)
-        .join('\n')
-        .split(/\{\{-? *end/)[0] ?? '',
-    );
-  return lines.filter((line, index) => refersTo(line) && !isCondition(line, index));
-}
 
 /** Returns the part of a path before its first list element. */
 export function getMergedPath(path: FieldPath): FieldPath {
