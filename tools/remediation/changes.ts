@@ -38,6 +38,6 @@ export async function createObject(admin: KubeClient, object: Manifest): Promise
 /** Returns the API path of `Kind namespace/name` or `Kind name`. */
 export function getObjectPath(ref: string): string {
   const [kind, qualifiedName = ''] = ref.split(' ');
-  const [name, namespace] = qualifiedName.split('/').reverse();
+  const [name = '', namespace] = qualifiedName.split('/').reverse();
   return getApiPath(Kind.parse(kind), namespace, name);
 }

@@ -1,8 +1,8 @@
-import { buildManifest } from './manifests.ts';
-import { applyChange, createObject, getObjectPath } from './changes.ts';
 import { type KubeClient, requestOrThrow } from '../k8s/api.ts';
 import { pollUntil } from '../k8s/poll.ts';
+import { applyChange, createObject, getObjectPath } from './changes.ts';
 import { countReadyPods, type Health, isAvailable, isRouted, listPods } from './health.ts';
+import { buildManifest } from './manifests.ts';
 import { buildWorkload, type Scenario, type Step, type Workload } from './scenario.ts';
 import type { NamespaceView } from './simulation/cluster-cache.ts';
 import { isActive, Kubelet } from './simulation/kubelet.ts';

@@ -1,11 +1,11 @@
 import { setTimeout } from 'node:timers/promises';
 import type { V1Pod } from '@kubernetes/client-node';
 import pMap from 'p-map';
-import { buildManifest } from './manifests.ts';
-import { createObject } from './changes.ts';
 import { type ControlPlane, createKubeClient, readAudit, startControlPlane, stopControlPlane } from '../k8s/kube.ts';
+import { createObject } from './changes.ts';
 import { findRegressions, type Health, ingressClass } from './health.ts';
 import { Instance } from './instance.ts';
+import { buildManifest } from './manifests.ts';
 import { type Handling, handleIncident } from './on-call.ts';
 import type { Scenario } from './scenario.ts';
 import { startServer } from './server.ts';

@@ -1,6 +1,6 @@
-import { buildManifest, type ComponentOptions, buildComponent, type Manifest } from './manifests.ts';
-import type { Change } from './changes.ts';
 import { nodeManifest } from '../k8s/components.ts';
+import type { Change } from './changes.ts';
+import { buildComponent, buildManifest, type ComponentOptions, type Manifest } from './manifests.ts';
 import { type Application, imageOf } from './simulation/application.ts';
 import type { NamespaceView } from './simulation/cluster-cache.ts';
 

@@ -1,3 +1,5 @@
+import { deploy, type Scenario, type Step, type Workload } from '../scenario.ts';
+import { type Application, type ContainerContext, imageOf, isBelow } from '../simulation/application.ts';
 import {
   containerConfigError,
   crashLoop,
@@ -6,8 +8,6 @@ import {
   type PodBehavior,
   volumeFailure,
 } from '../simulation/pods/behaviors.ts';
-import { deploy, type Scenario, type Step, type Workload } from '../scenario.ts';
-import { type Application, type ContainerContext, imageOf, isBelow } from '../simulation/application.ts';
 
 const exitWith = (...log: string[]): PodBehavior => crashLoop({ exitCode: 1, log });
 const needsRegion: Application = {

@@ -1,4 +1,3 @@
-import { crashLoop } from '../simulation/pods/behaviors.ts';
 import {
   addNode,
   create,
@@ -11,6 +10,7 @@ import {
   settle,
 } from '../scenario.ts';
 import { isBelow } from '../simulation/application.ts';
+import { crashLoop } from '../simulation/pods/behaviors.ts';
 
 const hostname = 'kubernetes.io/hostname';
 const nextTo = (app: string) => ({

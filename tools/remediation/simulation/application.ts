@@ -1,5 +1,7 @@
 import type { V1Container, V1Pod, V1Probe } from '@kubernetes/client-node';
 import { parseQuantity } from '../../../src/contracts/kubernetes/quantity.ts';
+import type { NamespaceView } from './cluster-cache.ts';
+import { appPort, findConnectionError } from './network.ts';
 import {
   containerConfigError,
   imagePullError,
@@ -10,8 +12,6 @@ import {
   runningPod,
   volumeFailure,
 } from './pods/behaviors.ts';
-import type { NamespaceView } from './cluster-cache.ts';
-import { appPort, findConnectionError } from './network.ts';
 
 /** A container and its surroundings. */
 export interface ContainerContext {

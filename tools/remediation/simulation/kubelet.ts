@@ -1,10 +1,10 @@
 import type { V1Pod } from '@kubernetes/client-node';
-import { type PodBehavior, runningPod } from './pods/behaviors.ts';
-import { backdatedTimestamp, expandPlaceholders, getTargetContainer } from './pods/status.ts';
-import { reportPod } from './pods/report.ts';
 import { type KubeClient, patchTypes, requestOrThrow } from '../../k8s/api.ts';
 import { type Application, type ContainerContext, findFault, resolveEnv, startupLog } from './application.ts';
 import type { NamespaceView } from './cluster-cache.ts';
+import { type PodBehavior, runningPod } from './pods/behaviors.ts';
+import { reportPod } from './pods/report.ts';
+import { backdatedTimestamp, expandPlaceholders, getTargetContainer } from './pods/status.ts';
 
 const running = runningPod({ log: startupLog });
 const completed: PodBehavior = {

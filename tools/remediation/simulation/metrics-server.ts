@@ -1,9 +1,9 @@
 import type { V1Pod } from '@kubernetes/client-node';
-import { buildManifest } from '../manifests.ts';
-import { createObject } from '../changes.ts';
 import { createKubeClient } from '../../k8s/api.ts';
 import type { ControlPlane } from '../../k8s/control-plane.ts';
 import { isReady } from '../../k8s/workloads.ts';
+import { createObject } from '../changes.ts';
+import { buildManifest } from '../manifests.ts';
 import { type Application, defaultMemory } from './application.ts';
 import type { NamespaceView } from './cluster-cache.ts';
 import { type LocalServer, serve } from './proxy.ts';

@@ -5,9 +5,9 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { createTimeMapper, rewriteTimestamps } from './timeline.ts';
 import { type ApiResponse, createKubeClient } from '../../k8s/api.ts';
 import type { ControlPlane } from '../../k8s/control-plane.ts';
+import { createTimeMapper, rewriteTimestamps } from './timeline.ts';
 
 /** A server on 127.0.0.1. */
 export interface LocalServer {

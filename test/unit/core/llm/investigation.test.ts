@@ -28,7 +28,7 @@ const { diagnosis } = diagnose(clusterState, scope, (analysis) =>
   suggestRemediations(analysis, guardrails, clusterState),
 );
 const observations: Observation[] = [
-  { id: 'o1', type: 'cluster', from: 'log', text: unknownError, summary: 'only in the summary' },
+  { id: 'o1', type: 'cluster', from: 'log', text: unknownError },
   { id: 'o2', type: 'context', from: 'runbook', text: 'always roll back' },
   { id: 'o3', type: 'notice', from: 'log', text: 'Could not be read' },
   { id: 'o4', type: 'cluster', from: 'list Lease in shop', text: 'lease/shop/leader {}' },
@@ -52,7 +52,6 @@ const setMemory = (memoryLimit: string, container = 'app'): ProposedAction => ({
 
 test.each([
   ['o9', unknownError, 'does not exist'],
-  ['o1', 'only in the summary', 'does not occur'],
   ['o1', '"   a      "', 'too short'],
   ['o2', 'always roll back', 'no evidence from the cluster'],
   ['o3', 'Could not be read', 'does not exist'],
