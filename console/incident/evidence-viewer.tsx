@@ -15,9 +15,11 @@ import {
   selectLines,
 } from '../../src/contracts/incidents/evidence.ts';
 import type { EvidenceRecord } from '../../src/contracts/incidents/incident.ts';
+import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api, saveAs, toApiError } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
+import { useCurrentUser } from '../app/session.ts';
 import { EmptyState, LoadMore, QueryContent, Section } from '../components/section.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { formatTimestamp, pluralize } from '../view-models/format.ts';
@@ -50,6 +52,12 @@ export function EvidenceViewer({ incident, collections }: ViewerProps): ReactNod
     },
     onError: (error) => notifyError('Failed to download the evidence', error),
   });
+  const canExport = !getProjectLimit(useCurrentUser());
+  const exportSnapshot = useMutation({
+    mutationFn: () => api.call('export-incident-snapshot', { params: { incident } }),
+    onSuccess: (snapshot) => saveAs(snapshot, `incident-${incident}.json.gz`),
+    onError: (error) => notifyError('Failed to export the snapshot', error),
+  });
   if (collection === undefined)
     return (
       <Section title={title}>
@@ -61,9 +69,16 @@ export function EvidenceViewer({ incident, collections }: ViewerProps): ReactNod
       title={title}
       description={`Collected at ${collection.label}. Secrets are redacted.`}
       actions={
-        <Button iconName="download" loading={download.isPending} onClick={() => download.mutate()}>
-          Download
-        </Button>
+        <SpaceBetween direction="horizontal" size="xs">
+          <Button iconName="download" loading={download.isPending} onClick={() => download.mutate()}>
+            Download
+          </Button>
+          {canExport && (
+            <Button loading={exportSnapshot.isPending} onClick={() => exportSnapshot.mutate()}>
+              Export snapshot
+            </Button>
+          )}
+        </SpaceBetween>
       }
     >
       <SpaceBetween size="s">

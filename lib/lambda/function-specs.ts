@@ -166,7 +166,6 @@ const specs = {
     timeoutSeconds: 110,
     writes: ['incidents', 'fingerprints', 'correlationKeys', 'learning', 'suspensions'],
     taskTokens: 'encrypt',
-    unusedActions: ['s3:PutObject'],
   },
   'cluster-reader': {
     steps: [

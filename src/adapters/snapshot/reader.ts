@@ -45,10 +45,34 @@ export interface Snapshot {
  * `Unavailable`.
  *
  * @param source - A directory, a file, an archive, or `-` for standard input.
- * @throws MendgateError `InvalidInput` if the source does not exist.
+ * @throws MendgateError `InvalidInput` if the source does not exist, or is an exported incident.
  */
 export async function loadSnapshot(source: string): Promise<Snapshot> {
-  const { files, unreadable } = await listSnapshotFiles(source);
+  const opened = await openSnapshot(source);
+  if ('cluster' in opened) return opened;
+  throw new MendgateError(
+    'InvalidInput',
+    `snapshot ${source} is an exported incident`,
+    'Only `diagnose` and `plan` can read it. Specify a snapshot of a cluster.',
+  );
+}
+
+/** Like `loadSnapshot`, but returns the unparsed file if the source is one exported incident. */
+export async function openSnapshot(source: string): Promise<Snapshot | { exported: SnapshotFile }> {
+  const { files: listed, unreadable } = await listSnapshotFiles(source);
+  const files = await expandArchives(listed, unreadable);
+  const [file] = files;
+  return file && files.length === 1 && (await isExportedIncident(file))
+    ? { exported: file }
+    : readCluster(files, unreadable);
+}
+
+async function isExportedIncident(file: SnapshotFile): Promise<boolean> {
+  const head = await file.read(0, headBytes).catch(() => Buffer.alloc(0));
+  return /^\s*\{\s*"schema"\s*:\s*"mendgate\.incident-snapshot\//.test(decodeText(head));
+}
+
+async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceGap[]): Promise<Snapshot> {
   const coverage = createCoverage();
   const logs = createLogIndex();
   const signals = createSignalIndex();
@@ -61,7 +85,7 @@ export async function loadSnapshot(source: string): Promise<Snapshot> {
   let takenAt: Instant | undefined;
   let total = 0;
 
-  for (const file of await expandArchives(files, unreadable)) {
+  for (const file of files) {
     const reject = (reason: string): void => void unreadable.push({ source: `file ${file.path}`, reason });
     if (!logs.add(file)) await readFile(file, reject).catch((error) => reject(describeReadError(error)));
   }

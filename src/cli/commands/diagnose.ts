@@ -1,4 +1,5 @@
 import { Option } from 'commander';
+import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
@@ -7,15 +8,17 @@ import {
   type DiagnosisTarget,
   diagnoseOffline,
   type OfflineDiagnosis,
+  parseSuppliedAlerts,
   takeSnapshot,
 } from '../../runtime/local/offline-diagnosis.ts';
 import { readRecentChanges } from '../client/history.ts';
 import { defineCommand } from '../define-command.ts';
-import { defaultKubeconfig, evidenceOptions } from '../options.ts';
-import { formatDiagnosis, formatNextSteps } from '../output/diagnosis.ts';
+import { defaultKubeconfig, evidenceOptions, readInputBytes } from '../options.ts';
+import { formatDiagnosis, formatNextSteps, printSnapshotWarning } from '../output/diagnosis.ts';
 import { formatPlan } from '../output/plan.ts';
 import { colorize, createProgressBar, getTerminalWidth, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
+import { mappingOption, parseSource, readMapping } from './webhooks.ts';
 
 interface DiagnoseOptions extends EvidenceOptions {
   snapshot?: string;
@@ -23,6 +26,9 @@ interface DiagnoseOptions extends EvidenceOptions {
   context?: string;
   namespace?: string;
   object?: string;
+  alert?: string;
+  source?: string;
+  mapping?: string;
   defaultConfig?: string;
   llm?: boolean;
   timing?: boolean;
@@ -33,12 +39,15 @@ const diagnosisOptions = [
   ...evidenceOptions,
   new Option(
     '--snapshot <path>',
-    'Snapshot, cluster dump or support bundle: a directory, file or archive, or - for standard input',
+    'Snapshot, exported incident, cluster dump or support bundle: a directory, file or archive, or - for standard input',
   ),
   new Option('--kubeconfig <file>', 'Path to the kubeconfig file'),
   new Option('--context <name>', 'Kubeconfig context to use'),
   new Option('-n, --namespace <namespace>', 'Diagnose only this namespace'),
   new Option('--object <kind/name>', 'Diagnose only this resource'),
+  new Option('--alert <file>', 'Explain only the alerts in this webhook payload (use - for stdin)').conflicts('object'),
+  new Option('--source <source>', `Source of --alert: ${AlertSource.options.join(', ')}`),
+  mappingOption,
   new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
   new Option('--llm', 'Also investigate with the model in LLM_MODEL (sends it redacted evidence and documents)'),
   new Option('--verbose', 'Show all evidence with full resource names'),
@@ -52,12 +61,14 @@ export const diagnoseCommand = defineCommand({
     'diagnose --context prod -n shop',
     'diagnose --snapshot ./dump --format json',
     'diagnose --snapshot support-bundle.tar.gz',
+    'diagnose --context prod --alert alert.json --source alertmanager',
     'diagnose --context prod -n shop --llm',
   ],
   async run(session, options: DiagnoseOptions) {
     const startedAt = performance.now();
     const { diagnosis, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: false,
+      alerts: readAlerts(options),
       ...(options.llm && buildLlmOptions(session)),
       ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
     });
@@ -65,7 +76,7 @@ export const diagnoseCommand = defineCommand({
       const megabytes = Math.round(process.resourceUsage().maxRSS / 1024);
       printStderr(`took ${Math.round(performance.now() - startedAt)} ms, peak memory ${megabytes} MB`);
     }
-    // Both findings and evidence gaps exit with 1.
+    // Findings, evidence gaps and unexplained alerts all exit with 1.
     if (!diagnosis.healthy) process.exitCode = 1;
     return { diagnosis, at };
   },
@@ -89,6 +100,7 @@ export const planCommand = defineCommand({
   async run(session, options: DiagnoseOptions) {
     const { diagnosis, plans, unplanned, at } = await diagnoseOffline(resolveSource(options), parseScope(options), {
       plans: true,
+      alerts: readAlerts(options),
       ...(options.llm && buildLlmOptions(session)),
       ...(options.defaultConfig !== undefined && { defaultConfig: options.defaultConfig }),
     });
@@ -131,9 +143,7 @@ export const snapshotCommand = defineCommand({
     });
     const bar = createProgressBar();
     const written = await takeSnapshot(target, session.args.dir, namespace, bar.show, history).finally(bar.end);
-    printStderr(
-      'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
-    );
+    printSnapshotWarning();
     return written;
   },
   print(written, { args: { dir } }) {
@@ -173,6 +183,29 @@ function resolveCluster(
   const evidence = readEvidenceOptions(options);
   if (options.context === undefined) throw new MendgateError('InvalidInput', 'no cluster specified', hint);
   return { kubeconfig: options.kubeconfig ?? defaultKubeconfig(), context: options.context, evidence };
+}
+
+function readAlerts({ alert: file, source, mapping, snapshot }: DiagnoseOptions) {
+  if (file === undefined && source === undefined && mapping === undefined) return undefined;
+  if (file === undefined || source === undefined)
+    throw new MendgateError(
+      'InvalidInput',
+      file === undefined ? '--source and --mapping need --alert' : '--alert needs --source',
+      'Example: --alert alert.json --source alertmanager',
+    );
+  if ([file, mapping, snapshot].filter((path) => path === '-').length > 1)
+    throw new MendgateError('InvalidInput', 'only one option can read standard input', 'Use files for the others.');
+  const payload = {
+    source: parseSource(source),
+    bytes: readInputBytes(file),
+    mapping: mapping && readMapping(mapping),
+  };
+  try {
+    return parseSuppliedAlerts(payload);
+  } catch (error) {
+    const { code, message, hint } = toMendgateError(error);
+    throw new MendgateError(code, `--alert ${file}: ${message}`, hint);
+  }
 }
 
 function parseScope(options: DiagnoseOptions) {

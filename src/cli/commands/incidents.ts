@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises';
 import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
@@ -8,11 +9,19 @@ import { followSteps } from '../client/follow-steps.ts';
 import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
 import { poll } from '../client/poll.ts';
 import { defineCommand } from '../define-command.ts';
+import { printSnapshotWarning } from '../output/diagnosis.ts';
 import { formatIncident } from '../output/incident.ts';
 import { formatAnswer } from '../output/reasoning.ts';
 import { colorize, printLine, printTable, statusStyle } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { lifecycleCommands } from './incident-lifecycle.ts';
+
+interface EvidenceOptions {
+  type?: EvidenceType;
+  search?: string;
+  collection?: string;
+  export?: string;
+}
 
 /** The `incidents` commands. */
 export const incidentsCommand = defineCommand({
@@ -69,13 +78,20 @@ export const incidentsCommand = defineCommand({
         new Option('--type <type>', 'logs, events, objects or signals'),
         new Option('--search <text>', 'Only the lines that contain this text, in any case'),
         new Option('--collection <id>', 'An ID in `evidence` of `incidents show --format json`. Default: the latest'),
+        new Option(
+          '--export <file>',
+          'Save the evidence, changes and alerts of the latest diagnosis, for `diagnose --snapshot`',
+        ).conflicts(['type', 'search', 'collection']),
       ],
       examples: [
         'incidents evidence 01KJM6Q8Z3T4 --type logs --search error',
         'incidents evidence 01KJM6Q8Z3T4 > evidence.txt',
+        'incidents evidence 01KJM6Q8Z3T4 --export incident.json.gz',
       ],
-      async run({ client, args: { id } }, options: { type?: EvidenceType; search?: string; collection?: string }) {
+      async run({ client, args: { id } }, options: EvidenceOptions) {
         const params = { incident: (await findIncident(client, id)).id };
+        if (options.export !== undefined)
+          return saveSnapshot(options.export, await client.call('export-incident-snapshot', { params }));
         const { type, search } = options;
         const read = (position: { collection?: string | undefined; cursor?: string }) =>
           client.call('list-incident-evidence', { params, query: { type, q: search, limit: 1000, ...position } });
@@ -87,7 +103,10 @@ export const incidentsCommand = defineCommand({
         }
         return { ...page, search };
       },
-      print: ({ items, search }) => printLine(formatEvidence(items, search) || 'No evidence found.'),
+      print(result) {
+        if ('file' in result) printLine(`Wrote ${result.bytes} bytes to ${result.file}.`);
+        else printLine(formatEvidence(result.items, result.search) || 'No evidence found.');
+      },
     }),
     defineCommand({
       usage: 'postmortem <id>',
@@ -150,3 +169,11 @@ export const incidentsCommand = defineCommand({
     ...lifecycleCommands,
   ],
 });
+
+async function saveSnapshot(file: string, snapshot: Blob): Promise<{ file: string; bytes: number }> {
+  await writeFile(file, await snapshot.bytes(), { mode: 0o600 }).catch((error: Error) => {
+    throw new MendgateError('InvalidInput', `cannot write ${file}: ${error.message}`, 'Specify a writable file.');
+  });
+  printSnapshotWarning();
+  return { file, bytes: snapshot.size };
+}

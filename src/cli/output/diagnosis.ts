@@ -1,10 +1,11 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OfflineDiagnosis } from '../../runtime/local/offline-diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { type FormatOptions, formatFinding, formatTarget } from './finding.ts';
 import { formatInvestigation } from './investigation.ts';
-import { colorize, wrap } from './terminal.ts';
+import { colorize, printStderr, wrap } from './terminal.ts';
 import { formatTimestamp } from './time.ts';
 
 /** Formats a diagnosis as a summary line, ranked findings and evidence gaps. */
@@ -16,6 +17,7 @@ export function formatDiagnosis(diagnosis: OfflineDiagnosis, options: FormatOpti
     starting.flatMap(({ message }) => wrap(`Still starting: ${sanitizeLine(message)}.`, options.width)),
     formatUnexplained(evidenceGaps, options),
     formatEvidenceGaps(evidenceGaps, options),
+    formatUnrelated(diagnosis),
     diagnosis.investigation ? formatInvestigation(diagnosis.investigation, options) : [],
   ];
   return sections
@@ -39,12 +41,29 @@ function formatSummary(
     const count = findings.length === 1 ? '1 problem.' : `${findings.length} problems, worst first.`;
     return wrap(`${count}${snapshotNote}`, width);
   }
-  if (evidenceGaps.length === 0) return wrap('Too early to tell: run the diagnosis again in a few minutes.', width);
+  if (evidenceGaps.length === 0 && starting.some(({ unavailable }) => unavailable))
+    return wrap('Too early to tell: run the diagnosis again in a few minutes.', width);
+  if (evidenceGaps.length === 0) return wrap('An alert is firing, but no cause was found.', width);
   const text = evidenceGaps.some(isUnexplained)
     ? `Found unhealthy resources but could not determine the cause.${snapshotNote}`
     : 'Health unknown: no problems found, but some evidence could not be read.';
   return wrap(text, width);
 }
+
+/** Formats the problems that do not explain the alerts. */
+export function formatUnrelated({ unrelated }: Pick<Incident, 'unrelated'>): string[] {
+  if (unrelated === undefined) return [];
+  return [
+    colorize('bold', `Unhealthy elsewhere, not the cause of this incident (${unrelated.count})`),
+    ...unrelated.examples.map(({ object, cause }) => `  ${sanitizeLine(`${formatTarget(object)}: ${cause.title}`)}`),
+  ];
+}
+
+/** Prints the warning that follows each saved snapshot. */
+export const printSnapshotWarning = (): void =>
+  printStderr(
+    'Warning: the snapshot contains configuration and logs. Recognized credentials were replaced, but others and personal data may remain. Review it before you share it.',
+  );
 
 /** Formats the closing advice: which finding to address first and how to preview the fix. */
 export function formatNextSteps({ findings }: OfflineDiagnosis, { width }: FormatOptions): string {

@@ -6,6 +6,7 @@ import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { listExternalLinks, listOverviewSections, withCommandPrefix } from '../../contracts/incidents/overview.ts';
 import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
+import { formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { formatFinding, formatSection, formatTarget } from './finding.ts';
 import { formatChoices, formatOperations, formatPlan } from './plan.ts';
@@ -112,14 +113,6 @@ function summarizeAlerts(alerts: IncidentDetails['alerts'], total: number): stri
   const groups = [...Map.groupBy(alerts, ({ alert }) => alert.title)];
   const titles = groups.map(([title, group]) => `${title} (${group.reduce((sum, { count }) => sum + count, 0)}x)`);
   return titles.join(', ') + (alerts.length > 0 && total > alerts.length ? ` and ${total - alerts.length} more` : '');
-}
-
-function formatUnrelated({ unrelated }: IncidentDetails['incident']): string[] {
-  if (unrelated === undefined) return [];
-  return [
-    colorize('bold', `Unhealthy elsewhere, not the cause of this incident (${unrelated.count})`),
-    ...unrelated.examples.map(({ object, cause }) => `  ${sanitizeLine(`${formatTarget(object)}: ${cause.title}`)}`),
-  ];
 }
 
 function formatRemediation(

@@ -1,9 +1,24 @@
 import * as z from 'zod';
+import { AlertSource } from '../alerts/alert.ts';
+import { Webhook } from '../alerts/webhook.ts';
+import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { DiagnosisRequest, Report } from '../diagnosis/report.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
+
+/** What to diagnose and, optionally, the alerts to explain. The payload is not stored. */
+const CreateDiagnosisRequest = DiagnosisRequest.extend({
+  alert: z
+    .strictObject({
+      source: AlertSource,
+      payload: Json.describe('The body of a webhook request of that source.'),
+      mapping: Webhook.shape.mapping,
+    })
+    .optional(),
+});
+nameSchema({ CreateDiagnosisRequest }, 'The cluster, namespace or object to diagnose, and any alerts to explain.');
 
 /** A stored diagnosis as it appears in lists. */
 export const ReportSummary = Report.omit({ diagnosis: true, omittedFindings: true }).extend({
@@ -50,10 +65,11 @@ export const diagnosisRoutes = defineRoutes(
       endpoint: 'POST /api/v1/diagnoses',
       summary: 'Diagnose a cluster, namespace or object',
       description:
-        'Stores and returns causes, affected workloads, suggested fixes and evidence gaps. No incident is opened.',
+        'Stores and returns causes, affected workloads, suggested fixes and evidence gaps. No incident is opened. With `alert`, only the findings that explain it are returned, and `healthy` is false while it is firing.',
       // Read-only, but viewers are excluded because a diagnosis adds load to a cluster that may already be degraded.
       access: { role: 'approver', scope: 'propose', projectMembers: true },
-      body: DiagnosisRequest,
+      body: CreateDiagnosisRequest,
+      maxBodyBytes: 1024 * 1024,
       idempotency: 'response',
       response: Report,
       statuses: [201],

@@ -161,7 +161,7 @@ export type AuditLogPage = z.infer<typeof AuditLogPage>;
 nameSchema({ AuditLogPage }, 'A page of audit log entries, oldest first.');
 
 /** Routes for reading incidents, their audit logs and their alerts. */
-export const incidentRoutes = defineRoutes('incidents', ['store', 'objects'], {
+export const incidentRoutes = defineRoutes('incidents', ['clock', 'store', 'objects'], {
   'list-incidents': {
     endpoint: 'GET /api/v1/incidents',
     summary: 'List incidents, newest first',
@@ -208,6 +208,15 @@ export const incidentRoutes = defineRoutes('incidents', ['store', 'objects'], {
     query: EvidenceItemQuery,
     response: EvidencePage,
     errors: ['NotFound'],
+  },
+  'export-incident-snapshot': {
+    endpoint: 'GET /api/v1/incidents/:incident/snapshot',
+    summary: "Download the evidence and alerts of an incident's latest diagnosis, with credentials redacted",
+    description: 'Returns JSON compressed with gzip, for `mendgate diagnose --snapshot`. The export is audited.',
+    // Evidence can cover other projects, and a part of it would not give the same findings.
+    access: { role: 'viewer', scope: 'read' },
+    response: Bytes,
+    errors: ['NotFound', 'TooLarge'],
   },
   'get-alert-raw': {
     endpoint: 'GET /api/v1/incidents/:incident/alerts/:alert/raw',

@@ -112,6 +112,7 @@ export const EventName = z.enum([
   'embedding_requested',
   'question_asked',
   'diagnosis_created',
+  'evidence_exported',
   'deployment_reported',
   'draft_requested',
   'probe_run_requested',

@@ -14,7 +14,7 @@ import { getProjectLimit, type Principal } from '../../contracts/tenancy/project
 import { listProjects } from '../access/tenancy/projects.ts';
 import { limitReads } from '../llm/investigation/reads/reader.ts';
 import { resolveReadScope } from '../llm/investigation/reads/scope.ts';
-import type { Ports, Store } from '../ports.ts';
+import type { ObjectStore, Ports, Store } from '../ports.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
@@ -52,19 +52,28 @@ export async function readEvidencePage(
       `incident ${incident.id} has no evidence${query.collection ? ` ${query.collection}` : ''}`,
       'Evidence is collected when an incident is investigated.',
     );
-  const bytes = await objects.get(collection.sha256);
-  if (bytes === undefined)
-    throw new MendgateError(
-      'NotFound',
-      `the evidence of incident ${incident.id} has expired`,
-      'It is deleted after `retentionDays` of the workflow settings. The findings and the timeline are kept.',
-    );
+  const bytes = await readEvidenceObject(objects, incident.id, collection.sha256);
   const record = ClusterStateRecord.parse(JSON.parse(new TextDecoder().decode(bytes)));
   const visible = getProjectLimit(user) ? await limitToProject(store, incident, user, record) : record;
   const items = listEvidenceItems(visible, incident);
   const counts = { logs: 0, events: 0, objects: 0, signals: 0 };
   for (const { type } of items) counts[type]++;
   return { collection: collection.id, at: collection.at, counts, ...selectPage(items, query) };
+}
+
+/**
+ * Reads an object that was stored for an incident.
+ *
+ * @throws MendgateError `NotFound` if it has expired.
+ */
+export async function readEvidenceObject(objects: ObjectStore, incident: string, sha256: string): Promise<Uint8Array> {
+  const bytes = await objects.get(sha256);
+  if (bytes !== undefined) return bytes;
+  throw new MendgateError(
+    'NotFound',
+    `the evidence of incident ${incident} has expired`,
+    'It is deleted after `retentionDays` of the workflow settings. The findings and the timeline are kept.',
+  );
 }
 
 /** Evidence can cover the whole cluster. Members of a project see what an LLM may read on their behalf. */

@@ -1,4 +1,5 @@
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { EventName } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { loadTenants } from '../access/tenancy/tenants.ts';
 import type { Ports, Store, Write } from '../ports.ts';
@@ -16,6 +17,12 @@ const writeBatchSize = 100;
 /** LLM call records are large, and a DynamoDB transaction is limited to 4 MB. */
 const largeItemBatchSize = 10;
 const daySeconds = 86_400;
+/** The field of an audit entry that has the hash of stored evidence. */
+const objectFields: Partial<Record<EventName, string>> = {
+  evidence_collected: 'sha256',
+  incident_diagnosed: 'input',
+  preconditions_revalidated: 'evidence',
+};
 
 /** Returns the time up to which a tenant's working data has expired, or undefined if it is kept forever. */
 export async function getExpiryCutoff(
@@ -114,8 +121,8 @@ async function pruneOrDefer(
 async function deleteEvidence({ store, objects }: RetentionPorts, { tenant, id }: Incident): Promise<void> {
   if (objects.remove === undefined) return;
   for (const { value } of await loadItems(store, schemas.log, incidentPartition(tenant, id), prefixes.log)) {
-    if (value.event !== 'evidence_collected' && value.event !== 'preconditions_revalidated') continue;
-    const sha256 = value.detail.sha256 ?? value.detail.evidence;
+    const field = objectFields[value.event];
+    const sha256 = field && value.detail[field];
     if (typeof sha256 === 'string') objects.remove(sha256);
   }
 }

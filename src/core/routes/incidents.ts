@@ -3,9 +3,11 @@ import { matchesQuery } from '../../contracts/incidents/filter.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
 import { summarizeApprovals } from '../approvals/views.ts';
 import { readEvidencePage } from '../evidence/read-page.ts';
+import { exportSnapshot } from '../evidence/snapshot.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { loadIncidentState } from '../incidents/state.ts';
 import { loadSubmissionStatus } from '../proposals/submissions/status.ts';
+import { recordChange } from '../store/audit/record-change.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
 import { listItems, loadItem, parseList, readFilteredPage, requireItem } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
@@ -70,6 +72,16 @@ export const incidentHandlers = defineHandlers('incidents', {
   'list-incident-evidence': async (ports, { user, params: { incident: id }, query }) => {
     const head = await requireItem(ports.store, schemas.incident, keys.incident(user.tenant, id), `incident ${id}`);
     return ok(await readEvidencePage(ports, { incident: head.value, user }, query));
+  },
+  'export-incident-snapshot': async (ports, { user, params: { incident: id } }) => {
+    const head = await requireItem(ports.store, schemas.incident, keys.incident(user.tenant, id), `incident ${id}`);
+    const bytes = await exportSnapshot(ports, head.value);
+    await recordChange(ports, user, 'evidence_exported', id, { bytes: bytes.length });
+    return ok(bytes, {
+      'content-type': 'application/octet-stream',
+      'content-disposition': 'attachment',
+      'cache-control': 'no-store',
+    });
   },
   'get-alert-raw': async ({ store, objects }, { user, params }) => {
     const { tenant } = user;

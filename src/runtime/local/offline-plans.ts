@@ -2,10 +2,12 @@ import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { createClusterState } from '../../core/model/cluster-state/cluster-state.ts';
 import { fetchPlanningState } from '../../core/planning/live-state.ts';
 import { hasExecutableAction, isRecordOf, selectFindingsToPlan } from '../../core/planning/select-findings.ts';
 import { selectPlan } from '../../core/planning/select-plan.ts';
@@ -25,21 +27,25 @@ const assumedDryRun = { ok: true, rollback: { ok: true } };
 
 /** Builds a plan for each finding and evaluates policy for it, without a triage severity. */
 export async function buildOfflinePlans(options: {
-  cluster: Cluster;
+  /** An exported incident has only its evidence to build on. */
+  cluster: Cluster | ClusterStateRecord;
   at: Instant;
   records: readonly Pick<FindingRecord, 'analysis' | 'actions'>[];
   findings: Diagnosis['findings'];
   config: DefaultConfig;
 }): Promise<OfflinePlans> {
   const { cluster, at, records, findings, config } = options;
-  const { demo } = cluster;
+  const demo = 'demo' in cluster && cluster.demo;
   const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
   const plans: OfflinePlans['plans'] = [];
   const unplanned: OfflinePlans['unplanned'] = [];
   const selected = selectFindingsToPlan(findings).flatMap(
     (finding) => records.find((record) => isRecordOf(record, finding)) ?? [],
   );
-  const state = await fetchPlanningState(cluster, selected, at).catch(toMendgateError);
+  const state =
+    'reads' in cluster
+      ? createClusterState(cluster)
+      : await fetchPlanningState(cluster, selected, at).catch(toMendgateError);
   for (const record of selected) {
     const object = `${record.analysis.object.kind} ${record.analysis.object.name}`;
     // The diagnosis is still worth printing after a failed read.

@@ -78,8 +78,14 @@ describe('end to end on the deployed stack', () => {
     expect(await deployment.get(`/api/v1/incidents/${incident.id}/evidence?type=logs`, approver)).toMatchObject({
       items: expect.arrayContaining([expect.objectContaining({ name: expect.stringContaining('logs of pod/') })]),
     });
+    const folder = mkdtempSync(join(tmpdir(), 'mendgate-log-'));
+    const snapshot = join(folder, 'incident.json.gz');
+    const options = ['--export', snapshot, '--server', deployment.address];
+    const exported = await runCli(['incidents', 'evidence', incident.id, ...options, '--token', approver]);
+    expect(exported.code, exported.stderr).toBe(0);
+    expect((await runCli(['diagnose', '--snapshot', snapshot])).stdout).toContain('OOMKilled');
     const log = await deployment.get<AuditLogPage>(`/api/v1/incidents/${incident.id}/log`, approver);
-    const file = join(mkdtempSync(join(tmpdir(), 'mendgate-log-')), 'log.jsonl');
+    const file = join(folder, 'log.jsonl');
     writeFileSync(file, log.items.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
     const verified = await runCli(['audit', 'verify', file, '--format', 'json']);
     expect(verified.code, verified.stderr).toBe(0);

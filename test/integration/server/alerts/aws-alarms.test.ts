@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
@@ -13,6 +14,7 @@ import { answerWith, buildFinding, scriptAgent } from '../../../support/llm/agen
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { buildLogStore } from '../../../support/llm/source-clients.ts';
 import { startTestServer } from '../../../support/server/http.ts';
+import { expectExportToMatch } from '../../../support/server/snapshot.ts';
 import { findEndedIncident, findPendingApproval, webhookSecret } from '../../../support/server/test-server.ts';
 
 /** Twenty minutes before the test server's clock starts, in epoch seconds. */
@@ -125,6 +127,7 @@ test('an RDS storage alarm reaches a verified fix with one write, although its r
   expect(diagnosis?.evidenceGaps).toMatchObject([{ source: 'events of RDS DBInstance orders' }]);
   expect(JSON.stringify(diagnosis)).toMatch(/RebootDBInstance by dana.*autovacuum stalled/);
   expect(JSON.stringify(diagnosis)).not.toMatch(/Zq81xLw0pTv4|DeleteTable/);
+  expect((await expectExportToMatch(server)).plans).toMatchObject([{ plan: { pattern: 'rds.storage-low' } }]);
 });
 
 test.each([

@@ -145,6 +145,7 @@ test('every route returns its declared response, and every change is audited', a
   const state = await call('get-pod', { cluster: 'demo', namespace: 'shop', pod });
   expect(state.body).toMatchObject({ name: pod, ready: false });
   await call('list-incident-evidence', { incident });
+  await call('export-incident-snapshot', { incident });
   await call('get-alert-raw', { incident, alert: page.alerts[0]?.id ?? '' });
 
   const [, link] = /\/decide#(\S+)/.exec(server.mailbox[0]?.text ?? '') ?? [];

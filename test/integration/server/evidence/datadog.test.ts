@@ -8,6 +8,7 @@ import { createCheckContext } from '../../../../src/core/execution/verification/
 import type { Ports } from '../../../../src/core/ports.ts';
 import { credential, type Organization, startFakeDatadog } from '../../../support/fakes/fake-datadog.ts';
 import { startTestServer } from '../../../support/server/http.ts';
+import { expectExportToMatch } from '../../../support/server/snapshot.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
@@ -76,6 +77,7 @@ test('a Datadog monitor leads to a diagnosis and a plan from Datadog alone', asy
     link: expect.stringContaining('datadoghq.eu'),
   });
   expect(details.proposals[0]?.plan.title).toMatch(/CPU/i);
+  await expectExportToMatch(server);
   expect(details.changes?.items.map(({ message }) => message)).toContain('Deployment web deployed (env live)');
   expect(JSON.stringify(details)).not.toContain(credential.split(':')[1]);
   const tested = await server.send('POST', '/api/v1/evidence-tests/datadog', { as: 'owner' });

@@ -9,6 +9,7 @@ import { schemas } from '../../../../src/core/store/schemas.ts';
 import { createCloudWatchClient } from '../../../support/fakes/fake-cloudwatch.ts';
 import { buildContainerEvent, startFakeLogsInsights } from '../../../support/fakes/fake-logs-insights.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
+import { expectExportToMatch } from '../../../support/server/snapshot.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
@@ -60,6 +61,7 @@ test('an investigation reads the log of a deleted pod from Logs Insights, and co
   const details = IncidentDetails.parse(await administer(server, 'GET', `/incidents/${(await server.incident()).id}`));
   expect(JSON.stringify(details.incident.diagnosis?.findings)).toContain(line);
   expect(details.scanUsage).toEqual({ searches: 1, bytes: 3e9, costUsd: expect.closeTo(0.015), maxBytes: 2e10 });
+  await expectExportToMatch(server);
 });
 
 test("concurrent and later searches together stay within the incident's limit", async () => {

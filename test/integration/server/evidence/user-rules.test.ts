@@ -1,8 +1,10 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';
+import { expectExportToMatch } from '../../../support/server/snapshot.ts';
 import { findEndedIncident } from '../../../support/server/test-server.ts';
 
 const rule = {
@@ -49,6 +51,7 @@ test('a rule opens a finding and proposes its runbook, and an invalid rule is no
   await server.nextRequest();
   const finding = (await server.incident()).diagnosis?.findings.find(({ cause }) => cause.id === 'rule.cold-cache');
   expect(finding?.actions[0]?.message).toContain('Follow runbook warm');
+  await expectExportToMatch(server);
   const request = await server.nextRequest();
   expect(JSON.stringify(await server.call('GET', `incidents/${request.incident}`))).toMatch(
     /% loaded\)\. There is also a fix for .*OOMKilled/,

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import { ManifestList, ProbeRunDetails, ProbeRunPage } from '../../../../src/contracts/api/services.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
@@ -10,6 +11,7 @@ import { setUpSlack } from '../../../support/server/channels.ts';
 import { startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { startServerWithLlm } from '../../../support/server/reasoning.ts';
+import { expectExportToMatch } from '../../../support/server/snapshot.ts';
 import { findEndedIncident } from '../../../support/server/test-server.ts';
 
 const path = '/api/v1/service-manifests';
@@ -97,6 +99,7 @@ test('a stopped container gets a plan, which is approved, run and verified', asy
   await pass(4);
   expect(await findEndedIncident(server)).toMatchObject({ status: 'recovered' });
   expect(docker.writes).toEqual(['start db']);
+  await expectExportToMatch(server);
 });
 
 test('a failing service is fixed by its runbook', async () => {

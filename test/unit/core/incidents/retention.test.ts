@@ -32,8 +32,8 @@ const listReceipts = async (server: HttpTestServer) =>
   );
 const listEvidenceDigests = (log: readonly AuditEntry[]): string[] =>
   log.flatMap(({ event, detail }) =>
-    event === 'evidence_collected' || event === 'preconditions_revalidated'
-      ? [String(detail.sha256 ?? detail.evidence)]
+    ['evidence_collected', 'incident_diagnosed', 'preconditions_revalidated'].includes(event)
+      ? [String(detail.input ?? detail.sha256 ?? detail.evidence)]
       : [],
   );
 async function sweepAfter(server: HttpTestServer, seconds: number): Promise<void> {

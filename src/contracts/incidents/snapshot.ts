@@ -1,0 +1,36 @@
+import * as z from 'zod';
+import { Alert } from '../alerts/alert.ts';
+import { AlertQuery } from '../alerts/query.ts';
+import { Guardrails } from '../config/settings.ts';
+import { ClusterStateRecord } from '../diagnosis/cluster-state.ts';
+
+/** The title of an alert, and what a diagnosis reads from it. Parsing drops the other fields. */
+const DiagnosedAlert = z.object({
+  ...Alert.pick({
+    title: true,
+    resource: true,
+    namespace: true,
+    workload: true,
+    service: true,
+    severity: true,
+    startedAt: true,
+    alarm: true,
+  }).shape,
+  query: AlertQuery.optional(),
+  isResolved: z.boolean().optional(),
+});
+
+/** What an incident's diagnosis used besides its evidence. All of it can change afterwards. */
+export const DiagnosisInput = z.strictObject({
+  incident: z.string(),
+  alerts: z.array(DiagnosedAlert),
+  guardrails: Guardrails,
+});
+
+/** An exported incident. It has everything that is needed to repeat the diagnosis. `schema` is the first key. */
+export const IncidentSnapshot = z.strictObject({
+  schema: z.literal('mendgate.incident-snapshot/1'),
+  ...DiagnosisInput.shape,
+  evidence: ClusterStateRecord,
+});
+export type IncidentSnapshot = z.infer<typeof IncidentSnapshot>;
