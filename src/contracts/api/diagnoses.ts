@@ -17,7 +17,7 @@ const CreateDiagnosisRequest = DiagnosisRequest.extend({
       mapping: Webhook.shape.mapping,
     })
     .optional(),
-});
+}).refine(({ alert, object }) => !(alert && object), { path: ['object'], error: 'cannot be used with alert' });
 nameSchema({ CreateDiagnosisRequest }, 'The cluster, namespace or object to diagnose, and any alerts to explain.');
 
 /** A stored diagnosis as it appears in lists. */

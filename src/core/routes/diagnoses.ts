@@ -6,10 +6,15 @@ import type { Report } from '../../contracts/diagnosis/report.ts';
 import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import { openWithSources } from '../access/evidence-sources/attach.ts';
 import { assertTenantCluster } from '../access/tenancy/clusters.ts';
-import { authorizeTarget } from '../access/tenancy/projects.ts';
+import { authorizeTarget, isVisibleToProject } from '../access/tenancy/projects.ts';
 import { redactText } from '../common/redaction.ts';
-import { collectClusterState } from '../diagnosis/collect/collect.ts';
-import { diagnose } from '../diagnosis/diagnose.ts';
+import {
+  assertAlertsLocated,
+  collectForAlerts,
+  diagnoseOnDemand,
+  narrowToAlerts,
+  parseSuppliedAlerts,
+} from '../diagnosis/on-demand.ts';
 import { attachHistory } from '../history/evidence.ts';
 import { isReady, listContainers } from '../model/pods/pod-state.ts';
 import { toDiagnosis } from '../diagnosis/result.ts';
@@ -24,9 +29,13 @@ const maxFindings = 25;
 
 /** Handlers for on-demand diagnoses. Results are stored, but no incident is opened and the cluster is not changed. */
 export const diagnosisHandlers = defineHandlers('diagnoses', {
-  'create-diagnosis': async ({ clock, ids, store, clusters, evidence, inventory, settings }, { user, body: input }) => {
+  'create-diagnosis': async ({ clock, ids, store, clusters, evidence, inventory, settings }, { user, body }) => {
     const { tenant, id: by } = user;
     const at = clock.now();
+    const { alert, ...requested } = body;
+    const alerts =
+      alert && parseSuppliedAlerts({ ...alert, bytes: new TextEncoder().encode(JSON.stringify(alert.payload)) });
+    const input = narrowToAlerts(requested, alerts);
     const { cluster: source, namespace, object } = input;
     await assertTenantCluster({ store, inventory }, tenant, source);
     const project = await authorizeTarget(store, user, { cluster: source, namespace });
@@ -40,16 +49,22 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
     const cluster = attachHistory(store, { tenant, cluster: source, client }, { at, project });
     const diagnosisSettings = (await settings.read(tenant, 'diagnosis')).value;
     const guardrails = (await settings.read(tenant, 'guardrails')).value;
-    const clusterState = await collectClusterState({
-      cluster,
-      source,
-      at,
-      scope,
-      settings: diagnosisSettings,
-      rules: (await settings.read(tenant, 'rules')).value.rules,
-      useClusterClock: true,
-    });
-    const diagnosis = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
+    const clusterState = await collectForAlerts(
+      {
+        cluster,
+        source,
+        at,
+        scope,
+        settings: diagnosisSettings,
+        rules: (await settings.read(tenant, 'rules')).value.rules,
+        mayFollow: isVisibleToProject(store, { tenant, project }, source),
+        useClusterClock: true,
+      },
+      alerts,
+    );
+    const result = diagnoseOnDemand(clusterState, { ...scope, alerts });
+    if (alerts) assertAlertsLocated(result, alerts, `cluster ${source}`);
+    const diagnosis = toDiagnosis(suggestFixes(result, clusterState, guardrails));
     const findings = diagnosis.findings.slice(0, maxFindings);
     const omitted = diagnosis.findings.length - findings.length;
     const report: Report = {
@@ -64,6 +79,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
     await recordChange({ store, clock }, user, 'diagnosis_created', id, {
       cluster: source,
       ...namespaceScope,
+      ...(alerts && { alerts: alerts.length }),
     });
     return { status: 201, body: report };
   },

@@ -8,6 +8,7 @@ import { loadSharedState } from '../diagnosis/collect/load.ts';
 import { diagnose } from '../diagnosis/diagnose.ts';
 import { type AnalyzedFinding, type DiagnosisResult, toDiagnosis } from '../diagnosis/result.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
+import { storeDiagnosisInput } from '../evidence/snapshot.ts';
 import { buildChangeReportWrites } from '../incidents/changes.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
@@ -68,18 +69,22 @@ async function prepareDiagnosis(
   const records = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
   const alerts = records.map(({ value }) => value.alert);
   const queries = await loadAlertQueries(store, stored.value);
-  const found = diagnose(evidence, {
-    alerts: records.map(({ value: { alert, fingerprint, resolvedAt } }) => ({
-      ...alert,
-      query: queries.find((query) => query.alert === fingerprint),
-      isResolved: resolvedAt !== undefined,
-    })),
-  });
+  const observed = records.map(({ value: { alert, fingerprint, resolvedAt } }) => ({
+    ...alert,
+    query: queries.find((query) => query.alert === fingerprint),
+    isResolved: resolvedAt !== undefined,
+  }));
+  const found = diagnose(evidence, { alerts: observed });
   const located = locateIncident(stored.value, evidence);
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
   const result = await reviseDiagnosis({ store, settings }, located, suggested, now);
   const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
-  const next = applyDiagnosis({ ...located, notExamined: evidence.notExamined, unrelated: result.unrelated }, toDiagnosis(result), isFiring, now);
+  const next = applyDiagnosis(
+    { ...located, notExamined: evidence.notExamined, unrelated: result.unrelated },
+    toDiagnosis(result),
+    isFiring,
+    now,
+  );
   const { correlationWindowSeconds } = (await settings.read(tenant, 'workflow')).value;
   const { owner = null, writes } = await findRootCauseOwner(store, next, alerts, now, correlationWindowSeconds);
   const { health, diagnosis } = next;
@@ -95,6 +100,7 @@ async function prepareDiagnosis(
       buildSystemEntry('diagnose-incident', now, 'incident_diagnosed', incident, {
         health,
         evidence: input.clusterState,
+        input: await storeDiagnosisInput(objects, { incident, alerts: observed, guardrails }),
         causes: diagnosis.findings.map(({ cause, object }) => `${cause.id} ${object.kind}/${object.name}`),
         evidenceGaps: diagnosis.evidenceGaps.length,
         more: found.findings.length - result.findings.length,
@@ -111,12 +117,7 @@ const truncate = (result: DiagnosisResult): DiagnosisResult => ({
   evidenceGaps: result.evidenceGaps.slice(0, maxGaps),
 });
 
-function applyDiagnosis(
-  incident: Incident,
-  diagnosis: Diagnosis,
-  isFiring: boolean,
-  now: string,
-) {
+function applyDiagnosis(incident: Incident, diagnosis: Diagnosis, isFiring: boolean, now: string) {
   const health: HealthStatus = diagnosis.findings.length > 0 ? 'unhealthy' : diagnosis.healthy ? 'healthy' : 'unknown';
   // A gap with observations is about a resource that was examined.
   const [gap] = diagnosis.evidenceGaps;

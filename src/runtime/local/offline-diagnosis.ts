@@ -2,23 +2,32 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
 import { withReadDeadline } from '../../adapters/kubernetes/deadline.ts';
-import { loadSnapshot } from '../../adapters/snapshot/reader.ts';
+import { loadSnapshot, openSnapshot } from '../../adapters/snapshot/reader.ts';
 import { type SnapshotProgress, writeSnapshot } from '../../adapters/snapshot/writer.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import type { DefaultConfig } from '../../contracts/config/settings.ts';
+import type { DefaultConfig, Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { createEvidenceRedactor } from '../../core/common/evidence-redactor.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
-import { diagnose } from '../../core/diagnosis/diagnose.ts';
+import {
+  assertAlertsLocated,
+  collectForAlerts,
+  diagnoseOnDemand,
+  narrowToAlerts,
+  type SuppliedAlert,
+} from '../../core/diagnosis/on-demand.ts';
+import type { Symptoms } from '../../core/diagnosis/symptoms.ts';
+import type { SnapshotFile } from '../../adapters/snapshot/files.ts';
+import { readIncidentSnapshot } from './incident-snapshot.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { resolveReadScope } from '../../core/llm/investigation/reads/scope.ts';
 import { listUncollectedKinds } from '../../core/model/cluster-state/uncollected.ts';
 import { toDiagnosis } from '../../core/diagnosis/result.ts';
-import type { FindingRecord } from '../../contracts/incidents/incident.ts';
+import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { suggestFixes, toFindingRecord } from '../../core/planning/suggestions.ts';
 import type { Cluster, RecordedHistory } from '../../core/ports.ts';
 import type { Evidence } from './cluster-file.ts';
@@ -27,19 +36,22 @@ import type { OfflineInvestigation } from './offline-investigation.ts';
 import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
 import { findPackageRoot } from './package-root.ts';
 
+export { parseSuppliedAlerts } from '../../core/diagnosis/on-demand.ts';
+
 /** For an interactive command, a partial result is more useful than a longer wait. */
 const collectionTimeoutSeconds = 90;
 
-/** A snapshot directory or a kubeconfig context. */
+/** A snapshot, an exported incident or a kubeconfig context. */
 export type DiagnosisTarget = { snapshot: string } | { kubeconfig: string; context: string; evidence?: Evidence };
 /**
  * A diagnosis with extra details for the CLI. `omittedKinds` lists the kinds that a snapshot does not include: they are
  * not evidence gaps, but their problems cannot be detected.
  */
-export type OfflineDiagnosis = Diagnosis & {
-  omittedKinds?: string[];
-  investigation?: OfflineInvestigation;
-};
+export type OfflineDiagnosis = Diagnosis &
+  Pick<Incident, 'unrelated'> & {
+    omittedKinds?: string[];
+    investigation?: OfflineInvestigation;
+  };
 /** The diagnosis and plans produced without a server. */
 export interface OfflineResult extends OfflinePlans {
   /** Collection time. For a snapshot, the time it was taken. */
@@ -103,8 +115,8 @@ export async function collectOfflineState(target: DiagnosisTarget, scope: Scope)
  * Diagnoses a snapshot or live cluster, and optionally builds plans. Read-only; needs no server, AWS account or LLM.
  *
  * @param options - With `llmEnv`, the model that those environment variables configure also investigates.
- * `search` gives it a knowledge base.
- * @throws MendgateError `Unavailable` if a live cluster is unreachable.
+ * `search` gives it a knowledge base. With `alerts`, only the findings that explain them are returned.
+ * @throws MendgateError `Unavailable` if a live cluster is unreachable, or `InvalidInput` if the alerts name nothing in it.
  */
 export async function diagnoseOffline(
   target: DiagnosisTarget,
@@ -112,6 +124,7 @@ export async function diagnoseOffline(
   options: {
     defaultConfig?: string;
     plans: boolean;
+    alerts?: readonly SuppliedAlert[] | undefined;
     llmEnv?: NodeJS.ProcessEnv;
     search?: InvestigationRequest['search'];
   },
@@ -119,25 +132,17 @@ export async function diagnoseOffline(
   if (options.defaultConfig !== undefined) assertConfigDirectory(options.defaultConfig);
   const config = loadConfig(options.defaultConfig);
   assertValidRules(config.rules);
-  const {
-    cluster,
-    at: now,
-    source,
-    unreadable,
-  } = await openTarget(target, collectionTimeoutSeconds + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0));
-  const clusterState = await collectClusterState({
-    cluster,
-    source,
-    at: now,
-    scope,
-    settings: config.diagnosis,
-    rules: config.rules.rules,
-    mayFollow: () => true,
-    useClusterClock: true,
-  });
+  const timeoutSeconds = collectionTimeoutSeconds + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0);
+  const { alerts } = options;
+  const opened = 'snapshot' in target ? await openSnapshot(target.snapshot) : await openTarget(target, timeoutSeconds);
+  const { clusterState, symptoms, guardrails, cluster, unreadable } =
+    'exported' in opened
+      ? await readExport(opened.exported, scope, alerts)
+      : await collectEvidence(opened, narrowToAlerts(scope, alerts), alerts, config);
   const { at } = clusterState;
   if (!('snapshot' in target)) assertReachable(clusterState);
-  const result = suggestFixes(diagnose(clusterState, scope), clusterState, config.guardrails);
+  const result = suggestFixes(diagnoseOnDemand(clusterState, symptoms), clusterState, guardrails);
+  if (alerts) assertAlertsLocated(result, alerts, 'snapshot' in target ? 'the snapshot' : `cluster ${target.context}`);
   // Unreadable files are always evidence gaps, as are missing Pod or Deployment lists in a namespace that the snapshot
   // includes. Lists that were denied cluster-wide are already reported by the collector if an analyzer needed them.
   const significantGap = /^(?:(?:file|folder|the whole|custom) |list (?:Pod|Deployment) in (?!all namespaces))/;
@@ -146,12 +151,13 @@ export async function diagnoseOffline(
     ...result.evidenceGaps,
     ...unreadable.filter(({ source: gapSource }) => significantGap.test(gapSource) && !reportedGaps.has(gapSource)),
   ];
-  const omittedKinds = listUncollectedKinds(clusterState);
+  const omittedKinds = cluster ? listUncollectedKinds(clusterState) : [];
   let diagnosis: OfflineDiagnosis = {
     ...toDiagnosis(result),
     source: 'snapshot' in target ? 'snapshot' : 'cluster',
     evidenceGaps,
     healthy: result.healthy && evidenceGaps.length === 0,
+    ...(result.unrelated && { unrelated: result.unrelated }),
     ...(omittedKinds.length > 0 && { omittedKinds }),
   };
   const records: Pick<FindingRecord, 'analysis' | 'actions'>[] = result.findings.map(toFindingRecord);
@@ -161,15 +167,14 @@ export async function diagnoseOffline(
     // Rules resolve a Pod or Service to its workload.
     const workload = scope.object && (result.findings[0]?.object ?? scope.object).name;
     const subject = {
-      scope: resolveReadScope({ namespace: scope.namespace, workload }, clusterState),
+      scope: resolveReadScope({ namespace: symptoms.namespace, workload }, clusterState),
       clusterState,
       diagnosis,
-      guardrails: config.guardrails,
+      guardrails,
     };
     const added = await investigateOffline(config, options.llmEnv, {
       subject,
-      cluster,
-      sources: cluster.evidenceSources,
+      ...(cluster && { cluster, sources: cluster.evidenceSources }),
       search: options.search,
     });
     diagnosis = { ...diagnosis, ...added.diagnosis, investigation: added.investigation };
@@ -179,8 +184,51 @@ export async function diagnoseOffline(
   return {
     at,
     diagnosis,
-    ...(await buildOfflinePlans({ cluster, at, records, findings: diagnosis.findings, config })),
+    ...(await buildOfflinePlans({
+      cluster: cluster ?? clusterState,
+      at,
+      records,
+      findings: diagnosis.findings,
+      config: { ...config, guardrails },
+    })),
   };
+}
+
+/** What a diagnosis is made from. An exported incident has no `cluster` to read more from. */
+interface OfflineEvidence extends Pick<OpenedTarget, 'unreadable'> {
+  clusterState: ClusterStateRecord;
+  symptoms: Symptoms;
+  guardrails: Guardrails;
+  cluster?: Cluster;
+}
+
+async function collectEvidence(
+  { cluster, at, source, unreadable }: OpenedTarget,
+  scope: Scope,
+  alerts: readonly SuppliedAlert[] | undefined,
+  { diagnosis: settings, rules: { rules }, guardrails }: DefaultConfig,
+): Promise<OfflineEvidence> {
+  const clusterState = await collectForAlerts(
+    { cluster, source, at, scope, settings, rules, mayFollow: () => true, useClusterClock: true },
+    alerts,
+  );
+  return { clusterState, symptoms: { ...scope, alerts }, guardrails, cluster, unreadable };
+}
+
+/** Nothing is collected again, so the findings are those of the incident. Supplied alerts replace its own. */
+async function readExport(
+  file: SnapshotFile,
+  scope: Scope,
+  supplied: readonly SuppliedAlert[] | undefined,
+): Promise<OfflineEvidence> {
+  if (scope.namespace !== undefined || scope.object !== undefined)
+    throw new MendgateError(
+      'InvalidInput',
+      '--namespace and --object cannot be used with an exported incident',
+      'Remove them. Its alerts say what to examine.',
+    );
+  const { evidence, alerts, guardrails } = await readIncidentSnapshot(file);
+  return { clusterState: evidence, symptoms: { alerts: supplied ?? alerts }, guardrails, unreadable: [] };
 }
 
 /** Throws if every API request failed to connect. A Forbidden response counts as reachable. */
