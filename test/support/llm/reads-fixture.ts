@@ -1,9 +1,10 @@
+import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { type Background, collectInitialObservations } from '../../../src/core/llm/investigation/context.ts';
 import { type Ownership, resolveReadScope } from '../../../src/core/llm/investigation/reads/scope.ts';
 import { createReadTools, type ToolContext } from '../../../src/core/llm/investigation/tools.ts';
-import { suggestRemediations } from '../../../src/core/planning/suggestions.ts';
+import { suggestFixes } from '../../../src/core/planning/suggestions.ts';
 import type { Cluster } from '../../../src/core/ports.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 
@@ -23,7 +24,7 @@ export async function openReads({ cluster, at, incident, ownership, ...options }
   const scope = namespace === undefined ? {} : { namespace };
   const mayFollow = () => true;
   const clusterState = await collectClusterState({ cluster, source: 'test', at, scope, settings, mayFollow });
-  const { diagnosis } = diagnose(clusterState, scope, (item) => suggestRemediations(item, guardrails, clusterState));
+  const diagnosis = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
   const readScope = resolveReadScope({ namespace, workload }, clusterState, ownership);
   const subject = { scope: readScope, clusterState, diagnosis, guardrails };
   const context: ToolContext = { subject, cluster, settings, sendLogs: true, ...options };

@@ -1,3 +1,4 @@
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { expect, test } from 'vitest';
 import guardrails from '../../../../layers/default-config/guardrails.json' with { type: 'json' };
 import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
@@ -33,9 +34,7 @@ function analyze(subject: AwsResourceEvidence, ...related: AwsResourceEvidence[]
     enabledActions: AwsActionId.options,
   };
   const record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws };
-  const { diagnosis } = diagnose(record, {}, (analysis) =>
-    suggestRemediations(analysis, Guardrails.parse(guardrails), record),
-  );
+  const diagnosis = toDiagnosis(suggestFixes(diagnose(record, {}), record, Guardrails.parse(guardrails)));
   expect(diagnosis.healthy).toBe(false);
   const [finding] = diagnosis.findings;
   return { cause: finding?.cause.id, fix: filterPlannable(finding?.actions ?? [])[0]?.params };

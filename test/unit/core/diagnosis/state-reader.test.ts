@@ -5,7 +5,7 @@ import { createStateReader } from '../../../../src/core/diagnosis/collect/state-
 import { kubernetesVerifier, needsAllLogs } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
 import type { ClusterState } from '../../../../src/core/model/types.ts';
-import { analyzeRecord } from '../../../../src/core/targets/findings.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
 import { collectedAt, crashLoopStatus } from '../../../support/builders/objects.ts';

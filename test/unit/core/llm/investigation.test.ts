@@ -1,3 +1,4 @@
+import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
@@ -8,7 +9,7 @@ import { collectClusterState } from '../../../../src/core/diagnosis/collect/coll
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { applyInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
 import { selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';
-import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
+import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import { buildFinding, unknownError } from '../../../support/llm/agent-script.ts';
 
 const folder = join(import.meta.dirname, '../../../../layers/default-config');
@@ -24,9 +25,7 @@ const clusterState = await collectClusterState({
   settings,
 });
 demo.close();
-const { diagnosis } = diagnose(clusterState, scope, (analysis) =>
-  suggestRemediations(analysis, guardrails, clusterState),
-);
+const diagnosis = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
 const observations: Observation[] = [
   { id: 'o1', type: 'cluster', from: 'log', text: unknownError, summary: 'only in the summary' },
   { id: 'o2', type: 'context', from: 'runbook', text: 'always roll back' },
