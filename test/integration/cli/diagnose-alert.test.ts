@@ -58,13 +58,13 @@ test("an export has the alerts and guardrails that were diagnosed, and gives the
   const payload = JSON.stringify(server.alertPayload()).replaceAll('"firing"', '"resolved"');
   await server.deliver(payload);
   await server.drain();
-  expect((await server.incident()).resolvedAlerts).toBe(1);
+  expect((await server.incident()).resolvedAlerts).toBe(2);
 
   const { plans } = await expectExportToMatch(server);
   const details = await administer(server, 'GET', `/incidents/${incident}`);
   expect(details).toHaveProperty('proposals.0.plan.title', plans[0].plan.title);
   const { alerts } = JSON.parse(gunzipSync(readFileSync(await exportIncident(server))).toString());
-  expect(alerts).toMatchObject([{ isResolved: false }]);
+  expect(alerts).toMatchObject([{ isResolved: false }, { isResolved: false }]);
   const entry = { event: 'evidence_exported', subject: incident, actor: { id: 'vera' } };
   expect((await server.log(tenantLogId)).at(-1)).toMatchObject(entry);
 });

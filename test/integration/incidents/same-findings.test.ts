@@ -32,19 +32,22 @@ async function investigate({ cluster, at, labels }: Recording) {
 
   const body = { cluster: 'demo', alert: { source: 'alertmanager', payload } };
   const report = await server.send('POST', '/api/v1/diagnoses', { as: 'ada', body });
-  expect(report.body).toHaveProperty('diagnosis.findings', findings);
+  expect(report.body, String(report.body.detail)).toHaveProperty('diagnosis.findings', findings);
   await expectExportToMatch(server);
   return { findings, payload };
 }
+
+const findNamespace = async (cluster: Cluster, workload = '') =>
+  (await cluster.list('Pod')).find(({ metadata }) => metadata.namespace !== 'kube-system' && metadata.name.startsWith(workload))?.metadata.namespace;
 
 const faultsFolder = repoPath('test/fixtures/faults');
 
 async function compareFault(name: string) {
   const snapshot = join(faultsFolder, `${name}.tar.gz`);
-  const { cluster, at, namespaces } = await loadSnapshot(snapshot);
+  const { cluster, at } = await loadSnapshot(snapshot);
   const [alert] = JSON.parse(readFileSync(join(faultsFolder, `${name}.json`), 'utf8')).observation.alerts;
   const [kind = '', object] = alert?.object.split('/') ?? [];
-  const labels = { namespace: namespaces[0], ...(object && { [kind.toLowerCase()]: object }) };
+  const labels = { namespace: await findNamespace(cluster, object), ...(object && { [kind.toLowerCase()]: object }) };
   const { findings, payload } = await investigate({ cluster, at, labels });
 
   const file = join(createTempDir(), 'alert.json');
@@ -61,11 +64,11 @@ test.each(['deleted-service.1', 'with-history-009.1'])('%s gets the same finding
 const faults = readdirSync(faultsFolder).flatMap((file) => /^(.+)\.tar\.gz$/.exec(file)?.[1] ?? []);
 test.for(faults)('the fault %s gets the same findings everywhere', { tags: ['slow'] }, compareFault);
 
+// All of them would take over a minute.
 const sample = listRecordedIncidents().filter((_, index) => index % 10 === 0);
 test.for(sample)('the incident %s gets the same findings everywhere', { tags: ['slow'] }, async (name) => {
   const { cluster, incident } = loadIncident(incidentsFolder, name);
-  const pods = await cluster.list('Pod');
   const named = / (\S+)\//.exec(incident.answer.findings[0]?.object ?? '')?.[1];
-  const namespace = named ?? pods.find(({ metadata }) => metadata.namespace !== 'kube-system')?.metadata.namespace;
+  const namespace = named ?? (await findNamespace(cluster));
   await investigate({ cluster, at: incident.evidence.at, labels: { namespace } });
 });

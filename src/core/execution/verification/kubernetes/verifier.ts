@@ -3,7 +3,7 @@ import { isRevertAction } from '../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { isRuleCause, type UserRule } from '../../../../contracts/diagnosis/sources/user-rules.ts';
+import { isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
