@@ -17,7 +17,7 @@ const DiagnosedAlert = z.object({
     alarm: true,
   }).shape,
   query: AlertQuery.optional(),
-  isResolved: z.boolean().optional(),
+  isResolved: z.boolean(),
 });
 
 /** What an incident's diagnosis used besides its evidence. All of it can change afterwards. */

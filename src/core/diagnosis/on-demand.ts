@@ -9,7 +9,6 @@ import { type RawDelivery, redactAlert, validateDelivery } from '../alerts/parse
 import { collectClusterState } from './collect/collect.ts';
 import { diagnose } from './diagnose.ts';
 import type { DiagnosisResult } from './result.ts';
-import type { Scope } from './scope.ts';
 import { addAlertingPodLogs, hasLogStore } from './stored-logs/read.ts';
 import { listAlertingPods } from './stored-logs/requests.ts';
 import { getAlertResource, type Symptoms } from './symptoms.ts';
@@ -44,7 +43,7 @@ export function parseSuppliedAlerts(payload: Omit<RawDelivery, 'contentType'>): 
 }
 
 /** Without a requested namespace, the scope is that of an incident: the alerts' namespace, or else the whole cluster. */
-export function narrowToAlerts<S extends Scope>(scope: S, alerts: readonly Alert[] = []): S {
+export function narrowToAlerts<S extends { namespace?: string | undefined }>(scope: S, alerts: readonly Alert[] = []): S {
   const [namespace, ...others] = new Set(alerts.map((alert) => alert.namespace));
   const isAboutMachine = alerts.some(({ resource }) => resource?.kind === 'Node' || resource?.kind === 'Host');
   const isNarrow = namespace !== undefined && others.length === 0 && !isAboutMachine;

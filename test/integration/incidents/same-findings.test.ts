@@ -62,7 +62,9 @@ test.each(['deleted-service.1', 'with-history-009.1'])('%s gets the same finding
 });
 
 const faults = readdirSync(faultsFolder).flatMap((file) => /^(.+)\.tar\.gz$/.exec(file)?.[1] ?? []);
-test.for(faults)('the fault %s gets the same findings everywhere', { tags: ['slow'] }, compareFault);
+test.for(faults)('the fault %s gets the same findings everywhere', { tags: ['slow'] }, async (name) => {
+  await compareFault(name);
+});
 
 // All of them would take over a minute.
 const sample = listRecordedIncidents().filter((_, index) => index % 10 === 0);
