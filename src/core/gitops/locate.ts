@@ -1,14 +1,15 @@
 import * as z from 'zod';
-import { Json } from '../../contracts/common/json.ts';
+import { isRecord, Json } from '../../contracts/common/json.ts';
 import type { Repository } from '../../contracts/gitops/repository.ts';
 import { type GitOpsKind, gitOpsKinds, type SourceChange, type SourceEdit } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { parseImage } from '../../contracts/kubernetes/image.ts';
 import { findResourceManager } from '../actions/resource-manager.ts';
-import { formatFieldPath, isRecord, readField } from '../planning/source-changes.ts';
+import { formatFieldPath, readField } from '../planning/source-changes.ts';
 import type { Cluster } from '../ports.ts';
 import { identifyRepository, resolveMapping } from './repositories.ts';
 import { cannotEdit, resolvePath } from './sources/checkout.ts';
-import { isImage, parseImage } from './sources/images.ts';
+import { isImage } from './sources/images.ts';
 import { mergeValues } from './sources/manifests.ts';
 import { addNames, describeRelease, listPeers } from './sources/release.ts';
 import { parseInlineValues } from './sources/values/edit-values.ts';

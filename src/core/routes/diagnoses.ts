@@ -15,9 +15,9 @@ import {
   narrowToAlerts,
   parseSuppliedAlerts,
 } from '../diagnosis/on-demand.ts';
+import { toDiagnosis } from '../diagnosis/result.ts';
 import { attachHistory } from '../history/evidence.ts';
 import { isReady, listContainers } from '../model/pods/pod-state.ts';
-import { toDiagnosis } from '../diagnosis/result.ts';
 import { suggestFixes } from '../planning/suggestions.ts';
 import { recordChange } from '../store/audit/record-change.ts';
 import { indexes, keys } from '../store/keys.ts';

@@ -9,12 +9,12 @@ import { type Evidence, toTarget } from '../../model/finding.ts';
 import { toObjectKey, toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import type { Hypothesis } from '../hypothesis.ts';
 import { breakCycles, findConsequences } from './consequences.ts';
 import { collectObservations } from './observations.ts';
-import type { Hypothesis } from '../hypothesis.ts';
-import { createUrgencyRating, isUnhealthy } from './urgency.ts';
 import { reportOtherContainers } from './other-containers.ts';
 import { findRootCauses } from './root-causes.ts';
+import { createUrgencyRating, isUnhealthy } from './urgency.ts';
 
 /** Adds the revision that introduced the problem to a specific cause, and the rollback target if one applies. */
 function withRevision(analysis: AnalysisResult, revision: AnalysisResult): AnalysisResult {
@@ -57,10 +57,9 @@ export function attributeFailures(cluster: ClusterState, reports: readonly Candi
   const causes = new Map<CandidateReport, AnalysisResult[]>();
   for (const report of unhealthy) {
     const independent = report.analyses.filter((analysis) => !isSymptom(analysis) && !consequences.has(analysis));
-    const isExplained = isUnhealthy(report) || independent.some(({ cause }) => getCause(cause.id)?.blocksWrites);
     const specific = independent.filter(({ cause }) => {
       const yields = getCause(cause.id)?.yieldsToOtherCauses;
-      return yields === undefined || (yields === 'unhealthy' && !isExplained);
+      return yields === undefined || (yields === 'unhealthy' && !isUnhealthy(report));
     });
     const results = specific.length > 0 ? specific : independent;
     const revision = report.analyses.find((analysis) => analysis.cause.id === badRevision.id);

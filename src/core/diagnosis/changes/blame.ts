@@ -7,14 +7,14 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { deletedPodFact, listDerivableActions } from '../../causes/derive.ts';
+import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../../causes/derive.ts';
 import { getCause, isSymptom } from '../../causes/registry.ts';
+import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
 import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
 import { toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
 import { addEvidence, type Hypothesis, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
@@ -124,12 +124,6 @@ export function blameChanges(
 const canHaveSuspects = ({ analysis }: Hypothesis): boolean =>
   getCause(analysis.analyzer) !== undefined && !(deletedPodFact in analysis.facts);
 
-/** Whether a result only restates a failure, or guesses that a restart helps, so that a likely change replaces it. */
-export const yieldsToChange = (analysis: AnalysisResult): boolean =>
-  getCause(analysis.analyzer)?.yieldsToChanges ?? (isSymptom(analysis) && !hasFixes(analysis));
-
-const hasFixes = ({ analyzer }: AnalysisResult): boolean => listDerivableActions(analyzer).length > 0;
-
 function blameFailure(cluster: ClusterState, hypothesis: Hypothesis): Blame | undefined {
   const found = explainResult(cluster, hypothesis.analysis);
   return found && { ...found, change: { analysis: found.analysis, affected: [] }, hypotheses: [hypothesis] };
@@ -177,7 +171,9 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     since: firing
       .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
       .sort()[0],
-    knownCause: linked.flatMap(({ analysis, isLastResort }) => (isLastResort ? [] : (classifyCause(analysis) ?? [])))[0],
+    knownCause: linked.flatMap(({ analysis, isLastResort }) =>
+      isLastResort ? [] : (classifyCause(analysis) ?? []),
+    )[0],
   });
   if (found === undefined) return [];
   const isSevere =

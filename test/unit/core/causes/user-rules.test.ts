@@ -139,7 +139,7 @@ describe('matching', () => {
     };
     const rules = [frozen, rule({ id: 'bad', log: '(' }), rule({ id: 'key', kind: 'Pod', condition: 'object.a' })];
     const { gaps } = await run([...app('cart'), ...app('web')], rules, forbid);
-    expect(gaps.filter((gap) => gap.startsWith('rule '))).toEqual([
+    expect(gaps.filter((gap) => gap.startsWith('rule ')).sort()).toEqual([
       expect.stringMatching(/^rule bad: .*missing closing/),
       expect.stringMatching(/^rule key: .*No such key/),
       'rule mine: not checked on deployment/shop/cart and 1 more: logs: forbidden',
@@ -183,7 +183,7 @@ describe('matching', () => {
 test('a precondition holds until the rule or the evidence changes, and after a fix only new pods count', async () => {
   const cart = app('cart');
   const record = await collect(cart, [frozen], () => line);
-  const [analysis] = diagnose(record, {}).analyses;
+  const analysis = diagnose(record, {}).findings[0]?.analysis;
   if (analysis === undefined) throw new Error('no finding');
   const precondition = { ...analysis, cause: analysis.cause.id };
   const check = (rules: UserRule[], since?: string) =>

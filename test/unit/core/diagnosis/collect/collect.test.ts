@@ -146,8 +146,8 @@ describe('collectClusterState', () => {
     const backOff = { ...event(crashing, 'BackOff', 'x'), count: 2, firstTimestamp: epoch, lastTimestamp: ago(1) };
     backOff.metadata.creationTimestamp = ago(1);
     const record = await collect(fakeCluster([...cartWithNewRevision([container()]), crashing, backOff]));
-    expect(diagnose(record, { namespace: 'shop' }).analyses).toMatchObject([
-      { failureStats: { longestGapSeconds: seconds } },
+    expect(diagnose(record, { namespace: 'shop' }).findings).toMatchObject([
+      { analysis: { failureStats: { longestGapSeconds: seconds } } },
     ]);
     const pods = record.reads.filter(({ query }) => query.verb === 'list' && query.kind === 'Pod');
     expect(JSON.stringify(pods)).toContain('cart-b');
