@@ -1,7 +1,6 @@
 import { Option } from 'commander';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 import { type EvidenceOptions, readEvidenceOptions } from '../../runtime/local/cluster-file.ts';
@@ -114,7 +113,7 @@ export const planCommand = defineCommand({
       printLine(
         `\n${formatPlan({ plan, policy }, at)}\n${colorize('gray', '  Dry run skipped: requires a running server and the dry-run role.')}`,
       );
-    for (const { object, reason } of unplanned) printLine(`\n  No plan for ${sanitizeLine(`${object}: ${reason}`)}`);
+    for (const { object, reason } of unplanned) printLine(`\n  No plan for ${object}: ${reason}`);
   },
   toJson: ({ diagnosis, plans, unplanned }) => ({ diagnosis, plans, unplanned }),
 });

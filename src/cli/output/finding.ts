@@ -60,7 +60,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
       ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
     );
   lines.push(...formatActions(finding, options), ...formatResolution(finding, options));
-  if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(labelWidth - 3)}${sanitizeLine(cause.id)}`));
+  if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(labelWidth - 3)}${cause.id}`));
   return lines;
 }
 

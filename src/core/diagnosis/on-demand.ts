@@ -43,7 +43,10 @@ export function parseSuppliedAlerts(payload: Omit<RawDelivery, 'contentType'>): 
 }
 
 /** Without a requested namespace, the scope is that of an incident: the alerts' namespace, or else the whole cluster. */
-export function narrowToAlerts<S extends { namespace?: string | undefined }>(scope: S, alerts: readonly Alert[] = []): S {
+export function narrowToAlerts<S extends { namespace?: string | undefined }>(
+  scope: S,
+  alerts: readonly Alert[] = [],
+): S {
   const [namespace, ...others] = new Set(alerts.map((alert) => alert.namespace));
   const isAboutMachine = alerts.some(({ resource }) => resource?.kind === 'Node' || resource?.kind === 'Host');
   const isNarrow = namespace !== undefined && others.length === 0 && !isAboutMachine;

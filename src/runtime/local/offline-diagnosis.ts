@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { assertConfigDirectory, readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
 import { withReadDeadline } from '../../adapters/kubernetes/deadline.ts';
+import type { SnapshotFile } from '../../adapters/snapshot/files.ts';
 import { loadSnapshot, openSnapshot } from '../../adapters/snapshot/reader.ts';
 import { type SnapshotProgress, writeSnapshot } from '../../adapters/snapshot/writer.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
@@ -10,6 +11,7 @@ import type { DefaultConfig, Guardrails } from '../../contracts/config/settings.
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
 import { createEvidenceRedactor } from '../../core/common/evidence-redactor.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
@@ -20,18 +22,16 @@ import {
   narrowToAlerts,
   type SuppliedAlert,
 } from '../../core/diagnosis/on-demand.ts';
+import { toDiagnosis } from '../../core/diagnosis/result.ts';
 import type { Symptoms } from '../../core/diagnosis/symptoms.ts';
-import type { SnapshotFile } from '../../adapters/snapshot/files.ts';
-import { readIncidentSnapshot } from './incident-snapshot.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { resolveReadScope } from '../../core/llm/investigation/reads/scope.ts';
 import { listUncollectedKinds } from '../../core/model/cluster-state/uncollected.ts';
-import { toDiagnosis } from '../../core/diagnosis/result.ts';
-import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { suggestFixes, toFindingRecord } from '../../core/planning/suggestions.ts';
 import type { Cluster, RecordedHistory } from '../../core/ports.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
+import { readIncidentSnapshot } from './incident-snapshot.ts';
 import type { OfflineInvestigation } from './offline-investigation.ts';
 import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
 import { findPackageRoot } from './package-root.ts';

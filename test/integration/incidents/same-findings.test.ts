@@ -38,7 +38,9 @@ async function investigate({ cluster, at, labels }: Recording) {
 }
 
 const findNamespace = async (cluster: Cluster, workload = '') =>
-  (await cluster.list('Pod')).find(({ metadata }) => metadata.namespace !== 'kube-system' && metadata.name.startsWith(workload))?.metadata.namespace;
+  (await cluster.list('Pod')).find(
+    ({ metadata }) => metadata.namespace !== 'kube-system' && metadata.name.startsWith(workload),
+  )?.metadata.namespace;
 
 const faultsFolder = repoPath('test/fixtures/faults');
 
