@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadSnapshot } from '../../../src/adapters/snapshot/reader.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../src/contracts/common/time.ts';
+import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Cluster } from '../../../src/core/ports.ts';
 import { incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
+import { createReplay, readRecording } from '../../../tools/incidents/replay.ts';
 import { createTempDir, mendgate, repoPath } from '../../support/process/run-cli.ts';
 import { startTestServer } from '../../support/server/http.ts';
 import { expectExportToMatch } from '../../support/server/snapshot.ts';
@@ -37,9 +38,10 @@ async function investigate({ cluster, at, labels }: Recording) {
   return { findings, payload };
 }
 
-const findNamespace = async (cluster: Cluster, workload = '') =>
-  (await cluster.list('Pod')).find(
-    ({ metadata }) => metadata.namespace !== 'kube-system' && metadata.name.startsWith(workload),
+const findNamespace = (objects: readonly KubeObject[], workload = '') =>
+  objects.find(
+    ({ kind, metadata }) =>
+      kind === 'Pod' && metadata.namespace !== 'kube-system' && metadata.name.startsWith(workload),
   )?.metadata.namespace;
 
 const faultsFolder = repoPath('test/fixtures/faults');
@@ -49,7 +51,10 @@ async function compareFault(name: string) {
   const { cluster, at } = await loadSnapshot(snapshot);
   const [alert] = JSON.parse(readFileSync(join(faultsFolder, `${name}.json`), 'utf8')).observation.alerts;
   const [kind = '', object] = alert?.object.split('/') ?? [];
-  const labels = { namespace: await findNamespace(cluster, object), ...(object && { [kind.toLowerCase()]: object }) };
+  const labels = {
+    namespace: findNamespace(await cluster.list('Pod'), object),
+    ...(object && { [kind.toLowerCase()]: object }),
+  };
   const { findings, payload } = await investigate({ cluster, at, labels });
 
   const file = join(createTempDir(), 'alert.json');
@@ -71,8 +76,9 @@ test.for(faults)('the fault %s gets the same findings everywhere', { tags: ['slo
 // All of them would take over a minute.
 const sample = listRecordedIncidents().filter((_, index) => index % 10 === 0);
 test.for(sample)('the incident %s gets the same findings everywhere', { tags: ['slow'] }, async (name) => {
-  const { cluster, incident } = loadIncident(incidentsFolder, name);
+  const recording = readRecording(incidentsFolder, name);
+  const { cluster, incident } = createReplay(recording);
   const named = / (\S+)\//.exec(incident.answer.findings[0]?.object ?? '')?.[1];
-  const namespace = named ?? (await findNamespace(cluster));
+  const namespace = named ?? findNamespace(recording.base.objects);
   await investigate({ cluster, at: incident.evidence.at, labels: { namespace } });
 });
