@@ -4,6 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { toKubernetesResource } from '../alerts/load-balancers.ts';
 import { type RawDelivery, redactAlert, validateDelivery } from '../alerts/parse-delivery.ts';
 import { collectClusterState } from './collect/collect.ts';
@@ -76,7 +77,21 @@ export function diagnoseOnDemand(record: ClusterStateRecord, symptoms: Symptoms)
  * @param where - Names the snapshot or cluster in the error.
  * @throws MendgateError `InvalidInput` if it has none of their resources, and no finding says why.
  */
-export function assertAlertsLocated(result: DiagnosisResult, alerts: readonly Alert[], where: string): void {
+export function assertAlertsLocated(
+  record: ClusterStateRecord,
+  result: DiagnosisResult,
+  alerts: readonly Alert[],
+  where: string,
+): void {
+  // If pods could not be listed, the alerts may be right. The evidence gaps then say what to fix.
+  const hasFailedList = record.reads.some(
+    ({ query, result: read }) =>
+      query.verb === 'list' &&
+      query.kind === 'Pod' &&
+      read.is === 'unknown' &&
+      parseGapReason(read.reason).is !== 'uncollected',
+  );
+  if (hasFailedList) return;
   const missing = new Set(result.unlocated.map(formatResource));
   const named = alerts.flatMap((alert) => getAlertResource(alert) ?? []).map(formatResource);
   if (result.findings.length > 0 || named.length === 0 || named.some((name) => !missing.has(name))) return;

@@ -63,7 +63,7 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
       alerts,
     );
     const result = diagnoseOnDemand(clusterState, { ...scope, alerts });
-    if (alerts) assertAlertsLocated(result, alerts, `cluster ${source}`);
+    if (alerts) assertAlertsLocated(clusterState, result, alerts, `cluster ${source}`);
     const diagnosis = toDiagnosis(suggestFixes(result, clusterState, guardrails));
     const findings = diagnosis.findings.slice(0, maxFindings);
     const omitted = diagnosis.findings.length - findings.length;

@@ -142,7 +142,13 @@ export async function diagnoseOffline(
   const { at } = clusterState;
   if (!('snapshot' in target)) assertReachable(clusterState);
   const result = suggestFixes(diagnoseOnDemand(clusterState, symptoms), clusterState, guardrails);
-  if (alerts) assertAlertsLocated(result, alerts, 'snapshot' in target ? 'the snapshot' : `cluster ${target.context}`);
+  if (alerts)
+    assertAlertsLocated(
+      clusterState,
+      result,
+      alerts,
+      'snapshot' in target ? 'the snapshot' : `cluster ${target.context}`,
+    );
   // Unreadable files are always evidence gaps, as are missing Pod or Deployment lists in a namespace that the snapshot
   // includes. Lists that were denied cluster-wide are already reported by the collector if an analyzer needed them.
   const significantGap = /^(?:(?:file|folder|the whole|custom) |list (?:Pod|Deployment) in (?!all namespaces))/;

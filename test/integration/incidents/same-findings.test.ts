@@ -74,7 +74,7 @@ test.for(faults)('the fault %s gets the same findings everywhere', { tags: ['slo
 });
 
 // All of them would take over a minute.
-const sample = listRecordedIncidents().filter((_, index) => index % 10 === 0);
+const sample = [...listRecordedIncidents().filter((_, index) => index % 10 === 0), '128-weather-workloads-forbidden'];
 test.for(sample)('the incident %s gets the same findings everywhere', { tags: ['slow'] }, async (name) => {
   const recording = readRecording(incidentsFolder, name);
   const { cluster, incident } = createReplay(recording);
