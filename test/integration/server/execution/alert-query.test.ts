@@ -63,7 +63,8 @@ async function start({ rule, after, other = 9, fails, isTruncated, resolves = tr
       const series = Object.entries(pods).map(([pod, getValue]) => ({
         labels: { namespace: 'shop', pod, instance: `${pod}:80` },
         values: times.flatMap((time): [number, number][] => {
-          const value = query === 'lost' && time > fixedAt + 110 ? undefined : getValue(time);
+          // Whenever verification runs, this series has ended within the range that it reads.
+          const value = query === 'lost' && time > Math.max(fixedAt, to - 30) ? undefined : getValue(time);
           return value === undefined || (query === 'latency > 1' && value <= 1) ? [] : [[time, value]];
         }),
       }));
