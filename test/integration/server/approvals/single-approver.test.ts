@@ -51,7 +51,9 @@ async function start(others: readonly string[] = []) {
 
 test('says at once that nobody can approve a plan, and the remedy lets its submitter approve it', async () => {
   const { server, setMode, submit, approve, show } = await start();
-  const blocker = expect.stringMatching(/^Nobody can approve.* owner submitted it.*singleApprover=true/);
+  const blocker = expect.stringMatching(
+    /^Nobody can approve.* owner submitted it.*Settings > Approvers.*singleApprover=true/,
+  );
   const { incident, proposals } = await submit();
   expect(proposals).toMatchObject([{ blocker }]);
   expect(await show()).toMatchObject({ blocker, requiredApprovals: 2 });

@@ -95,7 +95,6 @@ describe('request email', () => {
     'deployment/cart: memory limit 128Mi',
     'Raise the memory limit of cart to 256Mi',
     'medium',
-    '93%',
     'Severity: critical',
     '+  memory: 256Mi',
     '2026-03-01 12:00 UTC',
@@ -116,6 +115,14 @@ describe('request email', () => {
       [...email.html.matchAll(/<a href="([^"]*)"[^>]*>([^<]*)</g)].map(([, href, label]) => [href, label]),
     ).toEqual([[url, 'Review the plan']]);
     expect(email.html).not.toMatch(/<(script|img|iframe|form|style|link)\b/);
+  });
+
+  test.each([
+    [0.93, ['93%']],
+    [0, []],
+  ])('states a confidence of %s as %j', (confidence, expected) => {
+    const { text } = renderRequestEmail(buildContext({ plan: { confidence } }), url);
+    expect(text.match(/\d+%/g) ?? []).toEqual(expected);
   });
 
   test('says where the values come from', () => {
