@@ -1,13 +1,16 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
+import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import type { Ports, SignalQuery, SignalSource } from '../../../../src/core/ports.ts';
 import { addChannel, setUpSlack } from '../../../support/server/channels.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { addClient, administer, shop } from '../../../support/server/tenancy.ts';
-import { findEndedIncident } from '../../../support/server/test-server.ts';
+import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 
 const change = (kind: string, name: string, minute: number, fields: Partial<Change> = {}): Change => ({
   at: `2026-03-01T11:${minute}:00.000Z`,
@@ -100,4 +103,34 @@ test("an incident does not show the changes in another project's namespace", asy
   const { changes } = IncidentDetails.parse((await member('GET', `/incidents/${incident}`)).body);
   expect(changes?.items.map(({ object }) => object.name)).toEqual(['cart']);
   expect(changes?.gaps).toContain('namespaces outside of project SHOP are not shown');
+});
+
+test('a revert remains an alternative when a later diagnosis no longer suspects the change', async () => {
+  const image = 'registry.example/shop/cart';
+  const field = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }, 'image'];
+  let changes: Change[] = [];
+  const server = await startWithChanges(() => changes);
+  const at = addSeconds(server.now(), -900);
+  changes = [
+    change('Deployment', 'cart', 0, {
+      at,
+      type: 'updated',
+      diff: [{ path: field, before: `${image}:1.4.1`, after: `${image}:1.4.2` }],
+    }),
+  ];
+  const first = await server.openApprovalRequest();
+  const path = `/approvals/${formatApprovalName(first)}`;
+  const { plan, planHash } = ApprovalDetails.parse(await administer(server, 'GET', path));
+  expect(plan.action.id).toBe('change.revert');
+  changes = [];
+  server.advance(1);
+  await administer(server, 'POST', `${path}/alternative`, { action: 'workload.set-resources', planHash });
+  const second = await server.until('a new approval request', async () => {
+    const request = await findPendingApproval(server);
+    return request?.id === first.id ? undefined : request;
+  });
+  expect(await administer(server, 'GET', `/approvals/${formatApprovalName(second)}`)).toMatchObject({
+    plan: { action: { id: 'workload.set-resources' } },
+    alternatives: [{ action: { id: 'change.revert' } }],
+  });
 });

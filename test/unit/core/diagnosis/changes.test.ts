@@ -396,6 +396,27 @@ it('undoes a new image before it estimates a larger memory limit', () => {
   expect(plan?.action.id).toBe('change.revert');
 });
 
+it('offers both a restart of a hung server and the revert of a doubtful release of its caller', () => {
+  const objects = [
+    ...appWithService('front', { env: { ORDERS_URL: 'http://orders:80' } }),
+    ...appWithService('orders'),
+  ];
+  const reads = [
+    timedLog(find(objects, 'Pod', 'front'), [
+      ['order # stored', 300, 100],
+      ['ERROR Get "http://orders/v1/#": dial tcp orders:80: i/o timeout', 96, 0],
+    ]),
+    timedLog(find(objects, 'Pod', 'orders'), [['order # stored', 300, 100]]),
+  ];
+  const release = updated(find(objects, 'Deployment', 'front'), 3600, ({ spec }) => {
+    spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
+  });
+  const { finding } = investigate({ objects, changes: [release], reads });
+  expect(finding?.actions.flatMap(({ executable, message }) => (executable ? message : []))).toEqual(
+    expect.arrayContaining(['Restart orders', 'Revert containers[app].image of Deployment front']),
+  );
+});
+
 it('follows a queue to a worker that has no Service', () => {
   const queue = { QUEUE_ADDR: 'queue:80' };
   const objects = [
