@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { loadSnapshot } from '../../src/adapters/snapshot/reader.ts';
 import { signalFiles } from '../../src/adapters/snapshot/signals.ts';
 import type { Json } from '../../src/contracts/common/json.ts';
-import { toInstant } from '../../src/contracts/common/time.ts';
+import { type Instant, toInstant } from '../../src/contracts/common/time.ts';
 import type { Plan } from '../../src/contracts/remediation/plan.ts';
 import { applyChanges, findTarget } from '../../src/core/actions/edit.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
+import type { ObservedAlert } from '../../src/core/diagnosis/symptoms.ts';
 import { getClusterState } from '../../src/core/model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../../src/core/model/types.ts';
 import { suggestFixes, toFindingRecord } from '../../src/core/planning/suggestions.ts';
@@ -46,16 +47,20 @@ const config = loadConfig(undefined);
 /** From the start of an alert until Alertmanager sends it. */
 const alertDelayMs = 3000;
 
-async function planSnapshot(snapshot: string, { observation }: Trial, { rules }: ReplayOptions) {
-  const { cluster, at } = await loadSnapshot(snapshot);
-  const record = await collectClusterState({ cluster, source: 'replay', at, scope: {}, settings: config.diagnosis });
-  const alerts = (observation?.alerts ?? [])
+/** Lists the first alert of a trial, and the others that had fired by the time of its snapshot. */
+export const listTrialAlerts = ({ observation }: Trial, at: Instant): ObservedAlert[] =>
+  (observation?.alerts ?? [])
     .filter((alert, index) => index === 0 || toInstant(alert.at) <= at)
     .map(({ name, object, at }) => ({
       resource: { kind: object.replace(/\/.*/, ''), name: object.replace(/.*\//, '') },
-      severity: name === 'RequestsFailing' ? ('critical' as const) : ('medium' as const),
+      severity: name === 'RequestsFailing' ? 'critical' : 'medium',
       startedAt: toInstant(at - alertDelayMs),
     }));
+
+async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOptions) {
+  const { cluster, at } = await loadSnapshot(snapshot);
+  const record = await collectClusterState({ cluster, source: 'replay', at, scope: {}, settings: config.diagnosis });
+  const alerts = listTrialAlerts(trial, at);
   const { findings } = suggestFixes(diagnose(record, { alerts, withoutRules: !rules }), record, config.guardrails);
   const records = findings.map(toFindingRecord);
   const { plans } = await buildOfflinePlans({ cluster, at, records, findings, config });

@@ -24,6 +24,10 @@ export const formatSourceFailure = (source: string, detail: string): string => `
 /** Whether a reason is the failure of an evidence source. */
 export const isSourceFailure = (reason: string): boolean => parseGapReason(reason).is === 'source_failed';
 
+/** Whether a read was tried and failed, as opposed to data that was not collected or that the cluster does not have. */
+export const isFailedRead = (reason: string): boolean =>
+  !['uncollected', 'not_served'].includes(parseGapReason(reason).is);
+
 const unexplained = { source: 'cause of ', reason: 'unhealthy, cause unknown: ' };
 
 /** Builds the gap for an unhealthy object that has no known cause. */

@@ -46,9 +46,12 @@ export function listOtherTargets(targets: readonly Target[], excluded: Target): 
   return [...distinct.values()];
 }
 
-/** Whether any likely cause is preferred to a hypothesis. */
-export const isWeak = ({ isLastResort, link }: Hypothesis): boolean =>
-  isLastResort === true || link?.via === 'infrastructure';
+/** Whether a hypothesis is linked to the alerts only because it is about what their objects run on. */
+export const isCircumstantial = ({ link }: Hypothesis): boolean => link?.via === 'infrastructure';
+
+/** Whether a likely cause is preferred to a hypothesis. */
+export const isWeak = (hypothesis: Hypothesis): boolean =>
+  hypothesis.isLastResort === true || isCircumstantial(hypothesis);
 
 /** Appends the lines that the evidence of a result does not have yet. */
 export function addEvidence(analysis: AnalysisResult, lines: readonly Evidence[]): AnalysisResult {

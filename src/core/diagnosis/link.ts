@@ -22,8 +22,10 @@ import { type Alerting, isAlerting, isLinked } from './symptoms.ts';
 export function linkToAlerts(
   cluster: ClusterState,
   hypotheses: readonly Hypothesis[],
-  { subjects, objects }: Alerting,
+  alerting: Alerting,
 ): readonly Hypothesis[] {
+  const { subjects } = alerting;
+  const objects = [...new Set([...alerting.objects, ...subjects.flatMap(({ members = [] }) => members)])];
   const hasCause = (list: readonly Hypothesis[]) =>
     list.some((item) => !isSymptom(item.analysis) && !item.isLastResort && isLinked(item, subjects));
   const addLinks = (

@@ -4,7 +4,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { isSymptom } from '../causes/registry.ts';
 import { toTargetKey } from '../model/format.ts';
-import { addEvidence, type Hypothesis, isWeak, listOtherTargets, urgencies } from './hypothesis.ts';
+import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets, urgencies } from './hypothesis.ts';
 import type { Survey } from './survey.ts';
 import { type Alerting, isLinked } from './symptoms.ts';
 
@@ -97,9 +97,12 @@ export function selectHypotheses(
     [object, ...affected].some((target) => isAwsResource(target) || isInScope(target)),
   );
   const relevant = alerting ? hypotheses.filter((item) => isLinked(item, alerting.subjects)) : inScope;
-  const hasLikelyCause = relevant.some(
+  const likely = relevant.filter(
     (item) => !isWeak(item) && !isSymptom(item.analysis) && item.analysis.confidence >= likelySuspect,
   );
-  const findings = new Set(relevant.filter((item) => !(hasLikelyCause && isWeak(item))));
+  // A change is blamed for its timing, which does not rule out a fault of a node.
+  const isRuledOut = (item: Hypothesis) =>
+    isWeak(item) && likely.some(({ analysis }) => !isCircumstantial(item) || analysis.analyzer !== suspectChange.id);
+  const findings = new Set(relevant.filter((item) => !isRuledOut(item)));
   return { findings: [...findings], unrelated: inScope.filter((item) => !findings.has(item) && !item.isLastResort) };
 }

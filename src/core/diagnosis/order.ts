@@ -1,7 +1,7 @@
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { compareStrings } from '../model/cluster-state/cluster-state.ts';
 import { toTargetKey } from '../model/format.ts';
-import { type Hypothesis, urgencies } from './hypothesis.ts';
+import { type Hypothesis, isCircumstantial, urgencies } from './hypothesis.ts';
 
 /**
  * Sorts hypotheses by urgency, then those that explain anything first, then by confidence, number of affected objects
@@ -17,11 +17,15 @@ export function orderHypotheses(hypotheses: readonly Hypothesis[]): Hypothesis[]
 }
 
 const compareRated = (a: Hypothesis, b: Hypothesis): number =>
-  urgencies.indexOf(a.urgency ?? 'latent') - urgencies.indexOf(b.urgency ?? 'latent') ||
+  rankUrgency(a) - rankUrgency(b) ||
   Number(explainsNothing(a)) - Number(explainsNothing(b)) ||
   b.analysis.confidence - a.analysis.confidence ||
   b.affected.length - a.affected.length ||
   compareStrings(toName(a), toName(b));
+
+/** A fault of a node is not shown to cause an outage by being there, so it follows the failures of the objects themselves. */
+const rankUrgency = (item: Hypothesis): number =>
+  Math.max(urgencies.indexOf(item.urgency ?? 'latent'), isCircumstantial(item) ? urgencies.indexOf('contained') : 0);
 
 const explainsNothing = ({ analysis, affected }: Hypothesis): boolean =>
   getCause(analysis.analyzer)?.category === 'unknown' && affected.length === 0;

@@ -8,10 +8,9 @@ import {
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { toTarget } from '../model/finding.ts';
 import { toTargetKey } from '../model/format.ts';
-import { listNewErrorGaps } from './attribution/observations.ts';
-import { addEvidence, listAffected } from './hypothesis.ts';
+import { listDoubts } from './doubts.ts';
+import { addEvidence, isCircumstantial, listAffected } from './hypothesis.ts';
 import type { Selection } from './merge.ts';
 import { identifyPod } from './pod-context.ts';
 import { withLogStore } from './sources/deleted-pods.ts';
@@ -46,7 +45,7 @@ export const toDiagnosis = ({ source, healthy, findings, evidenceGaps, starting 
 
 /** Numbers the findings and their evidence, and lists what was not read, not found or not explained. */
 export function buildResult(survey: Survey, selection: Selection, alerting: Alerting | undefined): DiagnosisResult {
-  const { record, cluster } = survey;
+  const { record } = survey;
   const subjects = record.notExamined === undefined ? alerting?.subjects : undefined;
   const findings = toFindings(survey, selection, alerting);
   const reported = new Set(findings.flatMap(({ object, affected }) => [object, ...affected]).map(toTargetKey));
@@ -59,12 +58,7 @@ export function buildResult(survey: Survey, selection: Selection, alerting: Aler
     source: formatResource(resource),
     reason: `${formatResource(resource)} was not examined: ${notExamined}`,
   }));
-  if (findings.length === 0) {
-    // Errors anywhere in the scope may be behind an alert, unless another problem accounts for them.
-    const isSuspect = selection.unrelated.length === 0 ? survey.isInScope : isSymptomOf;
-    const suspects = survey.workloads.filter((workload) => isSuspect(toTarget(workload)));
-    gaps.push(...listNewErrorGaps(cluster, suspects));
-  }
+  if (selection.findings.every(isCircumstantial)) gaps.push(...listDoubts(survey, selection, alerting));
   if (alerting && subjects) gaps.push(...listAlertGaps(alerting));
   const { objects: clients = [], gaps: unread = [] } = record.aws?.behind ?? {};
   if (subjects && clients.some((object) => reported.has(toTargetKey(object)) || isSymptomOf(object)))

@@ -30,6 +30,8 @@ export interface Subject {
   isExplainedBy(finding: Explanation): boolean;
   /** The objects that the resource stands for. */
   objects?: readonly KubeObject[];
+  /** For a namespace: its workloads. */
+  members?: readonly KubeObject[];
   /** The deleted objects that it stood for. */
   deleted?: readonly Target[];
   /** Why the resource could not be examined. */
@@ -52,10 +54,13 @@ export function locateSubject(survey: Survey, resource: Resource): Subject {
     return aws ? locateInAws(survey, aws, resource) : locateOutside('the Kubernetes cluster');
   if (resource.kind !== 'Namespace') return locateInCluster(survey, resource);
   // The API server lists nothing in a namespace that does not exist, which would look healthy.
-  const isEmpty = !survey.workloads.some(({ metadata }) => metadata.namespace === resource.name);
+  const members = survey.workloads.filter(({ metadata }) => metadata.namespace === resource.name);
   return {
     isExplainedBy: ({ object, affected }) => [object, ...affected].some(({ namespace }) => namespace === resource.name),
-    ...(isEmpty && { notExamined: `no workloads were found in it, so check that it exists in cluster ${source}` }),
+    members,
+    ...(members.length === 0 && {
+      notExamined: `no workloads were found in it, so check that it exists in cluster ${source}`,
+    }),
   };
 }
 

@@ -18,7 +18,8 @@ interface Answer {
   forbidden?: RegExp;
 }
 
-const answers: Record<string, Answer | 'healthy'> = {
+const answers: Record<string, Answer | 'healthy' | { gap: string }> = {
+  'gateway-with-env-from': { gap: 'cause of deployment/cinema/edge' },
   'bundle-with-side-files': 'healthy',
   'one-replica-writes-to-demoted-database': {
     object: 'Deployment catalog-writer',
@@ -177,6 +178,10 @@ describe('diagnosis of partial and misleading snapshots', () => {
     const { diagnosis } = await diagnoseOffline({ snapshot: join(folder, name) }, {}, { plans: false });
     if (answer === 'healthy') {
       expect(diagnosis).toMatchObject({ healthy: true, findings: [], evidenceGaps: [] });
+      return;
+    }
+    if ('gap' in answer) {
+      expect(diagnosis).toMatchObject({ healthy: false, findings: [], evidenceGaps: [{ source: answer.gap }] });
       return;
     }
     const top = diagnosis.findings[0] ?? expect.unreachable('The diagnosis has no finding.');

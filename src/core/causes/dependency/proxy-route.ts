@@ -1,20 +1,22 @@
 import * as z from 'zod';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import { splitAtToken } from '../../actions/objects/configuration.ts';
-import { toNameStem } from '../../model/dependencies/attribution.ts';
 import { listConfigMapCallers } from '../../model/dependencies/edges.ts';
 import { type ProxyRoute, parseProxyRoutes } from '../../model/dependencies/proxy-routes.ts';
 import { getDataEntries, listMountedConfigMaps, readVariable } from '../../model/dependencies/template-settings.ts';
 import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
-import { findRecentLogLines } from '../../model/logs/search.ts';
+import {
+  findFailedRequests,
+  getFirstLabel,
+  isNamedAfter,
+  minFailedRequests,
+} from '../../model/logs/failed-requests.ts';
 import { getServicesByName } from '../../model/network/resolve.ts';
 import { listBackendWorkloads, listWorkloadSummaries } from '../../model/network/services.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { getWorkloadView } from '../../model/workloads/workload-view.ts';
 import { defineCause } from '../cause.ts';
 import { findSubject } from '../fixes/objects.ts';
-
-const minFailedRequests = 3;
 
 /**
  * Detects a Service that a proxy does not route to, although requests for the path with its name fail. Applies only to
@@ -38,8 +40,11 @@ export const proxyRouteWrong = defineCause({
       if (!route && routes.some(({ host }) => getFirstLabel(host) === name)) continue;
       const backends = listBackendWorkloads(cluster, service);
       if (backends.length === 0 || backends.some((backend) => proxies.includes(backend))) continue;
+      const pods = proxies
+        .map((proxy) => getWorkloadView(cluster, proxy))
+        .flatMap((result) => (result.is === 'found' ? result.view.pods : []));
       const failures = [
-        ...findFailedRequests(cluster, proxies, name, route),
+        ...findFailedRequests(cluster, pods, name, (status) => isRoutingError(status, route)),
         ...findErrorCounts(cluster, service, route),
       ];
       if (failures.length === 0) continue;
@@ -106,39 +111,9 @@ function readRoutes(cluster: ClusterState, configMap: KubeObject) {
   return { proxies: readers.map(({ object }) => object), routes };
 }
 
-const getFirstLabel = (host: string): string => host.split('.')[0] ?? '';
-
-/** Compares the first specific segment of a path with a host, with and without a prefix such as a release name. */
-function isNamedAfter(path: string, host: string): boolean {
-  const segment = path.split('/').find((part) => !/^(?:api|v?\d{1,2}|)$/.test(part));
-  const name = getFirstLabel(host);
-  return segment !== undefined && [name, name.replace(/^\w+-/, '')].map(toNameStem).includes(toNameStem(segment));
-}
-
 /** A wrong backend can fail in any way. Without a route, only "not found" is relevant. */
 const isRoutingError = (status: number, route: ProxyRoute | undefined): boolean =>
   status === 404 || (route !== undefined && (status === 403 || status === 405 || status >= 500));
-
-function findFailedRequests(
-  cluster: ClusterState,
-  proxies: readonly KubeObject[],
-  service: string,
-  route: ProxyRoute | undefined,
-): Evidence[] {
-  const pods = proxies
-    .map((proxy) => getWorkloadView(cluster, proxy))
-    .flatMap((result) => (result.is === 'found' ? result.view.pods : []));
-  return pods.flatMap((pod) => {
-    // Counts the failures since the last success.
-    let failures = 0;
-    const match = findRecentLogLines(cluster, pod, ({ request }) => {
-      if (request === undefined || !isNamedAfter(request.path, service)) return false;
-      failures = isRoutingError(request.status, route) ? failures + 1 : 0;
-      return failures > 0;
-    });
-    return match && failures >= minFailedRequests ? [match.line] : [];
-  });
-}
 
 function findErrorCounts(cluster: ClusterState, { metadata }: Service, route: ProxyRoute | undefined): Evidence[] {
   const metrics = cluster.signals('metrics', metadata.namespace);

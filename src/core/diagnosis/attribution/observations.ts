@@ -3,7 +3,10 @@ import { buildUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getDependencyEdges } from '../../model/dependencies/edges.ts';
 import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
+import { findFailedRequests, minFailedRequests } from '../../model/logs/failed-requests.ts';
 import { findNovelLogs, toNovelEvidence } from '../../model/logs/novelty.ts';
+import { findRecentLogLines } from '../../model/logs/search.ts';
+import { getServicesByName } from '../../model/network/resolve.ts';
 import { selectsWorkload } from '../../model/network/services.ts';
 import { isReady, listContainers } from '../../model/pods/pod-state.ts';
 import type { ClusterState } from '../../model/types.ts';
@@ -39,16 +42,19 @@ export function collectObservations(
 const getUnhealthyPods = (view: WorkloadView): Pod[] => view.problems.map(({ pod }) => pod);
 
 /**
- * Reports workloads that keep logging new errors, for when no finding explains anything. They are evidence gaps, so that
- * the result is not "healthy" and nothing is planned.
+ * Reports workloads that keep logging new errors or failed requests, for when no finding explains anything. They are
+ * evidence gaps, so that the result is not "healthy" and nothing is planned.
  */
 export const listNewErrorGaps = (cluster: ClusterState, workloads: readonly KubeObject[]): EvidenceGap[] =>
   workloads
     .flatMap((workload) => {
       const result = isWorkloadKind(workload.kind) ? getWorkloadView(cluster, workload) : undefined;
-      const observations = result?.is === 'found' ? describeNewErrors(cluster, result.view) : [];
-      if (result?.is !== 'found' || observations.length === 0 || !result.view.pods.some(isReady)) return [];
-      const gap = buildUnexplainedGap(toTarget(workload), 'its ready pods log errors that are new or surging');
+      if (result?.is !== 'found' || !result.view.pods.some(isReady)) return [];
+      const errors = describeNewErrors(cluster, result.view);
+      const observations = errors.length > 0 ? errors : describeFailedRequests(cluster, result.view);
+      if (observations.length === 0) return [];
+      const what = errors.length > 0 ? 'errors that are new or surging' : 'requests that keep failing';
+      const gap = buildUnexplainedGap(toTarget(workload), `its ready pods log ${what}`);
       return { ...gap, observations: [...observations, ...describeLatestChange(result.view)] };
     })
     .slice(0, maxNewErrorGaps);
@@ -58,6 +64,23 @@ const describeNewErrors = (cluster: ClusterState, view: WorkloadView): Evidence[
     .filter(({ isOngoing }) => isOngoing)
     .slice(0, maxLogLines)
     .map(toNovelEvidence);
+
+/**
+ * Crawlers and browsers cause 404 responses all the time, so only the paths that are named after a Service count. For
+ * its own paths, a 404 means that an item does not exist.
+ */
+function describeFailedRequests(cluster: ClusterState, view: WorkloadView): Evidence[] {
+  const isFailure = (status: number) => status === 404 || status >= 500;
+  const pods = view.pods.filter((pod) => {
+    const failed = findRecentLogLines(cluster, pod, ({ request }) => isFailure(request?.status ?? 0));
+    return failed !== undefined && failed.count >= minFailedRequests;
+  });
+  if (pods.length === 0) return [];
+  return [...(getServicesByName(cluster, view.namespace) ?? [])]
+    .filter(([, service]) => !selectsWorkload(service, view))
+    .flatMap(([name]) => findFailedRequests(cluster, pods, name, isFailure))
+    .slice(0, maxLogLines);
+}
 
 function describeLatestChange({ namespace, current, earlier: [previous] }: WorkloadView): Evidence[] {
   if (current === undefined || previous === undefined) return [];

@@ -15,7 +15,7 @@ import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts
 import { toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { addEvidence, type Hypothesis, isWeak, listOtherTargets } from '../hypothesis.ts';
+import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
 import { type Difference, listDifferences } from './differences.ts';
@@ -92,7 +92,9 @@ export function blameChanges(
     .filter(canHaveSuspects)
     .slice(0, maxHypotheses)
     .flatMap((item) => blameFailure(cluster, item) ?? []);
-  const isBlamed = own.some((blame) => isLikely(blame) && blame.hypotheses.some((item) => linked.includes(item)));
+  const isBlamed = own.some(
+    (blame) => isLikely(blame) && blame.hypotheses.some((item) => linked.includes(item) && !isCircumstantial(item)),
+  );
   const blames = [...own, ...((alerting && !isBlamed && blameAlerts(cluster, linked, alerting)) || [])];
 
   const outcomes = blames.map((blame) => {
@@ -171,9 +173,7 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     since: firing
       .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
       .sort()[0],
-    knownCause: linked.flatMap(({ analysis, isLastResort }) =>
-      isLastResort ? [] : (classifyCause(analysis) ?? []),
-    )[0],
+    knownCause: strong.flatMap(({ analysis }) => classifyCause(analysis) ?? [])[0],
   });
   if (found === undefined) return [];
   const isSevere =
@@ -181,6 +181,8 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     firing.some(({ severity }) => severity === 'critical' || severity === 'high');
   const confirmed = toFinding(cluster, found);
   const analysis = found.failing.length > 0 ? confirmed : discountUnconfirmed(confirmed, isSevere);
+  // A fault in what the objects run on is a better lead than an unlikely change.
+  if (analysis.confidence < likelySuspect && linked.some(isCircumstantial)) return [];
   const affected = [...objects, ...found.failing.flatMap(({ object }) => object ?? [])].map(toTarget);
   const urgency = analysis.confidence >= likelySuspect ? 'outage' : undefined;
   return [

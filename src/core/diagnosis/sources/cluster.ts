@@ -1,6 +1,6 @@
 import { type ClusterStateRecord, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../../contracts/diagnosis/diagnosis.ts';
-import { isSourceFailure, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
+import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import type { Cause } from '../../causes/cause.ts';
@@ -119,7 +119,7 @@ const listSourceGaps = ({ reads }: ClusterStateRecord): EvidenceGap[] =>
   reads.flatMap(({ query, result }) => {
     if (query.verb !== 'signals' || query.of === 'changes') return [];
     const reasons =
-      result.is === 'unknown' ? [result.reason].filter(isSourceFailure) : 'gaps' in result ? result.gaps : [];
+      result.is === 'unknown' ? [result.reason].filter(isFailedRead) : 'gaps' in result ? result.gaps : [];
     return (reasons ?? []).map((reason) => ({ source: formatQuery(query), reason }));
   });
 

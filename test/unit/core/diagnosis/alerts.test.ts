@@ -1,11 +1,16 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { collectOfflineState } from '../../../../src/runtime/local/offline-diagnosis.ts';
+import { listTrialAlerts } from '../../../../tools/faults/replay.ts';
+import { Trial } from '../../../../tools/faults/trial.ts';
 import { collectIncident, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
-import { cluster, object } from '../../../support/builders/network.ts';
+import { appLog, cluster, object } from '../../../support/builders/network.ts';
 import { ago, clusterRecord, crashLoopStatus, owner, pod, template } from '../../../support/builders/objects.ts';
 import { workerNode } from '../../../support/builders/scheduling.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
@@ -80,6 +85,41 @@ describe('what a workload runs on', () => {
     ['a log collector on its node', crashingDaemon('node-1', {}), [], []],
   ])('%s', ([, objects, reads, findings]) => {
     expect(explainAlert([...healthy, ...objects], reads)).toEqual({ findings, unrelated: 1 - findings.length });
+  });
+
+  test('explains an alert about the whole namespace', () => {
+    const record = cluster(healthy, { reads: [stopped('node-1', 'kube-proxy')] });
+    expect(diagnose(record, { alerts: [{ namespace: 'shop' }] }).findings).toMatchObject([
+      { object: { name: 'node-1' } },
+    ]);
+  });
+
+  test.for([
+    ['a likely change', 'with-history-011.1', 'worker-config'],
+    ['a failure of its own pods', 'fault-026.1', 'worker'],
+  ] as const)('follows %s', async ([, name, first]) => {
+    const folder = join(incidentsFolder, '../faults');
+    const record = await collectOfflineState({ snapshot: join(folder, `${name}.tar.gz`) }, {});
+    const trial = Trial.parse(JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8')));
+    const reads = [stopped('node-1', 'kube-scheduler'), ...record.reads];
+    const { findings } = diagnose({ ...record, reads }, { alerts: listTrialAlerts(trial, record.at) });
+    expect(findings.map(({ object }) => object.name)).toEqual([first, 'node-1']);
+  });
+
+  test.for([
+    ['on its node', 'node-1'],
+    ['elsewhere', 'node-2'],
+  ] as const)('does not hide the errors of a dependency with a fault %s', ([, node]) => {
+    const errors = Array.from(
+      { length: 12 },
+      (_, index) => `2026-03-03T09:59:${10 + 4 * index}Z ERROR tariff is stale\n`,
+    );
+    const log = appLog('prices', `2026-03-03T09:40:00Z INFO started\n${errors.join('')}`);
+    const reads = [stopped(node, 'kube-proxy'), log];
+    const { evidenceGaps } = diagnose(cluster(healthy, { reads }), {
+      alerts: [{ namespace: 'shop', workload: 'front' }],
+    });
+    expect(evidenceGaps).toMatchObject([{ source: 'cause of deployment/shop/prices' }]);
   });
 
   test('is unrelated if a dependency has a cause', () => {

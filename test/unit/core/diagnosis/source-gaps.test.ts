@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
-import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { ClusterStateRecord, RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { formatSourceFailure } from '../../../../src/contracts/diagnosis/gaps.ts';
 import { memoryLeak } from '../../../../src/core/causes/metrics/memory.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import { appLog, cluster } from '../../../support/builders/network.ts';
+import { appWithService, repeatedLog } from '../../../support/builders/signals.ts';
 import { buildApps, stateWithTelemetry, timeSeries } from '../model/metrics/fixtures.ts';
 
 const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
@@ -42,4 +44,30 @@ test('a finding from metrics is not gone while a source fails, but is if one has
     (record) => revalidatePrecondition(precondition, createClusterState(record)).is,
   );
   expect(results).toEqual(['gone', 'unknown', 'gone']);
+});
+
+const apps = [...appWithService('front'), ...appWithService('prices')];
+const alerts = [{ namespace: 'shop', workload: 'front' }];
+const fail = ({ query }: Pick<RecordedQuery, 'query'>, reason: string): RecordedQuery => ({
+  query,
+  result: { is: 'unknown', reason },
+});
+const failLogs = (reason: string) => ['front', 'prices'].map((name) => fail(appLog(name, ''), reason));
+const history = (incomplete: string): RecordedQuery[] => [
+  { query: { verb: 'signals', of: 'changes' }, result: { is: 'changes', items: [], incomplete } },
+];
+const notFound = (path: string) => [appLog('front', repeatedLog(`GET ${path} 404`))];
+
+test.for<[string, RecordedQuery[], withoutAlert: number, withAlert: number]>([
+  ['forbidden logs', failLogs('forbidden'), 1, 1],
+  ['logs that a snapshot leaves out', failLogs('not in the snapshot'), 0, 0],
+  ['traces that time out', [fail({ query: { verb: 'signals', of: 'calls' } }, 'unavailable: timed out')], 1, 1],
+  ['a failed read of the history', history('unavailable: timed out'), 0, 1],
+  ['a short history', history('Changes are recorded since 09:00.'), 0, 0],
+  ['404 responses for the path of another Service', notFound('/api/prices/1'), 1, 1],
+  ['404 responses for its own path', notFound('/front/1'), 0, 0],
+  ['404 responses to a crawler', notFound('/wp-admin/setup.php'), 0, 0],
+])('counts the evidence gaps of ready workloads with %s', ([, reads, ...expected]) => {
+  const record = cluster(apps, { reads });
+  expect([{}, { alerts }].map((symptoms) => diagnose(record, symptoms).evidenceGaps.length)).toEqual(expected);
 });

@@ -1,0 +1,57 @@
+// Why a diagnosis without a finding is still not "healthy". These are evidence gaps, so nothing is planned for them.
+import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { isFailedRead, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
+import { findDependencyPath } from '../model/dependencies/dependency-path.ts';
+import { toTarget } from '../model/finding.ts';
+import { toTargetKey } from '../model/format.ts';
+import { buildLogQueries, isReady } from '../model/pods/pod-state.ts';
+import type { ClusterState } from '../model/types.ts';
+import { isWorkloadKind } from '../model/workloads/kinds.ts';
+import { getWorkloadView } from '../model/workloads/workload-view.ts';
+import { listNewErrorGaps } from './attribution/observations.ts';
+import type { Selection } from './merge.ts';
+import type { Survey } from './survey.ts';
+import { type Alerting, isAlerting } from './symptoms.ts';
+
+/** Lists the errors that nothing explains, and the failed reads that could hide a failure of ready pods or its cause. */
+export function listDoubts(survey: Survey, { unrelated }: Selection, alerting: Alerting | undefined): EvidenceGap[] {
+  const { cluster } = survey;
+  const path = findDependencyPath(cluster, alerting?.objects ?? []);
+  // Errors anywhere in the scope may be behind an alert. If there is another problem, only those on its path count.
+  const isSuspect = (object: Target) =>
+    alerting && unrelated.length > 0
+      ? isAlerting(object, alerting.subjects) || path.has(toTargetKey(object))
+      : survey.isInScope(object);
+  const suspects = survey.workloads.filter((workload) => isSuspect(toTarget(workload)));
+  const unread = [...listLogGaps(cluster, suspects), ...(alerting?.firing.length ? listHistoryGaps(survey) : [])];
+  return [
+    ...listNewErrorGaps(cluster, suspects),
+    ...unread.filter(({ source }) => !survey.evidenceGaps.some((gap) => gap.source === source)),
+  ];
+}
+
+/** Gives one example of a workload whose logs all failed to be read. Usually they fail for the same reason. */
+function listLogGaps(cluster: ClusterState, workloads: readonly KubeObject[]): EvidenceGap[] {
+  for (const workload of workloads) {
+    const result = isWorkloadKind(workload.kind) ? getWorkloadView(cluster, workload) : undefined;
+    const logs = (result?.is === 'found' ? result.view.pods : [])
+      .filter((pod) => isReady(pod) && cluster.hasLogQuery(pod.metadata))
+      .flatMap((pod) => buildLogQueries(pod, true))
+      .map((query) => cluster.logs(query));
+    const [failed] = logs.flatMap((log) => (log.is === 'unknown' && isFailedRead(log.reason) ? log : []));
+    if (failed && logs.every(({ is }) => is !== 'found')) return [{ source: failed.source, reason: failed.reason }];
+  }
+  return [];
+}
+
+/** A change can explain an alert that nothing else shows. A history that is only short, or not kept, is no gap. */
+function listHistoryGaps({ cluster, namespace }: Survey): EvidenceGap[] {
+  const changes = cluster.signals('changes', namespace);
+  const reason = changes.is === 'found' ? changes.incomplete : changes.is === 'unknown' ? changes.reason : undefined;
+  return reason !== undefined && isFailedRead(reason) && parseGapReason(reason).is !== 'other'
+    ? [{ source: formatQuery({ verb: 'signals', of: 'changes', namespace }), reason }]
+    : [];
+}
