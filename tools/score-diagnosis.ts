@@ -7,8 +7,10 @@ import { MendgateError } from '../src/contracts/common/errors.ts';
 import { diagnoseIncident, listHeldOutIncidents, listRecordedIncidents } from './incidents/dataset.ts';
 import { type Degradation, degradations } from './incidents/degradations.ts';
 import { investigateIncident } from './incidents/investigate.ts';
+import { type Perturbation, perturbations } from './incidents/perturbations.ts';
 import { aggregateScores, type Score, scoreIncident, type Totals } from './incidents/score.ts';
 import { type DegradedScore, scoreDegraded, summarizeDegraded } from './incidents/score-degraded.ts';
+import { findFalseHealthy, listRecordings } from './incidents/score-perturbed.ts';
 
 const options = new Command('score-diagnosis.ts')
   .option('--verbose', 'list every incident in the development set', false)
@@ -20,7 +22,7 @@ const options = new Command('score-diagnosis.ts')
     new Option(
       '--degraded [names...]',
       'also score with degraded evidence; exits with 1 if a guarantee is broken',
-    ).choices(Object.keys(degradations)),
+    ).choices(Object.keys({ ...degradations, ...perturbations })),
   )
   .parse()
   .opts<{
@@ -29,16 +31,14 @@ const options = new Command('score-diagnosis.ts')
     rules: boolean;
     limit?: number;
     match?: string;
-    degraded?: true | Degradation[];
+    degraded?: true | string[];
   }>();
 
 const heldOut = listHeldOutIncidents();
 const scores: Score[] = [];
 const llmScores: Score[] = [];
 const llmTotals = { runs: 0, failed: 0, tokens: 0, costUsd: 0 };
-const allNames = listRecordedIncidents().filter((name) => new RegExp(options.match ?? '').test(name));
-const limit = options.limit ?? allNames.length;
-for (const name of allNames.filter((_, index) => (index * limit) % allNames.length < limit)) {
+for (const name of select(listRecordedIncidents(), String)) {
   const { incident, diagnosis } = await diagnoseIncident(name);
   scores.push(scoreIncident(name, incident, diagnosis));
   if (options.llm) llmScores.push(scoreIncident(name, incident, await diagnoseWithLlm(name)));
@@ -58,13 +58,16 @@ console.log(
 );
 for (const item of listed)
   console.log([`  ${item.name}`, ...listMistakes(item).map((mistake) => `      ${mistake}`)].join('\n'));
-const degradedScores: Score[] = [];
-if (options.degraded) {
+const isSelected = (name: string) => options.degraded === true || options.degraded?.includes(name);
+const selectedDegradations = (Object.keys(degradations) as Degradation[]).filter(isSelected);
+if (selectedDegradations.length > 0) {
   console.log('\nDegraded evidence, both sets');
-  const selected = options.degraded === true ? (Object.keys(degradations) as Degradation[]) : options.degraded;
-  for (const degradation of selected) degradedScores.push(...(await runDegradation(degradation)));
+  const degradedScores: Score[] = [];
+  for (const degradation of selectedDegradations) degradedScores.push(...(await runDegradation(degradation)));
   printTotals('All degraded runs', aggregateScores(degradedScores));
 }
+const selectedPerturbations = (Object.keys(perturbations) as Perturbation[]).filter(isSelected);
+if (selectedPerturbations.length > 0) await runPerturbations(selectedPerturbations);
 if (options.llm) {
   printTotals('Rules alone, both sets', aggregateScores(scores));
   printTotals(`${options.rules ? 'Rules and LLM' : 'LLM alone'}, both sets`, aggregateScores(llmScores));
@@ -87,6 +90,28 @@ async function runDegradation(degradation: Degradation): Promise<DegradedScore[]
       console.log(`      ${result.name}: ${problem}; reported: ${reported.join(', ') || 'nothing'}`);
   }
   return results;
+}
+
+async function runPerturbations(selected: readonly Perturbation[]): Promise<void> {
+  console.log('\nPerturbed evidence, all recordings');
+  const totals = { runs: 0, falseHealthy: 0 };
+  for (const { name, load } of select(listRecordings(), ({ name }) => name)) {
+    const recording = await load();
+    const variants = selected.flatMap((perturbation) => perturbations[perturbation](recording.record));
+    const failed = findFalseHealthy(recording, variants);
+    totals.runs += variants.length * recording.symptoms.length;
+    totals.falseHealthy += failed.length;
+    if (failed.length > 0 && !heldOut.has(name)) console.log(`  ${name}: ${failed.join(', ')}`);
+  }
+  console.log(`  became healthy           ${totals.falseHealthy} of ${totals.runs} runs`);
+  if (totals.falseHealthy > 0) process.exitCode = 1;
+}
+
+/** Applies `--match` and `--limit`. */
+function select<T>(items: readonly T[], getName: (item: T) => string): T[] {
+  const matching = items.filter((item) => new RegExp(options.match ?? '').test(getName(item)));
+  const limit = options.limit ?? matching.length;
+  return matching.filter((_, index) => (index * limit) % matching.length < limit);
 }
 
 function parseCount(text: string): number {

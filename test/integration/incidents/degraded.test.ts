@@ -2,8 +2,10 @@
 import { expect, test } from 'vitest';
 import { diagnoseIncident } from '../../../tools/incidents/dataset.ts';
 import { type Degradation, degradations } from '../../../tools/incidents/degradations.ts';
+import { perturbations } from '../../../tools/incidents/perturbations.ts';
 import { scoreIncident } from '../../../tools/incidents/score.ts';
 import { scoreDegraded } from '../../../tools/incidents/score-degraded.ts';
+import { findFalseHealthy, listRecordings } from '../../../tools/incidents/score-perturbed.ts';
 
 // A sample. `npm run score:diagnosis -- --degraded` covers every incident.
 test.for([
@@ -23,3 +25,15 @@ test.for([
       falseHealthy: false,
     });
 });
+
+// Each recording gets the next variant of each perturbation. The same command tries all of them.
+test.for(listRecordings().map((recording, index) => ({ ...recording, index })))(
+  '$name does not become healthy with perturbed evidence',
+  async ({ load, index }) => {
+    const recording = await load();
+    const variants = Object.values(perturbations)
+      .map((listVariants) => listVariants(recording.record))
+      .flatMap((all) => all[index % all.length] ?? []);
+    expect(findFalseHealthy(recording, variants)).toEqual([]);
+  },
+);
