@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import type { Scope } from '../../../src/core/diagnosis/scope.ts';
 
 /**
@@ -49,7 +50,7 @@ describe.each(folders)('%s', (folder) => {
   const record = ClusterStateRecord.parse(read(folder, 'cluster-state.json'));
   const answer = ExpectedDiagnosis.parse(read(folder, 'answer.json'));
   const scope: Scope = answer.scope ?? {};
-  const diagnosis = diagnose(record, scope);
+  const diagnosis = toDiagnosis(diagnose(record, scope));
 
   test('reports the expected findings in rank order', () => {
     const actual = diagnosis.findings.map(({ object, cause, affected }) => ({
@@ -77,7 +78,7 @@ describe.each(folders)('%s', (folder) => {
   });
 
   test('produces identical output regardless of object order', () => {
-    const reordered = diagnose(reversed(record), scope);
+    const reordered = toDiagnosis(diagnose(reversed(record), scope));
     expect(JSON.stringify(reordered)).toBe(JSON.stringify(diagnosis));
   });
 
