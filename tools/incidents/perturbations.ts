@@ -64,14 +64,17 @@ const editTemplates = (edit: (template: Template) => void): Edit =>
     }),
   }));
 
+function append(object: Record<string, unknown>, field: string, item: object): void {
+  object[field] = [object[field] ?? [], item].flat();
+}
+
 const addMetadata = (field: 'labels' | 'annotations'): Edit =>
   editTemplates((template) => {
     template.metadata = { ...template.metadata, [field]: { ...template.metadata?.[field], 'example.com/team': 'a' } };
   });
 
 const addEnvFrom = editTemplates(({ spec }) => {
-  for (const container of spec.containers)
-    container.envFrom = [...(container.envFrom ?? []), { configMapRef: { name: 'time-zone' } }];
+  for (const container of spec.containers) append(container, 'envFrom', { configMapRef: { name: 'time-zone' } });
 });
 
 /** Adds the ConfigMap that `addEnvFrom` refers to in each namespace that has a pod or a workload. */
@@ -118,14 +121,13 @@ const addSidecarLogs = editReads((read) =>
 const unrelatedFields: Record<string, Edit> = {
   envFrom: (record) => addConfigMaps(addEnvFrom(record)),
   env: editTemplates(({ spec }) => {
-    for (const container of spec.containers) container.env = [...(container.env ?? []), { name: 'TZ', value: 'UTC' }];
+    for (const container of spec.containers) append(container, 'env', { name: 'TZ', value: 'UTC' });
   }),
   label: addMetadata('labels'),
   annotation: addMetadata('annotations'),
   volume: editTemplates(({ spec }) => {
-    spec.volumes = [...(spec.volumes ?? []), { name: 'spare', emptyDir: {} }];
-    for (const container of spec.containers)
-      container.volumeMounts = [...(container.volumeMounts ?? []), { name: 'spare', mountPath: '/spare' }];
+    append(spec, 'volumes', { name: 'spare', emptyDir: {} });
+    for (const container of spec.containers) append(container, 'volumeMounts', { name: 'spare', mountPath: '/spare' });
   }),
   sidecar: (record) => addSidecarLogs(addSidecar(record)),
 };
