@@ -7,6 +7,9 @@ import { toTargetKey } from '../model/format.ts';
 export const urgencies = ['outage', 'possible-outage', 'contained', 'chronic', 'latent'] as const;
 export type Urgency = (typeof urgencies)[number];
 
+/** An alert alone is weaker evidence than errors are: it may be a false alarm, or about something outside the cluster. */
+export const unconfirmedFactor = 0.6;
+
 /**
  * A possible finding. Its source says what it knows about it and how it relates to others, and the later stages of
  * `diagnose` decide whether it is reported and in which place.

@@ -12,7 +12,7 @@ import type { ClusterState } from '../model/types.ts';
 import { isWorkloadKind } from '../model/workloads/kinds.ts';
 import { getController } from '../model/workloads/ownership.ts';
 import { getWorkloadView } from '../model/workloads/workload-view.ts';
-import type { Hypothesis } from './hypothesis.ts';
+import { addEvidence, type Hypothesis, isCircumstantial, unconfirmedFactor } from './hypothesis.ts';
 import { type Alerting, isAlerting, isLinked } from './symptoms.ts';
 
 /**
@@ -46,13 +46,21 @@ export function linkToAlerts(
   const onPath = addLinks(near, 'path', ({ analysis, affected }) =>
     [analysis.object, ...affected].some((target) => isOnPath(cluster, path, target)),
   );
-  if (hasCause(onPath)) return onPath;
+  if (hasCause(onPath) || alerting.firing.length === 0) return onPath;
   const infrastructure = listInfrastructure(cluster, path);
   return addLinks(onPath, 'infrastructure', ({ analysis: { object, cause }, urgency }) => {
     if (componentStoppedCauses.some(({ id }) => id === cause.id)) return true;
-    const canHarmPods = urgency !== 'latent' && !getCause(cause.id)?.blocksNewPodsOnly;
+    const canHarmPods = urgency !== 'latent' && urgency !== 'chronic' && !getCause(cause.id)?.blocksNewPodsOnly;
     return canHarmPods && infrastructure.has(toTargetKey(object));
-  });
+  }).map((item) => (isCircumstantial(item) ? discount(item) : item));
+}
+
+/** The fault is certain, but not that it causes the alert. */
+function discount(hypothesis: Hypothesis): Hypothesis {
+  const { analysis } = hypothesis;
+  const message = 'the alerting workloads depend on this, but no error shows that it causes their failure';
+  const confidence = Math.floor(analysis.confidence * unconfirmedFactor * 100) / 100;
+  return { ...hypothesis, analysis: { ...addEvidence(analysis, [{ from: 'alert', message }]), confidence } };
 }
 
 /**

@@ -15,7 +15,7 @@ import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts
 import { toTargetKey } from '../../model/format.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
+import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets, unconfirmedFactor } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
 import { type Difference, listDifferences } from './differences.ts';
@@ -35,8 +35,6 @@ const maxUncertainSeconds = 300;
 const maxHypotheses = 200;
 /** Below this, a rule's cause may be an effect of a change that it does not know. */
 const certainConfidence = 0.8;
-/** An alert alone is weaker evidence than errors are: it may be a false alarm, or about something outside the cluster. */
-const unconfirmedFactor = 0.6;
 
 /** The changes that may explain a failure, most likely first. */
 interface Explanation {
