@@ -1,4 +1,5 @@
-import { compareByTime, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { compareByTime, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Episode, Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
@@ -6,13 +7,12 @@ import type { Strategy } from '../../contracts/learning/strategy.ts';
 import { toTargetKey } from '../model/format.ts';
 import type { ClusterState } from '../model/types.ts';
 import type { Ports, Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
+import { buildSystemEntry, commit } from '../store/commit.ts';
 import { keys } from '../store/keys.ts';
 import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { schemas, updateItem } from '../store/schemas.ts';
 import { wasUndone } from './fixes.ts';
-import { loadEpisodes, loadStrategies } from './memory.ts';
-import { buildRecurrence } from './recurrence.ts';
+import { buildLearning, loadEpisodes, loadStrategies } from './memory.ts';
 
 /** What is known about a problem when a plan is selected. */
 export interface History {
@@ -84,4 +84,36 @@ async function recordRecurrence(
     const recurrence = { at: now, incident: incident.id, wasFixUndone };
     return { output: true, ...(await buildRecurrence(store, episode, recurrence, settings, 'plan-remediation')) };
   });
+}
+
+/**
+ * Builds the transaction, in the episode's incident, that records the return of a problem. Unless someone had undone
+ * the fix, its success becomes a failure, and its remediation no longer counts as recovered.
+ */
+async function buildRecurrence(
+  store: Store,
+  episode: Episode,
+  recurrence: NonNullable<Episode['recurrence']>,
+  settings: LearningSettings,
+  step: StepId,
+) {
+  const { at, incident, wasFixUndone } = recurrence;
+  const revised: Episode = { ...episode, recurrence, outcome: wasFixUndone ? 'success' : 'recurred' };
+  const { writes, log } = await buildLearning(store, revised, settings, step);
+  const place = incident === episode.incident ? '' : ` in incident ${incident}`;
+  const delay = formatDuration(secondsBetween(episode.at, at));
+  const message = `the problem returned${place} within ${delay}, ${wasFixUndone ? 'after the fix was undone' : 'with the fix in place'}`;
+  const remediation =
+    episode.remediation === undefined || wasFixUndone
+      ? undefined
+      : await loadItem(
+          store,
+          schemas.remediation,
+          keys.remediation(episode.tenant, episode.incident, episode.remediation),
+        );
+  if (remediation)
+    writes.push(
+      updateItem(schemas.remediation, remediation, { ...remediation.value, outcome: 'recurred', reason: message }),
+    );
+  return { writes, log: [buildSystemEntry(step, at, 'problem_recurred', episode.id, { message }), ...log] };
 }

@@ -1,29 +1,30 @@
 import { AwsRef, alarmKind, leadsToCluster } from '../../contracts/aws/resources.ts';
+import { toMendgateError } from '../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { UserRule } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { type Kind, type KubeObject, kinds } from '../../contracts/kubernetes/core.ts';
 import { attachSources } from '../access/evidence-sources/attach.ts';
 import { openIncidentSources } from '../access/evidence-sources/scan-budget.ts';
 import { requireCluster } from '../access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../access/tenancy/projects.ts';
 import { collectAwsState } from '../diagnosis/aws/collect.ts';
-import { collectClusterState } from '../diagnosis/collect/collect.ts';
+import { collectClusterState, collectedKinds } from '../diagnosis/collect/collect.ts';
 import { getScopeNamespace, type Scope } from '../diagnosis/scope.ts';
 import { attachHistory, type Refresh } from '../history/evidence.ts';
 import { alarmDescriptionHint } from '../incidents/unlocated.ts';
 import { createClusterState } from '../model/cluster-state/cluster-state.ts';
 import type { ClusterState } from '../model/types.ts';
 import { fetchPlanningState } from '../planning/live-state.ts';
-import type { Cluster, Ports } from '../ports.ts';
+import type { Cluster, ListOptions, Ports } from '../ports.ts';
 import type { ProbePorts } from '../probes/run-probe.ts';
 import { collectProbeEvidence } from '../probes/services/evidence.ts';
 import { incidentPartition, prefixes } from '../store/keys.ts';
 import { loadItems } from '../store/read.ts';
 import { schemas } from '../store/schemas.ts';
 import { followToAws } from './graph/to-aws.ts';
-import { shareLists } from './shared-lists.ts';
 
 /** Reads one kind of target. `diagnosis/survey.ts` interprets what it collects. */
 export interface TargetReader {
@@ -132,5 +133,40 @@ async function openCluster(
       const others = rest.flatMap((target) => AwsRef.safeParse(target).data ?? []);
       return { ...state, aws: (await collectAwsState(ports.aws, { resource, others, at, session })).aws };
     },
+  };
+}
+
+/**
+ * Returns a client for one collection, in which the change history and the evidence share one list of each kind.
+ *
+ * The history compares a list with versions that it has loaded before, so its own lists are never reused ones.
+ *
+ * @param scope - The namespace that is collected, or undefined for the whole cluster.
+ */
+function shareLists(client: Cluster, scope: string | undefined): Cluster {
+  const { listObjects } = client;
+  const lists = new Map<string, Promise<KubeObject[]>>();
+  const toKey = (kind: Kind, namespace: string | undefined) => `${kind}/${namespace ?? ''}`;
+  function remember(kind: Kind, namespace: string | undefined, options?: ListOptions) {
+    const objects = client.list(kind, namespace, options);
+    lists.set(toKey(kind, namespace), objects);
+    return objects;
+  }
+  return {
+    ...client,
+    list: (kind, namespace, options) => lists.get(toKey(kind, namespace)) ?? remember(kind, namespace, options),
+    ...(listObjects && {
+      async listObjects(type, query) {
+        const { namespace, name } = query;
+        const kind = [...collectedKinds].find((item) => item === type.kind && kinds[item].group === type.group);
+        const exceedsScope = type.namespaced && namespace === undefined && scope !== undefined;
+        if (kind === undefined || exceedsScope || name !== undefined) return listObjects(type, query);
+        // The metadata of a list that is too large may still fit.
+        return remember(kind, namespace).catch((error: unknown) => {
+          if (toMendgateError(error).code === 'TooLarge' && query.metadataOnly) return listObjects(type, query);
+          throw error;
+        });
+      },
+    }),
   };
 }

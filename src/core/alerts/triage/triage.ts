@@ -2,9 +2,8 @@ import type { Alert, Severity } from '../../../contracts/alerts/alert.ts';
 import { explainGuess } from '../../../contracts/alerts/mappings.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { TriageSettings } from '../../../contracts/config/settings.ts';
-import type { Triage } from '../../../contracts/incidents/incident.ts';
+import type { IncidentCategory, Triage } from '../../../contracts/incidents/incident.ts';
 import { type CategorySource, categorizeAlerts } from './category.ts';
-import { recommendNextSteps } from './recommendations.ts';
 
 /** In hundredths, to avoid floating-point error. The total is deliberately below 100. */
 const points = { base: 30, severity: 15, namespace: 15, subject: 15, description: 5 } as const;
@@ -127,4 +126,45 @@ const sortBySeverity = (alerts: readonly Alert[]): Alert[] =>
 function listAffectedServices(alerts: readonly Alert[]): string[] {
   const names = alerts.map((alert) => alert.service ?? alert.workload).filter((name) => name !== undefined);
   return [...new Set(names)].sort().slice(0, maxServices);
+}
+
+/** Read-only investigation steps by category. Changes are proposed only through plans. */
+const advice: Readonly<Record<IncidentCategory, readonly string[]>> = {
+  application: [
+    'Check the pods of {target} for restarts, last state and exit code',
+    'Read the previous container logs of {target}',
+    'Check the last rollout of {target} for image, environment or limit changes',
+  ],
+  infrastructure: [
+    'Check the node conditions for readiness and resource pressure',
+    'Check for evicted or unschedulable pods',
+    'Check free space on persistent volumes',
+  ],
+  network: [
+    'Check whether {target} has ready endpoints',
+    'Check DNS resolution and network policies for {target}',
+    'Compare the latency and error rate of {target} with its dependencies',
+  ],
+  database: [
+    "Check the database's connections, locks and storage",
+    'Identify the services that are blocked on the database',
+    'Check the last schema change, failover or backup',
+  ],
+  security: [
+    'Review the audit log around the time of the alert',
+    'Check that the referenced certificates and keys are valid',
+    'Notify the security team before making changes',
+  ],
+  other: ['Open the alert in the monitoring system', 'Check for changes to {target} shortly before the alert fired'],
+};
+const defaultTarget = 'the affected service';
+
+/** Returns the first investigation steps for a category, naming the affected workload if it is known. */
+function recommendNextSteps(category: IncidentCategory, alerts: readonly Alert[]): string[] {
+  const named = alerts.find((alert) => (alert.workload ?? alert.service) !== undefined);
+  const name = named?.workload ?? named?.service;
+  const target =
+    name === undefined ? defaultTarget : named?.namespace === undefined ? name : `${named.namespace}/${name}`;
+  // Use a replacer function, because a replacement string would expand `$&` in the name.
+  return advice[category].map((text) => text.replaceAll('{target}', () => target)).slice(0, 10);
 }

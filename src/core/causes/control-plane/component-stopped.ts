@@ -6,11 +6,51 @@ import { parsePods } from '../../model/cluster-state/parse.ts';
 import { createFinding, type Evidence, formatObjectRef } from '../../model/finding.ts';
 import { getLeaseRenewal } from '../../model/nodes/clocks.ts';
 import { getPodOwner, listPodsOnNode } from '../../model/nodes/node-pods.ts';
-import { ageSeconds, isActivePod } from '../../model/pods/pod-state.ts';
+import { ageSeconds, findCondition, isActivePod } from '../../model/pods/pod-state.ts';
 import { listObjectChecks, toCheckEvidence } from '../../model/probes/checks.ts';
 import type { ClusterState } from '../../model/types.ts';
 import { type Cause, defineCause } from '../cause.ts';
-import { type ControlPlaneComponent, controlPlaneComponents } from './components.ts';
+
+/** A leader-elected control plane component and how to observe its activity. */
+interface ControlPlaneComponent {
+  id: string;
+  title: string;
+  /** The name of its Lease in kube-system and of its host service, and the prefix of its pod names. */
+  name: string;
+  impact: string;
+  /** Returns when the component acted on a pod. Activity after the last lease renewal proves that it is running. */
+  getActivityTime(pod: Pod): unknown;
+  /** Whether the pod is waiting for the component. */
+  isWaiting(pod: Pod): boolean;
+}
+
+const isControllerOwned = ({ metadata }: Pod): boolean =>
+  (metadata.ownerReferences ?? []).some(({ kind }) => ['ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job'].includes(kind));
+const getScheduledCondition = ({ status }: Pod) => findCondition(status?.conditions, 'PodScheduled');
+const usesDefaultScheduler = ({ spec }: Pod): boolean =>
+  (spec.schedulerName ?? 'default-scheduler') === 'default-scheduler';
+
+/** The components that are checked for outages. */
+const controlPlaneComponents: readonly ControlPlaneComponent[] = [
+  {
+    id: 'scheduler.stopped',
+    title: 'kube-scheduler is not running',
+    name: 'kube-scheduler',
+    impact: 'pods are not scheduled',
+    getActivityTime: (pod) =>
+      isControllerOwned(pod) && usesDefaultScheduler(pod) ? getScheduledCondition(pod)?.lastTransitionTime : undefined,
+    isWaiting: (pod) =>
+      usesDefaultScheduler(pod) && pod.spec.nodeName === undefined && getScheduledCondition(pod) === undefined,
+  },
+  {
+    id: 'controller-manager.stopped',
+    title: 'kube-controller-manager is not running',
+    name: 'kube-controller-manager',
+    impact: 'pods are not created or replaced, and node failures are not detected',
+    getActivityTime: (pod) => (isControllerOwned(pod) ? pod.metadata.creationTimestamp : undefined),
+    isWaiting: () => false,
+  },
+];
 
 /** Leaders renew their lease every 2 seconds, and failover takes at most 15 seconds. */
 const staleSeconds = 120;

@@ -1,4 +1,4 @@
-import { median, sum } from 'simple-statistics';
+import { gammaln, median, sum } from 'simple-statistics';
 import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../../contracts/api/analytics.ts';
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { Episode } from '../../../contracts/learning/episode.ts';
@@ -11,7 +11,6 @@ import { schemas } from '../../store/schemas.ts';
 import { getPastDate, type History } from '../metrics.ts';
 import { getDuration } from '../strategies.ts';
 import { hasVerdict } from '../totals.ts';
-import { testFrequency, testOverlap } from './exact-tests.ts';
 
 /** The highest probability that a report on random history contains any pattern. */
 const significanceLevel = 0.01;
@@ -168,3 +167,27 @@ function summarizeCause(cause: string, episodes: readonly Episode[]): PatternRep
     bestFix,
   };
 }
+
+/** Fisher's one-sided exact test: the probability of at least `count` marked items among those drawn. */
+function testOverlap(count: number, population: number, marked: number, drawn: number): number {
+  const logTotal = logChoose(population, drawn);
+  const getLog = (hits: number) => logChoose(marked, hits) + logChoose(population - marked, drawn - hits) - logTotal;
+  return sumTail(count, Math.max(0, marked + drawn - population), Math.min(marked, drawn), getLog);
+}
+
+/** The one-sided binomial test: the probability of at least `count` hits, if each trial has a `chance` in (0, 1). */
+function testFrequency(count: number, trials: number, chance: number): number {
+  const getLog = (hits: number) =>
+    logChoose(trials, hits) + hits * Math.log(chance) + (trials - hits) * Math.log1p(-chance);
+  return sumTail(count, 0, trials, getLog);
+}
+
+/** Sums a distribution over `min` to `max` from `count` on. Its terms are logarithms, because their factors overflow. */
+function sumTail(count: number, min: number, max: number, getLog: (hits: number) => number): number {
+  if (count <= min) return 1;
+  let p = 0;
+  for (let hits = count; hits <= max; hits++) p += Math.exp(getLog(hits));
+  return Math.min(1, p);
+}
+
+const logChoose = (n: number, k: number): number => gammaln(n + 1) - gammaln(k + 1) - gammaln(n - k + 1);

@@ -1,8 +1,10 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../contracts/alerts/query.ts';
+import { type AlertSeries, describeOnset, formatThreshold } from '../../../contracts/alerts/query.ts';
 import type { Change } from '../../../contracts/changes/change.ts';
 import { formatCommitRange } from '../../../contracts/changes/commits.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
+import { toInstant } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import { parseEvidenceSource } from '../../../contracts/diagnosis/evidence.ts';
@@ -18,7 +20,6 @@ import { getRecentTermination, isReady, listContainers } from '../../model/pods/
 import type { ClusterState } from '../../model/types.ts';
 import { longRunningKinds } from '../../model/workloads/kinds.ts';
 import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
-import { describeAlertQuery } from './alert-queries.ts';
 import { describeAwsEvidence } from './reads/aws.ts';
 import { renderChanges, sortByTime } from './reads/changes.ts';
 import { describeFocus, type Focus, findFocus } from './reads/focus.ts';
@@ -237,4 +238,34 @@ function describeKnowledge({ knowledge }: Background, sendLogs: boolean): ToolRe
       800,
     ),
   ];
+}
+
+const maxSamples = 12;
+const maxLength = 1600;
+
+/** Describes what an alert's own query returned. One that could not be run is among the evidence gaps. */
+function describeAlertQuery({ title, result, gap }: AlertQuery): ToolResult[] {
+  const [measure] = result?.rule.measures ?? [];
+  if (result === undefined || measure === undefined) return [];
+  const { source, series, violation, omitted } = result;
+  const lines = [
+    `${source}: ${truncateText(measure.query, 500)}`,
+    measure.threshold && `It alerts at ${formatThreshold(measure.threshold)}.`,
+    violation && describeOnset(violation),
+    gap,
+    ...series.map(renderSeries),
+    omitted && `${omitted} more series are not shown.`,
+  ].filter((line) => typeof line === 'string');
+  // The sender of an alert can choose the query, so it is context and no source of values.
+  return [
+    { type: 'context', from: `query of the alert ${truncateText(title, 100)}`, text: joinLines(lines, maxLength) },
+  ];
+}
+
+function renderSeries({ labels, values }: AlertSeries): string {
+  const stride = Math.ceil(values.length / maxSamples);
+  const samples = values
+    .filter((_, index) => index === 0 || (values.length - 1 - index) % stride === 0)
+    .map(([time, value]) => `${toInstant(time * 1000).slice(11, 19)}=${Number(value.toPrecision(3))}`);
+  return `${JSON.stringify(labels)} ${samples.join(' ')}`;
 }

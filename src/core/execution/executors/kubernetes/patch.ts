@@ -1,8 +1,12 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
-import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
 import { canRollBack, changesPodTemplate, guardRollback, isPatchApplied } from '../../../actions/patch.ts';
+import { asRecord, parsePods } from '../../../model/cluster-state/parse.ts';
+import { isActivePod, isReady } from '../../../model/pods/pod-state.ts';
+import { isOwner } from '../../../model/workloads/ownership.ts';
 import { dryRunPod, validateRollback } from '../../../planning/dry-run.ts';
 import {
   type DryRunContext,
@@ -21,7 +25,6 @@ import {
   openForExecution,
 } from './client.ts';
 import { isAppliedByHelm, returnFieldsToHelm } from './helm-ownership.ts';
-import { deleteStuckPods } from './stuck-pods.ts';
 
 /** Applies guarded JSON Patches. After a lost response, the live object shows whether the patch arrived. */
 export const patchExecutor: Executor<PatchStep> = {
@@ -145,4 +148,45 @@ async function sendPatch(
       ? { outcome: 'already_done', message: 'a concurrent attempt already applied the patch' }
       : { outcome: 'refused', message: `the object changed since the plan was created: ${error.message}` };
   }
+}
+
+/** Kubernetes timestamps have no fraction and come from another clock. */
+const clockSkewSeconds = 5;
+
+/**
+ * Finishes the rollback of a pod template by deleting the unready pods that the plan brought about. Their controller
+ * would keep them on the failed revision, and would not roll out any later fix.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
+ */
+async function deleteStuckPods({ ref }: PatchStep, context: ExecutionContext): Promise<StepResult> {
+  const { cluster, options } = await openForExecution(context);
+  const name = formatName(ref);
+  const workload = await cluster.get(ref);
+  if (workload === undefined) return { outcome: 'refused', message: `${name} no longer exists` };
+  // Until then, a deleted pod would be recreated from the failed revision.
+  if (asRecord(workload.status).observedGeneration !== workload.metadata.generation)
+    return { outcome: 'pending', message: `patched ${name}, but its controller has not observed that yet` };
+
+  const pods = parsePods(await cluster.list('Pod', ref.namespace)).valid;
+  const stuck = pods.filter((pod) => isStuck(pod, workload) && isNewerThanPlan(pod, context));
+  for (const { metadata } of stuck)
+    await cluster.delete({ ...ref, kind: 'Pod', name: metadata.name }, metadata.uid ?? '', options);
+  const deletions = stuck.map(({ metadata }) => `deleted unready pod ${metadata.name}`);
+  return { outcome: 'done', message: [`patched ${name}`, ...deletions].join(', ') };
+}
+
+function isStuck(pod: Pod, workload: KubeObject): boolean {
+  const { labels, ownerReferences } = pod.metadata;
+  if (!isOwner(workload, ownerReferences) || !isActivePod(pod) || isReady(pod)) return false;
+  return workload.kind === 'StatefulSet'
+    ? labels?.['controller-revision-hash'] !== asRecord(workload.status).updateRevision
+    : labels?.['pod-template-generation'] !==
+        workload.metadata.annotations?.['deprecated.daemonset.template.generation'];
+}
+
+/** An older pod may run the last healthy revision, and its replacement would not. */
+function isNewerThanPlan({ metadata }: Pod, { proposal }: ExecutionContext): boolean {
+  const createdAt = parseInstant(metadata.creationTimestamp);
+  return createdAt !== undefined && secondsBetween(createdAt, proposal.createdAt) <= clockSkewSeconds;
 }
