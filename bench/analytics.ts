@@ -1,11 +1,11 @@
-import { openDatabase } from '../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../src/adapters/store/sqlite/store.ts';
 import { readPatterns } from '../src/core/learning/analytics/patterns.ts';
 import { readMetrics } from '../src/core/learning/metrics.ts';
 import { buildTotalsWrites } from '../src/core/learning/totals.ts';
-import type { Store } from '../src/core/ports.ts';
-import { keys } from '../src/core/store/keys.ts';
-import { createItem, schemas } from '../src/core/store/schemas.ts';
+import type { Store } from '../src/core/platform/ports/storage.ts';
+import { keys } from '../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../src/core/platform/store/schemas.ts';
 import { buildRandomHistory, now } from '../test/support/builders/episodes.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { openDatabase } from '../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../src/adapters/store/sqlite/store.ts';
 import type { User } from '../src/contracts/auth/user.ts';
 import { Risk } from '../src/contracts/remediation/plan.ts';
-import type { Store, Write } from '../src/core/ports.ts';
+import type { Store, Write } from '../src/core/platform/ports/storage.ts';
+import { deriveId } from '../src/core/platform/store/hash.ts';
+import { keys } from '../src/core/platform/store/keys.ts';
+import { requireItem } from '../src/core/platform/store/read.ts';
+import { createItem, schemas } from '../src/core/platform/store/schemas.ts';
 import { approvalHandlers } from '../src/core/routes/approvals.ts';
-import { deriveId } from '../src/core/store/hash.ts';
-import { keys } from '../src/core/store/keys.ts';
-import { requireItem } from '../src/core/store/read.ts';
-import { createItem, schemas } from '../src/core/store/schemas.ts';
 import { seedApprovalRequest } from '../test/support/port-contracts/decisions-contract.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 

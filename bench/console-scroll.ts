@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { openDatabase } from '../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../src/adapters/store/sqlite/store.ts';
 import { defaultTenant } from '../src/runtime/local/bootstrap.ts';
 import { seedIncidents } from '../test/e2e/browser/seed-incidents.ts';
 import { launchBrowser } from '../test/support/browser/launch.ts';

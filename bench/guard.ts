@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { parseSync } from 'libpg-query';
 import { forEachChild, parse, type SyntaxNode } from 'unbash';
 import { emptyGuardSettings } from '../src/contracts/config/guard.ts';
-import { loadCommandGuard } from '../src/core/command-guard/guard.ts';
+import { loadCommandGuard } from '../src/core/policy/command-guard/guard.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 
 const runs = 9;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { mean, sum } from 'simple-statistics';
-import { openDatabase } from '../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../src/adapters/store/sqlite/store.ts';
 import { addSeconds } from '../src/contracts/common/time.ts';
 import type { Episode, Problem } from '../src/contracts/learning/episode.ts';
 import { LearningSettings } from '../src/contracts/learning/settings.ts';
@@ -11,9 +11,9 @@ import { hashFix } from '../src/core/learning/fixes.ts';
 import { buildEpisodeWrites, loadStrategies } from '../src/core/learning/memory.ts';
 import { rankPlans } from '../src/core/learning/rank.ts';
 import { applyContribution, createStrategy, getContribution, listScopes } from '../src/core/learning/strategies.ts';
-import type { Store, Write } from '../src/core/ports.ts';
-import { keys } from '../src/core/store/keys.ts';
-import { createItem, schemas } from '../src/core/store/schemas.ts';
+import type { Store, Write } from '../src/core/platform/ports/storage.ts';
+import { keys } from '../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../src/core/platform/store/schemas.ts';
 import { createSeededRandom } from '../test/support/random.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 

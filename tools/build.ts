@@ -20,7 +20,7 @@ export const bundleOptions = {
   ...sharedBundleOptions,
   entryPoints: {
     mendgate: 'src/cli/main.ts',
-    'onnx-worker': 'src/adapters/onnx/worker.ts',
+    'onnx-worker': 'src/adapters/embeddings/onnx/worker.ts',
     'parser-worker': 'src/runtime/parser/worker.ts',
   },
   // These load binaries from their own package directories. They are all that the published package installs.

@@ -1,4 +1,4 @@
-import { listCausesFixedBy } from '../src/core/causes/derive.ts';
+import { listCausesFixedBy } from '../src/core/diagnosis/causes/derive.ts';
 // Usage: node tools/generate-docs.ts [--check]
 // Generates docs/reference/ and the Helm chart's RBAC rules from the source code. With --check, reports outdated files instead.
 
@@ -18,8 +18,8 @@ import { stepWiring } from '../src/contracts/deployment/wiring.ts';
 import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
 import { actions } from '../src/core/actions/registry.ts';
+import { workloadKinds } from '../src/core/evidence/cluster/workloads/kinds.ts';
 import { buildTicketJsonSchema } from '../src/core/knowledge/formats/tickets.ts';
-import { workloadKinds } from '../src/core/model/workloads/kinds.ts';
 import { listKnownCauses } from '../src/core/planning/cause-catalog.ts';
 import { renderChartRules } from './chart-rules.ts';
 

@@ -2,9 +2,9 @@
 
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadCommandGuard } from '../src/core/command-guard/guard.ts';
 import { buildFromPage } from '../src/core/drafting/build.ts';
 import { parseMarkdown } from '../src/core/knowledge/formats/pages.ts';
+import { loadCommandGuard } from '../src/core/policy/command-guard/guard.ts';
 
 const directory = process.argv[2] ?? '.';
 const guard = await loadCommandGuard(JSON.parse(readFileSync('layers/default-config/guard.json', 'utf8')));

@@ -4,13 +4,13 @@ import { Readable } from 'node:stream';
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
-import { openDatabase } from '../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../src/adapters/store/sqlite/store.ts';
 import type { Chunk } from '../../src/contracts/knowledge/document.ts';
 import type { KnowledgeSettings } from '../../src/contracts/knowledge/settings.ts';
 import { chunkSections } from '../../src/core/knowledge/chunking.ts';
 import { parseFile } from '../../src/core/knowledge/formats/parse-file.ts';
-import { createSettingsReader } from '../../src/core/store/settings.ts';
+import { createSettingsReader } from '../../src/core/platform/store/settings.ts';
 import { root } from '../support/server.ts';
 
 const read = (path: string) => readFileSync(join(root, path), 'utf8');

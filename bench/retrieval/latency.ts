@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { getLoadablePath } from 'sqlite-vec';
 import { disabledReranker } from '../../src/adapters/shared/embeddings.ts';
-import { createSqliteKnowledgeIndex } from '../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../src/adapters/store/sqlite/knowledge-index.ts';
 import { searchIndex } from '../../src/core/knowledge/retrieval/search.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from '../support/measurement.ts';
 import { withTempDir } from '../support/process.ts';

@@ -1,6 +1,6 @@
 import { mean } from 'simple-statistics';
 import { disabledReranker } from '../../src/adapters/shared/embeddings.ts';
-import { createSqliteKnowledgeIndex } from '../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../src/adapters/store/sqlite/knowledge-index.ts';
 import { getPassageText } from '../../src/contracts/knowledge/text.ts';
 import { searchIndex } from '../../src/core/knowledge/retrieval/search.ts';
 import { createSearchModels } from '../../src/runtime/local/knowledge.ts';

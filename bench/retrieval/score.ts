@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import * as z from 'zod';
 import { disabledEmbedder, disabledReranker } from '../../src/adapters/shared/embeddings.ts';
-import { createSqliteKnowledgeIndex } from '../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../src/adapters/store/sqlite/knowledge-index.ts';
 import { getPassageText, splitCamelCase } from '../../src/contracts/knowledge/text.ts';
 import { searchIndex } from '../../src/core/knowledge/retrieval/search.ts';
-import type { Embedder } from '../../src/core/ports.ts';
+import type { Embedder } from '../../src/core/platform/ports/knowledge.ts';
 import { createSearchModels } from '../../src/runtime/local/knowledge.ts';
 import { chunkFiles, createSettings } from './corpus.ts';
 

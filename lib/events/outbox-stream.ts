@@ -8,7 +8,7 @@ import {
 } from 'aws-cdk-lib/aws-lambda';
 import type { Queue } from 'aws-cdk-lib/aws-sqs';
 import { Construct } from 'constructs';
-import { prefixes } from '../../src/core/store/keys.ts';
+import { prefixes } from '../../src/core/platform/store/keys.ts';
 
 /**
  * Sends outbox rows, audit log entries and new WebSocket connections from the table's stream to its consumer. A record

@@ -1,6 +1,6 @@
 import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
-import type { Key } from '../../src/core/ports.ts';
-import { keys } from '../../src/core/store/keys.ts';
+import type { Key } from '../../src/core/platform/ports/storage.ts';
+import { keys } from '../../src/core/platform/store/keys.ts';
 
 /** The kinds of table partition that IAM policies tell apart, each with a builder for one of its keys. */
 const partitions = {

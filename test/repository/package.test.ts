@@ -107,7 +107,7 @@ describe('the bundle', () => {
     const excluded = [
       /^(test|tools|bench|lib|functions)\//,
       /^src\/(adapters|runtime)\/aws\/(?!assume-role|errors|response-limit)/,
-      /^src\/adapters\/(api-gateway|cloudwatch|dynamodb|eks|kms|s3|secrets-manager|ses|sqs|step-functions)\//,
+      /^src\/adapters\/(eks\/|email\/ses|queue\/sqs\/|secrets\/(kms-|secrets-manager)|step-functions\/|store\/(dynamodb|s3)\/|websocket\/api-)/,
     ];
     expect(inputs.filter((path) => excluded.some((pattern) => pattern.test(path)))).toEqual([]);
   });

@@ -2,7 +2,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { schemas } from '../../src/core/store/schemas.ts';
+import { schemas } from '../../src/core/platform/store/schemas.ts';
 
 /**
  * Snapshots of the persisted schemas, which `vitest -u` updates. If a published release wrote a format, first increment

@@ -1,16 +1,16 @@
 import { setImmediate } from 'node:timers/promises';
 import { readDefaultConfig } from '../../src/adapters/filesystem/default-config.ts';
-import { openDatabase } from '../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../src/adapters/store/sqlite/store.ts';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import { addSeconds } from '../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
-import { attachHistory, createRefresh } from '../../src/core/history/evidence.ts';
-import { listChanges } from '../../src/core/history/list-changes.ts';
-import type { Cluster } from '../../src/core/ports.ts';
+import { attachHistory, createRefresh } from '../../src/core/evidence/history/evidence.ts';
+import { listChanges } from '../../src/core/evidence/history/list-changes.ts';
+import type { Cluster } from '../../src/core/platform/ports/cluster.ts';
+import { createSettingsReader } from '../../src/core/platform/store/settings.ts';
 import { recordChanges } from '../../src/core/steps/record-changes.ts';
-import { createSettingsReader } from '../../src/core/store/settings.ts';
 import { defaultConfigDir } from './server/test-server.ts';
 
 const defaults = readDefaultConfig(defaultConfigDir, defaultConfigDir).config;

@@ -10,7 +10,7 @@ import { type Instant, toInstant, toMillis } from '../../src/contracts/common/ti
 import { DiagnosisSettings } from '../../src/contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../src/contracts/diagnosis/cluster-state.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
-import type { Cluster } from '../../src/core/ports.ts';
+import type { Cluster } from '../../src/core/platform/ports/cluster.ts';
 
 export interface VirtualClock {
   now(): Instant;

@@ -6,7 +6,7 @@ import { json, text } from 'node:stream/consumers';
 import { onTestFinished, vi } from 'vitest';
 import { systemClock } from '../../src/adapters/shared/system-clock.ts';
 import type { Review, ServiceFixRequest } from '../../src/contracts/probes/review.ts';
-import type { Ports } from '../../src/core/ports.ts';
+import type { Ports } from '../../src/core/platform/ports/ports.ts';
 import { parseManifest } from '../../src/core/probes/manifest.ts';
 import { listApprovedActions } from '../../src/core/probes/plan.ts';
 import { runProbes } from '../../src/core/probes/run-probes.ts';

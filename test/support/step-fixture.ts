@@ -1,10 +1,10 @@
 import type { ApprovalRequest, Proposal, Remediation } from '../../src/contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../src/contracts/store/items.ts';
 import type { RemediationInput } from '../../src/core/incidents/remediation.ts';
-import type { Ports } from '../../src/core/ports.ts';
-import { incidentPartition, keys, prefixes } from '../../src/core/store/keys.ts';
-import { loadItems, requireItem } from '../../src/core/store/read.ts';
-import { type Stored, schemas, updateItem } from '../../src/core/store/schemas.ts';
+import type { Ports } from '../../src/core/platform/ports/ports.ts';
+import { incidentPartition, keys, prefixes } from '../../src/core/platform/store/keys.ts';
+import { loadItems, requireItem } from '../../src/core/platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../../src/core/platform/store/schemas.ts';
 import { type HttpTestServer, startTestServer } from './server/http.ts';
 import { type TestServerOptions, tenant } from './server/test-server.ts';
 

@@ -6,7 +6,7 @@ import type { WebSocketTicket } from '../../src/contracts/api/auth.ts';
 import type { AuditLogPage } from '../../src/contracts/api/incidents.ts';
 import type { SubmissionStatus } from '../../src/contracts/api/submissions.ts';
 import type { StreamEvent } from '../../src/contracts/incidents/event-stream.ts';
-import { verifyChain } from '../../src/core/store/audit-chain.ts';
+import { verifyChain } from '../../src/core/platform/store/audit-chain.ts';
 
 /** A Mendgate server whose cluster has the healthy Deployments `web`, `cart` and `search` in `namespace`. */
 export interface JourneyTarget {

@@ -5,8 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { writeSnapshot } from '../../src/adapters/snapshot/writer.ts';
-import { createEvidenceRedactor } from '../../src/core/common/evidence-redactor.ts';
 import { listRequiredLogs } from '../../src/core/diagnosis/collect/collect.ts';
+import { createEvidenceRedactor } from '../../src/core/platform/common/evidence-redactor.ts';
 import { collectionSettings, incidentsFolder, listRecordedIncidents } from './dataset.ts';
 import { loadIncident } from './replay.ts';
 

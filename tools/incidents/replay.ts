@@ -4,7 +4,8 @@ import * as z from 'zod';
 import { MendgateError } from '../../src/contracts/common/errors.ts';
 import type { SignalItem, SignalType } from '../../src/contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds, Pod } from '../../src/contracts/kubernetes/core.ts';
-import type { Cluster, SignalSource } from '../../src/core/ports.ts';
+import type { Cluster } from '../../src/core/platform/ports/cluster.ts';
+import type { SignalSource } from '../../src/core/platform/ports/evidence-sources.ts';
 import { formatObjectRef } from './object-ref.ts';
 import { Evidence, ExpectedDiagnosis, ForbiddenFinding, HealthyCluster, type RecordedIncident } from './schemas.ts';
 

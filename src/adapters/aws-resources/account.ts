@@ -3,7 +3,7 @@ import type { AwsActionId } from '../../contracts/aws/changes.ts';
 import { AwsDescription } from '../../contracts/aws/evidence.ts';
 import { type AwsKind, type AwsRef, awsKinds, formatAwsRef } from '../../contracts/aws/resources.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import type { AwsAccount } from '../../core/ports.ts';
+import type { AwsAccount } from '../../core/platform/ports/aws.ts';
 import { applyChange } from './apply.ts';
 import { describeService, findServices } from './ecs.ts';
 import { describeCache, describeCacheGroup } from './elasticache.ts';

@@ -1,6 +1,7 @@
 import type { AwsActionId } from '../../contracts/aws/changes.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Attribution, Aws } from '../../core/ports.ts';
+import type { Aws } from '../../core/platform/ports/aws.ts';
+import type { Attribution } from '../../core/platform/ports/cluster.ts';
 import type { Connection } from './session.ts';
 
 /** Which Regions Mendgate may read, what it may change, and with which credentials. */

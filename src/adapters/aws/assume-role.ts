@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { AssumeRoleCommand, type AssumeRoleCommandOutput, type STSClient } from '@aws-sdk/client-sts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Attribution } from '../../core/ports.ts';
+import type { Attribution } from '../../core/platform/ports/cluster.ts';
 import { mapClusterAccessError } from './errors.ts';
 
 /** Valid session names and source identities (AWS STS API Reference, "AssumeRole"). */

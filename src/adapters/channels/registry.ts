@@ -4,7 +4,8 @@ import type { SlackApp } from '../../contracts/channels/slack.ts';
 import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
-import type { Channels, ConnectionLookup } from '../../core/ports.ts';
+import type { ConnectionLookup } from '../../core/platform/ports/connectors.ts';
+import type { Channels } from '../../core/platform/ports/notifications.ts';
 import { DeliveryError, type Driver } from './driver.ts';
 
 /** The driver of each type of channel, loaded on first use. */

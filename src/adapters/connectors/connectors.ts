@@ -3,7 +3,7 @@ import { normalizeLine } from '../../contracts/common/text.ts';
 import { type ConnectionSpec, type ConnectionTest, formatAddress } from '../../contracts/connectors/connection.ts';
 import type { ConnectorRequest, ConnectorResponse, ConnectorResult } from '../../contracts/connectors/request.ts';
 import type { AccessScope } from '../../contracts/tenancy/project.ts';
-import type { ConnectionLookup, Connectors } from '../../core/ports.ts';
+import type { ConnectionLookup, Connectors } from '../../core/platform/ports/connectors.ts';
 import { systemResolver } from '../shared/outbound.ts';
 import { Call, LimitError } from './call.ts';
 

@@ -1,9 +1,10 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { getIdentityName } from '../../contracts/deployment/clusters.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
-import type { Cluster, ClusterIdentity, WriteOptions } from '../../core/ports.ts';
+import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { advanceSimulation, isReconcileDue } from './controllers/deployment.ts';
 import type { ControllerContext } from './controllers/replica-sets.ts';
 import { createObject, deleteObject } from './create-delete.ts';

@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type KubeObject, type ObjectRef, Service } from '../../contracts/kubernetes/core.ts';
-import type { WriteOptions } from '../../core/ports.ts';
+import type { WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { admitPod, admitService, throwNotSimulated } from './admission.ts';
 import { type ControllerContext, createPod } from './controllers/replica-sets.ts';
 import { formatTimestamp, generateClusterIp, generateUid } from './identifiers.ts';

@@ -1,5 +1,6 @@
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
-import type { Cluster, ClusterIdentity } from '../../core/ports.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
+import type { Cluster } from '../../core/platform/ports/cluster.ts';
 import { buildAlertmanagerPayload } from './alerts.ts';
 import { catchUp, createDemoClient } from './cluster.ts';
 import { getPodTimeline, isPodReady } from './pods/timeline.ts';

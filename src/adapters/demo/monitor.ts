@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import { DemoScenario } from '../../contracts/api/demo.ts';
-import type { Clock } from '../../core/ports.ts';
+import type { Clock } from '../../core/platform/ports/time.ts';
 import { resolvePayload } from './alerts.ts';
 import type { DemoCluster } from './index.ts';
 import { type Scenario, scenarios } from './scenarios.ts';

@@ -4,7 +4,7 @@ import { unescapeToken } from 'rfc6902/pointer.js';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { formatObjectRef, KubeObject, kinds, type ObjectRef } from '../../contracts/kubernetes/core.ts';
-import type { WriteOptions } from '../../core/ports.ts';
+import type { WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { admitConfigMap, admitDeployment, admitService, throwNotSimulated } from './admission.ts';
 import type { ControllerContext } from './controllers/replica-sets.ts';
 import { formatTimestamp } from './identifiers.ts';

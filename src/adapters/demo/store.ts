@@ -1,7 +1,7 @@
 import type { PatchOp } from '../../contracts/common/json.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import type { ObjectRef } from '../../contracts/kubernetes/core.ts';
-import type { ClusterIdentity } from '../../core/ports.ts';
 import { openDemoDatabase } from './database.ts';
 import { DemoState, getRecordKey, type StoredRecord } from './state.ts';
 

@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Docker } from '../../core/ports.ts';
+import type { Docker } from '../../core/platform/ports/probes.ts';
 
 async function refuse(): Promise<never> {
   throw new MendgateError(

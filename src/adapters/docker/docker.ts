@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import * as z from 'zod';
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import type { ContainerMetrics, ContainerState } from '../../contracts/probes/observations.ts';
-import type { ContainerReader, Docker } from '../../core/ports.ts';
+import type { ContainerReader, Docker } from '../../core/platform/ports/probes.ts';
 
 type Call = <T>(send: (client: Dockerode, options: { abortSignal: AbortSignal }) => Promise<T>) => Promise<T>;
 

@@ -1,8 +1,9 @@
 import type { RequestOptions } from 'node:https';
 import type { STSClient } from '@aws-sdk/client-sts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { type ClusterConfigOf, getIdentityName, getRbacGroup } from '../../contracts/deployment/clusters.ts';
-import type { Attribution, ClusterIdentity } from '../../core/ports.ts';
+import type { Attribution } from '../../core/platform/ports/cluster.ts';
 import { assumeRole } from '../aws/assume-role.ts';
 import { describeEksCluster, type EksDescription } from './describe-cluster.ts';
 import { createEksToken } from './token.ts';

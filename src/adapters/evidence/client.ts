@@ -1,6 +1,6 @@
 import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
-import type { EvidenceClient, EvidenceReader, SignalBudget } from '../../core/ports.ts';
+import type { EvidenceClient, EvidenceReader, SignalBudget } from '../../core/platform/ports/evidence-sources.ts';
 import { createOutboundFetch } from '../shared/outbound-fetch.ts';
 import { type EvidenceConfig, getEvidenceSource } from './registry.ts';
 import { readSample } from './sample.ts';

@@ -1,6 +1,12 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { StoredSource } from '../../contracts/diagnosis/evidence-sources.ts';
-import type { CredentialValues, Evidence, EvidenceClient, EvidenceLookup, EvidenceScope } from '../../core/ports.ts';
+import type { CredentialValues } from '../../core/platform/ports/connectors.ts';
+import type {
+  Evidence,
+  EvidenceClient,
+  EvidenceLookup,
+  EvidenceScope,
+} from '../../core/platform/ports/evidence-sources.ts';
 import { createEvidenceClient, createFailingClient } from './client.ts';
 import { createPeriodCache } from './period-cache.ts';
 import { getCredentialName, parseStoredConfig } from './setup.ts';

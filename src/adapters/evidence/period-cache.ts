@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
-import type { EvidenceClient, EvidenceScope } from '../../core/ports.ts';
+import type { EvidenceClient, EvidenceScope } from '../../core/platform/ports/evidence-sources.ts';
 
 interface CachedRead {
   at: Instant;

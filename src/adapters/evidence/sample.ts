@@ -1,7 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
-import type { EvidenceClient } from '../../core/ports.ts';
+import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 
 const rangeSeconds = 300;
 

@@ -7,7 +7,8 @@ import {
   type SourceOption,
   type StoredSource,
 } from '../../contracts/diagnosis/evidence-sources.ts';
-import type { CredentialValues, EvidenceSetup } from '../../core/ports.ts';
+import type { CredentialValues } from '../../core/platform/ports/connectors.ts';
+import type { EvidenceSetup } from '../../core/platform/ports/evidence-sources.ts';
 import { type EvidenceConfig, evidenceSources, getEvidenceSource, listAwsActions } from './registry.ts';
 import type { EvidenceSource } from './source.ts';
 

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import type { EvidenceClient, EvidenceReader } from '../../core/ports.ts';
+import type { EvidenceClient, EvidenceReader } from '../../core/platform/ports/evidence-sources.ts';
 
 /** Credentials of an AWS identity that only reads. */
 export interface AwsCredentials {

@@ -2,7 +2,7 @@ import { readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { LRUCache } from 'lru-cache';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Secrets, SecretWriter } from '../../core/ports.ts';
+import type { Secrets, SecretWriter } from '../../core/platform/ports/configuration.ts';
 import { writePrivateFile } from './private-file.ts';
 
 /** Reads and writes secrets in local mode. */

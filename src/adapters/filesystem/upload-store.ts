@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
-import type { UploadStore } from '../../core/ports.ts';
+import type { UploadStore } from '../../core/platform/ports/storage.ts';
 import { mapDirectoryError } from './layout.ts';
 
 const lifetimeMs = 3 * 24 * 3600 * 1000;

@@ -1,6 +1,6 @@
 import { Octokit } from '@octokit/rest';
 import { parseGitUrl } from '../../contracts/gitops/repository.ts';
-import type { GitRepository, PullRequest } from '../../core/ports.ts';
+import type { GitRepository, PullRequest } from '../../core/platform/ports/git.ts';
 import {
   createRequestWrappers,
   decodeFile,

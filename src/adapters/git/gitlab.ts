@@ -1,7 +1,7 @@
 import { createRequesterFn } from '@gitbeaker/requester-utils';
 import { Branches, Commits, MergeRequests, Projects, Repositories, RepositoryFiles } from '@gitbeaker/rest';
 import { parseGitUrl } from '../../contracts/gitops/repository.ts';
-import type { GitRepository, PullRequest } from '../../core/ports.ts';
+import type { GitRepository, PullRequest } from '../../core/platform/ports/git.ts';
 import {
   createRequestWrappers,
   decodeFile,

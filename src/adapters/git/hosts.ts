@@ -1,4 +1,4 @@
-import type { GitHosts } from '../../core/ports.ts';
+import type { GitHosts } from '../../core/platform/ports/git.ts';
 
 /** Opens repositories on GitHub and GitLab. Each client library is loaded on first use. */
 export const gitHosts: GitHosts = {

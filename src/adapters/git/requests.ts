@@ -4,7 +4,7 @@ import { CredentialMask } from '../../contracts/common/credential-mask.ts';
 import { type ErrorCode, MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
-import type { FileTree } from '../../core/ports.ts';
+import type { FileTree } from '../../core/platform/ports/git.ts';
 import { download } from '../shared/download.ts';
 import { sendRequest } from '../shared/outbound.ts';
 import { unpackArchive } from '../shared/unpack.ts';

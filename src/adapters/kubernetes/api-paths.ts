@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
-import type { ResourceType } from '../../core/ports.ts';
+import type { ResourceType } from '../../core/platform/ports/cluster.ts';
 
 /** Returns the API path of a collection, object or subresource. */
 export const getApiPath = (kind: Kind, namespace: string | undefined, ...rest: string[]): string =>

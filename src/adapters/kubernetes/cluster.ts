@@ -4,7 +4,7 @@ import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
 import { formatObjectRef, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
-import type { Cluster, WriteOptions } from '../../core/ports.ts';
+import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { getApiPath, getApiVersion, getCollectionPath } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
 import { findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';

@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { type ClusterConfig, type ClusterConfigOf, getIdentityName } from '../../contracts/deployment/clusters.ts';
-import type { Attribution, Cluster, ClusterIdentity, Clusters } from '../../core/ports.ts';
+import type { Attribution, Cluster, Clusters } from '../../core/platform/ports/cluster.ts';
 import { type Connection, defaultLimits, type RequestLimits } from './connection.ts';
 import { connectInCluster, connectWithKubeconfigFile } from './kubeconfig-sources.ts';
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { customResources, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
-import type { ResourceType } from '../../core/ports.ts';
+import type { ResourceType } from '../../core/platform/ports/cluster.ts';
 import { getCollectionPath, validateSegment } from './api-paths.ts';
 import type { CallerInfo, RequestLimits } from './connection.ts';
 import { listCollection, parseResponse } from './list.ts';

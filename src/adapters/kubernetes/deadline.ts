@@ -1,5 +1,5 @@
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import type { Cluster } from '../../core/ports.ts';
+import type { Cluster } from '../../core/platform/ports/cluster.ts';
 
 /**
  * Limits the total time spent reading a cluster. Reads that are skipped throw, so they are reported as evidence gaps.

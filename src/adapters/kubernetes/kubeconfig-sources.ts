@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { type ClusterConfigOf, getIdentityName } from '../../contracts/deployment/clusters.ts';
-import type { ClusterIdentity, Secrets } from '../../core/ports.ts';
+import type { Secrets } from '../../core/platform/ports/configuration.ts';
 import type { Connection } from './connection.ts';
 
 /** Connects with a local kubeconfig file. As with kubectl, it may reference other files and run credential plugins. */

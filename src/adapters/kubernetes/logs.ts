@@ -1,4 +1,4 @@
-import type { LogPeriod } from '../../core/ports.ts';
+import type { LogPeriod } from '../../core/platform/ports/cluster.ts';
 import { getApiPath } from './api-paths.ts';
 import type { CallerInfo } from './connection.ts';
 import type { HttpResponse } from './request.ts';

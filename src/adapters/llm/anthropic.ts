@@ -1,6 +1,6 @@
 import Anthropic from '@anthropic-ai/sdk';
 import * as z from 'zod';
-import type { CompletionRequest } from '../../core/ports.ts';
+import type { CompletionRequest } from '../../core/platform/ports/llm.ts';
 import { toGrammarSchema, toStructuralSchema } from './json-schema.ts';
 import {
   type Attempt,

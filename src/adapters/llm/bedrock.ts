@@ -9,7 +9,7 @@ import {
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import * as z from 'zod';
 import type { Json } from '../../contracts/common/json.ts';
-import type { ChatMessage, CompletionRequest, ToolSpec } from '../../core/ports.ts';
+import type { ChatMessage, CompletionRequest, ToolSpec } from '../../core/platform/ports/llm.ts';
 import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 import { toGrammarSchema, toStructuralSchema } from './json-schema.ts';
 import {

@@ -1,5 +1,5 @@
 import { notConfigured } from '../../contracts/llm/call.ts';
-import type { Llm } from '../../core/ports.ts';
+import type { Llm } from '../../core/platform/ports/llm.ts';
 
 /** The port of a deployment without an LLM. */
 export const disabledLlm: Llm = {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { LlmFailure } from '../../contracts/llm/call.ts';
-import type { FailedCompletion } from '../../core/ports.ts';
+import type { FailedCompletion } from '../../core/platform/ports/llm.ts';
 import type { LlmConfig } from './config.ts';
 import { ResponseTooLargeError } from './provider.ts';
 

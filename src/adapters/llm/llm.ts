@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { transientReasons } from '../../contracts/llm/call.ts';
-import type { Completion, CompletionRequest, Llm, Secrets } from '../../core/ports.ts';
+import type { Secrets } from '../../core/platform/ports/configuration.ts';
+import type { Completion, CompletionRequest, Llm } from '../../core/platform/ports/llm.ts';
 import { isSelfHosted, type LlmConfig } from './config.ts';
 import { disabledLlm } from './disabled.ts';
 import { type FailedAttempt, toFailedAttempt } from './errors.ts';

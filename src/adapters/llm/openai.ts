@@ -1,7 +1,7 @@
 import OpenAI from 'openai';
 import * as z from 'zod';
 import type { ToolUse } from '../../contracts/llm/call.ts';
-import type { CompletionRequest } from '../../core/ports.ts';
+import type { CompletionRequest } from '../../core/platform/ports/llm.ts';
 import { toGrammarSchema } from './json-schema.ts';
 import {
   type Attempt,

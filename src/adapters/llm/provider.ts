@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ChatMessage, Completion, CompletionRequest } from '../../core/ports.ts';
+import type { ChatMessage, Completion, CompletionRequest } from '../../core/platform/ports/llm.ts';
 
 /** Request features that some models reject, each with a pattern for the error message. The first match applies. */
 export const optionalFeatures = {

@@ -3,7 +3,7 @@ import * as oidc from 'openid-client';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import type { SingleSignOn, SsoProfile } from '../../core/ports.ts';
+import type { SingleSignOn, SsoProfile } from '../../core/platform/ports/sign-on.ts';
 
 /** The registration of Mendgate at an OIDC provider. */
 export interface OidcClientOptions {

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { Chunk, type DocumentMetadata, getAudience, sharedAudience } from '../../contracts/knowledge/document.ts';
 import type { IndexFilter } from '../../contracts/knowledge/search.ts';
 import { getHeading, splitWords } from '../../contracts/knowledge/text.ts';
-import type { IndexedChunk } from '../../core/ports.ts';
+import type { IndexedChunk } from '../../core/platform/ports/knowledge.ts';
 
 const digest = (text: string): string => hash('sha256', text).slice(0, 32);
 

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
 import pLimit, { type LimitFunction } from 'p-limit';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Parser, ParserTask } from '../../core/ports.ts';
+import type { Parser, ParserTask } from '../../core/platform/ports/parser.ts';
 import { type ParserLimits, type Reply, type Request, timeoutSignal } from './protocol.ts';
 
 type Limits = Record<ParserTask<never, unknown>['kind'], ParserLimits>;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { serialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import type { ParserTask } from '../../core/ports.ts';
+import type { ParserTask } from '../../core/platform/ports/parser.ts';
 import { type ParserLimits, type Reply, type Request, timeoutSignal } from './protocol.ts';
 
 const mib = 1024 * 1024;

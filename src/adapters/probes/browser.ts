@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeOf } from '../../contracts/probes/manifest.ts';
 import type { PageObservation } from '../../contracts/probes/observations.ts';
-import type { Prober } from '../../core/ports.ts';
+import type { Prober } from '../../core/platform/ports/probes.ts';
 import { createTargetError, withTimeout } from './network.ts';
 
 /** `browser` is an executable or the URL of a remote DevTools endpoint. By default, an installed browser is used. */

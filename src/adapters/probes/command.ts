@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeOf } from '../../contracts/probes/manifest.ts';
-import type { Prober } from '../../core/ports.ts';
+import type { Prober } from '../../core/platform/ports/probes.ts';
 import { createTargetError, withTimeout } from './network.ts';
 
 const maxOutputBytes = 1024 * 1024;

@@ -9,7 +9,7 @@ import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeOf } from '../../contracts/probes/manifest.ts';
 import type { CertificateObservation, HttpObservation } from '../../contracts/probes/observations.ts';
-import type { Prober } from '../../core/ports.ts';
+import type { Prober } from '../../core/platform/ports/probes.ts';
 import { buildSocketOptions, type Endpoint, toEndpoint } from '../shared/outbound.ts';
 
 const maxRedirects = 10;

@@ -1,6 +1,6 @@
 import type { lookup } from 'node:dns';
 import type { Browser, Page } from 'playwright-core';
-import type { Prober } from '../../core/ports.ts';
+import type { Prober } from '../../core/platform/ports/probes.ts';
 import { buildSocketOptions, findRefusal, systemResolver, toEndpoint } from '../shared/outbound.ts';
 import { type BrowserOptions, createPageRenderer, isRemoteBrowser } from './browser.ts';
 import { restrictedProber } from './network.ts';

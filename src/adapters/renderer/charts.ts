@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tryParseJson } from '../../contracts/common/json.ts';
-import type { ChartRef } from '../../core/ports.ts';
+import type { ChartRef } from '../../core/platform/ports/git.ts';
 import type { Download } from '../shared/download.ts';
 
 /** Downloads a URL without credentials. */

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import pLimit from 'p-limit';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isContainedPath, type RenderCommand, RenderProgram } from '../../contracts/gitops/rendering.ts';
-import type { RenderJob } from '../../core/ports.ts';
+import type { RenderJob } from '../../core/platform/ports/git.ts';
 
 const run = promisify(execFile);
 

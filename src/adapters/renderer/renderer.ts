@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isLoopback } from '../../contracts/common/hosts.ts';
-import type { Renderer } from '../../core/ports.ts';
+import type { Renderer } from '../../core/platform/ports/git.ts';
 import { download } from '../shared/download.ts';
 import type { Get } from './charts.ts';
 import type { Programs } from './programs.ts';

@@ -1,4 +1,4 @@
-import type { EmailSender } from '../../core/ports.ts';
+import type { EmailSender } from '../../core/platform/ports/notifications.ts';
 
 /**
  * Returns the headers added to every email. They suppress automatic replies (RFC 3834 and Exchange) and identify

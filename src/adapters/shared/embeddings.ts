@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Embedder, Reranker } from '../../core/ports.ts';
+import type { Embedder, Reranker } from '../../core/platform/ports/knowledge.ts';
 
 /** Used when embeddings are off. Search then uses keywords only. */
 export const disabledEmbedder: Embedder = {

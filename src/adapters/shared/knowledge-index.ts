@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Embedding, IndexedChunk } from '../../core/ports.ts';
+import type { Embedding, IndexedChunk } from '../../core/platform/ports/knowledge.ts';
 
 /**
  * Checks that a vector can be compared by cosine similarity with others of its model.

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Item } from '../../core/ports.ts';
+import type { Item } from '../../core/platform/ports/storage.ts';
 
 /** The position after which a page starts. It omits the list name, so a cursor cannot give access to another list. */
 const CursorPosition = z.strictObject({

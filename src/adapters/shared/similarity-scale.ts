@@ -1,4 +1,4 @@
-import type { Embedder, SimilarityScale } from '../../core/ports.ts';
+import type { Embedder, SimilarityScale } from '../../core/platform/ports/knowledge.ts';
 
 /** Each query is answered by its own passage and by no other. If they change, measure `defaultScale` again. */
 const probes = [

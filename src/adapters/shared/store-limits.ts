@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
-import type { Item, Key, Write } from '../../core/ports.ts';
+import type { Item, Key, Write } from '../../core/platform/ports/storage.ts';
 
 /**
  * Limits that every store adapter enforces, so that local mode accepts nothing that DynamoDB would reject. They leave

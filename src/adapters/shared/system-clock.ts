@@ -1,4 +1,4 @@
-import type { Clock } from '../../core/ports.ts';
+import type { Clock } from '../../core/platform/ports/time.ts';
 
 /** Returns the current system time. */
 export const systemClock: Clock = { now: () => new Date().toISOString() };

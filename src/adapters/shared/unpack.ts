@@ -3,7 +3,7 @@ import { gunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { isContainedPath } from '../../contracts/gitops/rendering.ts';
-import type { FileTree } from '../../core/ports.ts';
+import type { FileTree } from '../../core/platform/ports/git.ts';
 
 const maxEntries = 50_000;
 

@@ -4,7 +4,7 @@ import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
-import type { Cluster, ResourceType } from '../../core/ports.ts';
+import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';
 import { hasObjects } from './documents.ts';

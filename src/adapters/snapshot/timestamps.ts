@@ -1,6 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../contracts/common/time.ts';
 import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
-import type { Cluster } from '../../core/ports.ts';
+import type { Cluster } from '../../core/platform/ports/cluster.ts';
 
 const maxDepth = 64;
 /** Fields that record past times. `deletionTimestamp` is excluded because it can be in the future. */

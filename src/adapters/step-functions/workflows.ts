@@ -6,7 +6,7 @@ import {
   StartExecutionCommand,
 } from '@aws-sdk/client-sfn';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Workflows } from '../../core/ports.ts';
+import type { Workflows } from '../../core/platform/ports/workflows.ts';
 import { getAwsErrorName, mapAwsError } from '../aws/errors.ts';
 
 type MachineName = Parameters<Workflows['start']>[0];

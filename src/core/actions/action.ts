@@ -4,7 +4,7 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
-import type { ClusterState } from '../model/types.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import type { RollbackOptions } from './kubernetes-steps.ts';
 
 /** The reason that an action does not apply, as a message for the user. */

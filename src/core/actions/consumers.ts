@@ -1,8 +1,8 @@
 // Restarts the workloads that read a ConfigMap.
 import { hash } from 'node:crypto';
 import { Deployment } from '../../contracts/kubernetes/core.ts';
-import { asRecord } from '../model/cluster-state/parse.ts';
-import { longRunningKinds } from '../model/workloads/kinds.ts';
+import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { asRecord } from '../evidence/state/parse.ts';
 import type { ActionContext, ActionRefusal, Write } from './action.ts';
 import { editObject, listKnown } from './edit.ts';
 

@@ -3,9 +3,9 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../contracts/remediation/step.ts';
-import { isDistinctive } from '../common/evidence-redactor.ts';
-import { getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
-import { createRedactor, hasPlaceholder, hide, redactJson } from '../common/redaction.ts';
+import { isDistinctive } from '../platform/common/evidence-redactor.ts';
+import { getValueAt, isJsonEqual, parsePointer } from '../platform/common/json.ts';
+import { createRedactor, hasPlaceholder, hide, redactJson } from '../platform/common/redaction.ts';
 
 const placeholder = /secret:(?:[\da-f]{8}|redacted)/g;
 

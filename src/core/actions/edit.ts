@@ -2,10 +2,10 @@ import type { Json } from '../../contracts/common/json.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../contracts/remediation/step.ts';
-import { type Difference, diffValues } from '../common/diff.ts';
-import { formatPointer, parsePointer } from '../common/json.ts';
-import { asRecord } from '../model/cluster-state/parse.ts';
-import type { ClusterState } from '../model/types.ts';
+import { asRecord } from '../evidence/state/parse.ts';
+import type { ClusterState } from '../evidence/types.ts';
+import { type Difference, diffValues } from '../platform/common/diff.ts';
+import { formatPointer, parsePointer } from '../platform/common/json.ts';
 import type { ActionContext, ActionRefusal, Write } from './action.ts';
 
 /** Formats a target for a message, such as `Deployment shop/cart`. */

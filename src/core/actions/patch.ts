@@ -3,7 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { isRecord, type Json, type PatchOp } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
-import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
+import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../platform/common/json.ts';
 
 /**
  * Builds a guarded JSON Patch and its inverse from field changes.

@@ -2,8 +2,8 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import { SnsMessage } from '../../contracts/alerts/sns.ts';
 import type { Webhook } from '../../contracts/alerts/webhook.ts';
 import { toMillis } from '../../contracts/common/time.ts';
-import { parseUntrustedJson } from '../common/parse-json.ts';
-import type { Ports } from '../ports.ts';
+import { parseUntrustedJson } from '../platform/common/parse-json.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import { hasValidSignature } from './signatures.ts';
 
 /**

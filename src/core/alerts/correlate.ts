@@ -2,11 +2,11 @@ import { type Alert, isMoreSevere } from '../../contracts/alerts/alert.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
 import type { CorrelationKey, Fingerprint } from '../../contracts/store/items.ts';
-import type { Store, Write } from '../ports.ts';
-import { deriveId, hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { createItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { deriveId, hashJson } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { createItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { deriveIncidentId, type IncomingAlert, type IngestContext, type IngestResult } from './incoming.ts';
 
 /** What is stored about an alert. `record` is set only while its incident accepts alerts. */

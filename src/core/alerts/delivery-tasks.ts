@@ -1,6 +1,6 @@
 // The work on a webhook body that grows with its size, as tasks for the `parser` port.
 import type { Instant } from '../../contracts/common/time.ts';
-import { defineRequestTask, maxCheapBytes } from '../common/parser-task.ts';
+import { defineRequestTask, maxCheapBytes } from '../platform/common/parser-task.ts';
 import { parseDelivery, previewPayload, type RawDelivery, redactPayload, validateDelivery } from './parse-delivery.ts';
 
 type Payload = Pick<RawDelivery, 'bytes' | 'contentType'>;

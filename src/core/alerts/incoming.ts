@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { type Alert, Delivery, type ParsedDelivery } from '../../contracts/alerts/alert.ts';
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Queue } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
+import type { Queue } from '../platform/ports/workflows.ts';
+import { deriveId } from '../platform/store/hash.ts';
 
 /** The webhook that alarms from the stack's EventBridge rule are attributed to. It need not exist. */
 export const cloudWatchWebhookId = 'cloudwatch';

@@ -2,10 +2,10 @@ import { type Alert, type DeliverySource, ParsedDelivery } from '../../contracts
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
-import { compileMapping } from '../access/auth/webhooks.ts';
-import { maskText } from '../common/masking.ts';
-import { parseUntrustedJson } from '../common/parse-json.ts';
-import { isVariable, redactJson, redactText } from '../common/redaction.ts';
+import { compileMapping } from '../platform/access/auth/webhooks.ts';
+import { maskText } from '../platform/common/masking.ts';
+import { parseUntrustedJson } from '../platform/common/parse-json.ts';
+import { isVariable, redactJson, redactText } from '../platform/common/redaction.ts';
 import { deriveDeliveryId } from './fingerprint.ts';
 import { alertLimits } from './normalize.ts';
 import { convertFormToJson } from './parse-form.ts';

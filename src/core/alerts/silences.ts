@@ -5,12 +5,13 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { redactText } from '../common/redaction.ts';
-import type { Ports, Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { keys, prefixes, silencePartition } from '../store/keys.ts';
-import { listItems, requireItem } from '../store/read.ts';
-import { createItem, deleteItem, schemas } from '../store/schemas.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { keys, prefixes, silencePartition } from '../platform/store/keys.ts';
+import { listItems, requireItem } from '../platform/store/read.ts';
+import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
 
 /** Every delivery reads all silences. */
 const maxSilences = 200;

@@ -1,11 +1,12 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { coversPlan } from '../access/tenancy/plans.ts';
-import type { Attribution, Store } from '../ports.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { iterateList, loadItem } from '../store/read.ts';
-import { type Stored, schemas } from '../store/schemas.ts';
+import { coversPlan } from '../platform/access/tenancy/plans.ts';
+import type { Attribution } from '../platform/ports/cluster.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { iterateList, loadItem } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { deriveApprovalId } from './requests.ts';
 
 /** Whether the user has a role that can approve or reject plans. */

@@ -1,9 +1,9 @@
 import type { Confirmation, Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Store } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { deriveApprovalId } from './requests.ts';
 
 /** Derives the id of the request that a proposal waits for: its latest confirmation, or else its plan approval. */

@@ -7,11 +7,11 @@ import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
 import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { findAction } from '../actions/registry.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { redactJson } from '../common/redaction.ts';
-import type { Store } from '../ports.ts';
-import { resolveParameters } from '../runbooks/parameters.ts';
-import { loadActiveVersion } from '../runbooks/store.ts';
+import { resolveParameters } from '../planning/runbooks/parameters.ts';
+import { loadActiveVersion } from '../planning/runbooks/store.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+import { redactJson } from '../platform/common/redaction.ts';
+import type { Store } from '../platform/ports/storage.ts';
 
 type Params = ActionCall['params'];
 

@@ -3,12 +3,12 @@ import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../
 import type { WorkflowSettings } from '../../contracts/config/settings.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { FollowUp } from '../../contracts/remediation/timing.ts';
-import type { Store } from '../ports.ts';
-import { buildSystemEntry, type ChangeSet } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
-import { loadItem } from '../store/read.ts';
-import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, type ChangeSet } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { canApprove } from './approvers.ts';
 import { requeueApprovalEmails } from './outbox.ts';
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { Json, tryParseJson } from '../../contracts/common/json.ts';
 import type { PlanInput } from '../../contracts/remediation/plan.ts';
-import { redactJson } from '../common/redaction.ts';
+import { redactJson } from '../platform/common/redaction.ts';
 
 /** No parameter needs more, and deep nesting would exceed the limits of the store. */
 const maxJsonContainers = 20;

@@ -4,7 +4,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
-import type { Secrets } from '../ports.ts';
+import type { Secrets } from '../platform/ports/configuration.ts';
 
 /** The signed payload of an email link. It lets one approver view one approval request and plan until it expires. */
 export interface ApprovalLink {

@@ -1,11 +1,11 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
-import type { Store, Write } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { type Stored, schemas, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { type Stored, schemas, upsertItem } from '../platform/store/schemas.ts';
 
 type ApprovalRef = Pick<ApprovalRequest, 'tenant' | 'incident' | 'id' | 'planHash'>;
 

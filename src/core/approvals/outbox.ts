@@ -1,9 +1,9 @@
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
-import type { Store, Write } from '../ports.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { createItem, deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { deriveApprovalId, deriveCallbackId, deriveNotificationId } from './requests.ts';
 
 type ApprovalRef = Pick<ApprovalRequest, 'tenant' | 'incident' | 'id'>;

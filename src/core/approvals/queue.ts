@@ -1,9 +1,9 @@
 import { Risk } from '../../contracts/remediation/plan.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import type { Item, Store } from '../ports.ts';
-import { approvalOrderPrefix, indexes } from '../store/keys.ts';
-import { parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Item, Store } from '../platform/ports/storage.ts';
+import { approvalOrderPrefix, indexes } from '../platform/store/keys.ts';
+import { parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 /** Selects a page of the open approval requests. */
 export interface QueueQuery {

@@ -1,10 +1,10 @@
 import type { User } from '../../contracts/auth/user.ts';
 import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Item, Store } from '../ports.ts';
-import { incidentPartition, indexes, prefixes } from '../store/keys.ts';
-import { iterateIndex, loadItems, parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
-import { loadStoredSetting } from '../store/settings.ts';
+import type { Item, Store } from '../platform/ports/storage.ts';
+import { incidentPartition, indexes, prefixes } from '../platform/store/keys.ts';
+import { iterateIndex, loadItems, parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
+import { loadStoredSetting } from '../platform/store/settings.ts';
 import { canApprove, selectPlanApprovers } from './approvers.ts';
 
 /** A tenant's approvers and owners, including those who are only invited or are limited to projects. */

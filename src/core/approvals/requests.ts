@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import type { Store } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { type Stored, schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { requireItem } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 
 /** Excludes vowels and similar-looking characters, so codes are easy to read and do not spell words. */
 const alphabet = 'bcdfghjkmnpqrstvwxz23456789';

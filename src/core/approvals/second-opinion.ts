@@ -6,12 +6,13 @@ import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { sanitizeReply } from '../llm/investigation/validate.ts';
-import type { Ports, Write } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
-import { loadItem } from '../store/read.ts';
-import { deleteItem, schemas, UnreadableItemError, updateItem } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Write } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { deleteItem, schemas, UnreadableItemError, updateItem } from '../platform/store/schemas.ts';
 import { deriveApprovalId, isOpen, requireProposal } from './requests.ts';
 
 /** Whether a plan has high risk, cannot be undone or has a safety warning, or is the rules' next try after another plan. */

@@ -1,12 +1,12 @@
 import { isRevoked, type User } from '../../contracts/auth/user.ts';
 import { isLinkedTo } from '../../contracts/channels/slack.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
-import { coversPlan } from '../access/tenancy/plans.ts';
+import { coversPlan } from '../platform/access/tenancy/plans.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { type Stored, schemas } from '../store/schemas.ts';
 import { canApprove } from './approvers.ts';
 import { isSingleApprover } from './quorum.ts';
 

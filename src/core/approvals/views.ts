@@ -2,11 +2,11 @@ import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/app
 import type { ApprovalRequestView, ApprovalSummary } from '../../contracts/api/incidents.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { type ApprovalRequest, ApprovalStatus, type Proposal } from '../../contracts/remediation/remediation.ts';
-import { redactStep } from '../common/masking.ts';
-import type { Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { redactStep } from '../platform/common/masking.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { assessQuorum, loadRoster, type Roster, waiveQuorum } from './quorum.ts';
 import { isOpen, requireProposal } from './requests.ts';
 

@@ -3,10 +3,10 @@ import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
 import { listSubmitters, type Submitted } from '../../contracts/remediation/submission.ts';
-import type { Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { loadDecisions } from './validity.ts';
 
 /** How a vote was authenticated. It is stored with the decision and its audit entry. */

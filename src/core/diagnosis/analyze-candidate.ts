@@ -4,15 +4,15 @@ import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diag
 import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import type { Cause } from '../causes/cause.ts';
-import { getCausesForKind, isSymptom } from '../causes/registry.ts';
-import { isUncollected } from '../model/cluster-state/uncollected.ts';
-import { findAdvice } from '../model/controllers/advice.ts';
-import { listRelatedReports } from '../model/controllers/custom-resources.ts';
-import { formatObjectRef } from '../model/finding.ts';
-import type { CauseResult, ClusterState } from '../model/types.ts';
-import { isWorkloadKind } from '../model/workloads/kinds.ts';
-import { getWorkloadView, type WorkloadView } from '../model/workloads/workload-view.ts';
+import { findAdvice } from '../evidence/cluster/controllers/advice.ts';
+import { listRelatedReports } from '../evidence/cluster/controllers/custom-resources.ts';
+import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
+import { formatObjectRef } from '../evidence/finding.ts';
+import { isUncollected } from '../evidence/state/uncollected.ts';
+import type { CauseResult, ClusterState } from '../evidence/types.ts';
+import type { Cause } from './causes/cause.ts';
+import { getCausesForKind, isSymptom } from './causes/registry.ts';
 import { withPodContext } from './pod-context.ts';
 
 type FindingResult = Extract<CauseResult, { is: 'finding' }>;

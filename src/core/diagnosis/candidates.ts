@@ -1,15 +1,15 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { type Kind, type KubeObject, kinds } from '../../contracts/kubernetes/core.ts';
-import { parsePods, parseReplicaSets } from '../model/cluster-state/parse.ts';
-import { isUncollected } from '../model/cluster-state/uncollected.ts';
-import { listMissingServices } from '../model/dependencies/inferred-edges.ts';
-import type { ClusterState } from '../model/types.ts';
-import { listCustomWorkloads } from '../model/workloads/custom-workloads.ts';
-import { inferWorkloads } from '../model/workloads/inferred-workloads.ts';
-import { filterTopLevel, longRunningKinds, workloadKinds } from '../model/workloads/kinds.ts';
-import { normalizeWorkload } from '../model/workloads/normalize.ts';
-import { findOrphanedWorkloads } from '../model/workloads/orphaned-workloads.ts';
-import { workloadSelectsPod } from '../model/workloads/ownership.ts';
+import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
+import { inferWorkloads } from '../evidence/cluster/workloads/inferred-workloads.ts';
+import { filterTopLevel, longRunningKinds, workloadKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { normalizeWorkload } from '../evidence/cluster/workloads/normalize.ts';
+import { findOrphanedWorkloads } from '../evidence/cluster/workloads/orphaned-workloads.ts';
+import { workloadSelectsPod } from '../evidence/cluster/workloads/ownership.ts';
+import { listMissingServices } from '../evidence/graph/inferred-edges.ts';
+import { parsePods, parseReplicaSets } from '../evidence/state/parse.ts';
+import { isUncollected } from '../evidence/state/uncollected.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import { getScopeNamespace, type Scope } from './scope.ts';
 
 /**

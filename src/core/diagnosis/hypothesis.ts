@@ -1,7 +1,7 @@
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import type { Evidence } from '../model/finding.ts';
-import { toTargetKey } from '../model/format.ts';
+import type { Evidence } from '../evidence/finding.ts';
+import { toTargetKey } from '../evidence/format.ts';
 
 /** From most to least urgent. */
 export const urgencies = ['outage', 'possible-outage', 'contained', 'chronic', 'latent'] as const;

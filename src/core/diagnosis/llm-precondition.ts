@@ -3,9 +3,9 @@ import { Kind } from '../../contracts/kubernetes/core.ts';
 import { LlmFacts } from '../../contracts/llm/facts.ts';
 import { getOrigin, llmAnalyzerId, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import { describeTarget, findTarget } from '../actions/edit.ts';
-import { digestFields } from '../model/changes/fields.ts';
-import type { ClusterState } from '../model/types.ts';
-import { longRunningKinds } from '../model/workloads/kinds.ts';
+import { digestFields } from '../evidence/changes/fields.ts';
+import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import { describeFailure } from './changes/failures.ts';
 import { hasRecovered } from './changes/revalidate-change.ts';
 

@@ -1,9 +1,9 @@
 import { likelySuspect } from '../../contracts/changes/suspect.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { suspectChange } from '../causes/changes/suspect-change.ts';
-import { isSymptom } from '../causes/registry.ts';
-import { toTargetKey } from '../model/format.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { suspectChange } from './causes/changes/suspect-change.ts';
+import { isSymptom } from './causes/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets, urgencies } from './hypothesis.ts';
 import type { Survey } from './survey.ts';
 import { type Alerting, isLinked } from './symptoms.ts';

@@ -1,6 +1,6 @@
-import { getCause, isSymptom } from '../causes/registry.ts';
-import { compareStrings } from '../model/cluster-state/cluster-state.ts';
-import { toTargetKey } from '../model/format.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { compareStrings } from '../evidence/state/cluster-state.ts';
+import { getCause, isSymptom } from './causes/registry.ts';
 import { type Hypothesis, isCircumstantial, urgencies } from './hypothesis.ts';
 
 /**

@@ -2,13 +2,13 @@ import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
-import { listKnownEvents } from '../model/cluster-state/events.ts';
-import { parseEvents } from '../model/cluster-state/parse.ts';
-import { type Evidence, formatPodRef } from '../model/finding.ts';
-import { isSuspectContainer, listContainers } from '../model/pods/pod-state.ts';
-import { getContainerUsage } from '../model/pods/resources.ts';
-import type { ClusterState } from '../model/types.ts';
-import type { WorkloadView } from '../model/workloads/workload-view.ts';
+import { isSuspectContainer, listContainers } from '../evidence/cluster/pods/pod-state.ts';
+import { getContainerUsage } from '../evidence/cluster/pods/resources.ts';
+import type { WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
+import { type Evidence, formatPodRef } from '../evidence/finding.ts';
+import { listKnownEvents } from '../evidence/state/events.ts';
+import { parseEvents } from '../evidence/state/parse.ts';
+import type { ClusterState } from '../evidence/types.ts';
 
 /**
  * Appends context from the most relevant pod: its latest warning event, last log line and resource usage. The context

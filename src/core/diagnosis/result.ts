@@ -8,7 +8,7 @@ import {
 } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { toTargetKey } from '../model/format.ts';
+import { toTargetKey } from '../evidence/format.ts';
 import { listDoubts } from './doubts.ts';
 import { addEvidence, isCircumstantial, listAffected } from './hypothesis.ts';
 import type { Selection } from './merge.ts';

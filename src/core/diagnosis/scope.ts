@@ -1,9 +1,9 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { parsePods, parseServices } from '../model/cluster-state/parse.ts';
-import { selectsWorkload } from '../model/network/services.ts';
-import type { ClusterState } from '../model/types.ts';
-import { isBuiltInKind } from '../model/workloads/kinds.ts';
+import { selectsWorkload } from '../evidence/cluster/network/services.ts';
+import { isBuiltInKind } from '../evidence/cluster/workloads/kinds.ts';
+import { parsePods, parseServices } from '../evidence/state/parse.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import type { CandidateReport } from './analyze-candidate.ts';
 
 /** The scope of a diagnosis: the whole cluster, one namespace, or one object and its related objects. */

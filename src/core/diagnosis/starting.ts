@@ -1,9 +1,9 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import type { StartingWorkload } from '../../contracts/diagnosis/diagnosis.ts';
-import { toTarget } from '../model/finding.ts';
-import { findRunningInitContainer, findSchedulingProblem } from '../model/pods/health.ts';
-import { ageSeconds, isReady } from '../model/pods/pod-state.ts';
-import type { WorkloadView } from '../model/workloads/workload-view.ts';
+import { findRunningInitContainer, findSchedulingProblem } from '../evidence/cluster/pods/health.ts';
+import { ageSeconds, isReady } from '../evidence/cluster/pods/pod-state.ts';
+import type { WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
+import { toTarget } from '../evidence/finding.ts';
 import type { CandidateReport } from './analyze-candidate.ts';
 
 /** Requires the controller's status to agree, because a snapshot may omit pods. */

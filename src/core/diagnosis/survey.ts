@@ -2,9 +2,9 @@ import { type ClusterStateRecord, hasCluster } from '../../contracts/diagnosis/c
 import type { StartingWorkload } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { getClusterState } from '../model/cluster-state/cluster-state.ts';
-import { memoizeByObject } from '../model/cluster-state/list-cache.ts';
-import type { ClusterState } from '../model/types.ts';
+import { getClusterState } from '../evidence/state/cluster-state.ts';
+import { memoizeByObject } from '../evidence/state/list-cache.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import type { SourceResult } from './hypothesis.ts';
 import { getScopeNamespace, type Scope } from './scope.ts';
 import { analyzeAws } from './sources/aws.ts';

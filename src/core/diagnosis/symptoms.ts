@@ -4,7 +4,7 @@ import type { Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { toTargetKey } from '../model/format.ts';
+import { toTargetKey } from '../evidence/format.ts';
 import { type Hypothesis, listAffected } from './hypothesis.ts';
 import type { Scope } from './scope.ts';
 import { locateSubject, type Subject } from './subjects.ts';

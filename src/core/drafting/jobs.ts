@@ -7,17 +7,18 @@ import type { LlmJob } from '../../contracts/llm/reasoning.ts';
 import type { DraftingSettings, DraftJob, DraftResult, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
 import { getIncidentScope, isInScope } from '../../contracts/tenancy/project.ts';
-import { listProjects } from '../access/tenancy/projects.ts';
-import { isJobOverdue } from '../common/job-timeout.ts';
-import { parseYamlDocument } from '../common/parse-yaml.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import type { Ports, Store } from '../ports.ts';
-import { parseRunbook, requireValidRunbook } from '../runbooks/parse.ts';
-import { buildVersion, listRunbooks, type RunbookChange, requireRunbookVersion } from '../runbooks/store.ts';
-import { type ChangeSet, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { deleteItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { parseRunbook, requireValidRunbook } from '../planning/runbooks/parse.ts';
+import { buildVersion, listRunbooks, type RunbookChange, requireRunbookVersion } from '../planning/runbooks/store.ts';
+import { listProjects } from '../platform/access/tenancy/projects.ts';
+import { isJobOverdue } from '../platform/common/job-timeout.ts';
+import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { type ChangeSet, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { deleteItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { namesAlert, toAlertPattern } from './similarity.ts';
 
 interface Scope {

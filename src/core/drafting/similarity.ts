@@ -5,8 +5,8 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getQueryTerms, splitCamelCase, splitWords } from '../../contracts/knowledge/text.ts';
 import type { Runbook } from '../../contracts/runbooks/runbook.ts';
 import { matchesWildcard } from '../alerts/suppression.ts';
-import { redactText } from '../common/redaction.ts';
-import type { Embedder } from '../ports.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Embedder } from '../platform/ports/knowledge.ts';
 
 type Subject = Pick<Incident, 'title'>;
 

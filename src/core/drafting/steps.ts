@@ -5,10 +5,10 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
 import type { GuardResult } from '../../contracts/config/guard.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../contracts/runbooks/definition.ts';
-import type { CommandGuard } from '../command-guard/guard.ts';
-import { parseYamlDocument } from '../common/parse-yaml.ts';
-import { redactText } from '../common/redaction.ts';
-import { requireValidRunbook } from '../runbooks/parse.ts';
+import { requireValidRunbook } from '../planning/runbooks/parse.ts';
+import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { CommandGuard } from '../policy/command-guard/guard.ts';
 
 const maxTextLength = 3800;
 /** A value that the reader fills in, such as `<pod>`, with its quotes. */

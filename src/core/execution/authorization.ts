@@ -8,12 +8,13 @@ import {
 import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { countVotes, stopLapse } from '../approvals/validity.ts';
+import { loadActiveVersion } from '../planning/runbooks/store.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
-import type { Ports, Store } from '../ports.ts';
-import { loadActiveVersion } from '../runbooks/store.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
 
 export type LapsePorts = Pick<Ports, 'store' | 'settings'>;
 

@@ -1,9 +1,9 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
-import { findForeignTarget } from '../access/tenancy/plans.ts';
-import { redactJson } from '../common/redaction.ts';
 import { explainDenial } from '../planning/permissions.ts';
+import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
+import { redactJson } from '../platform/common/redaction.ts';
 import { type DryRunContext, isResultUnknown, type StepDryRun } from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
 

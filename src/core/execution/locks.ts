@@ -1,10 +1,10 @@
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Proposal, ResourceLock } from '../../contracts/remediation/remediation.ts';
-import type { Key, Store, Write } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import type { Key, Store, Write } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 
 /**
  * Prepares to lock every resource that a plan changes.

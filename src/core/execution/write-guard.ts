@@ -1,5 +1,5 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { guard } from '../access/tenancy/scoped-ports.ts';
+import { guard } from '../platform/access/tenancy/scoped-ports.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import type { ExecutorPorts } from './executors/executor.ts';
 

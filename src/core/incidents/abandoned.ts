@@ -1,10 +1,10 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { withdrawApprovalRequests } from '../approvals/outbox.ts';
-import type { Ports } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildEnding, combine, fromStep, loadRemediations } from './transitions.ts';
 
 type EscalationPorts = Pick<Ports, 'store' | 'workflows'>;

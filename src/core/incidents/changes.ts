@@ -7,14 +7,14 @@ import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../c
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findOwningProject, type Project } from '../../contracts/tenancy/project.ts';
-import { listProjects } from '../access/tenancy/projects.ts';
 import { getRange } from '../diagnosis/aws/collect.ts';
-import { limitChanges } from '../history/visibility.ts';
-import { formatObjectRef } from '../model/finding.ts';
-import type { Store, Write } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem, skipUnreadable } from '../store/read.ts';
-import { deleteItem, schemas, upsertItem } from '../store/schemas.ts';
+import { formatObjectRef } from '../evidence/finding.ts';
+import { limitChanges } from '../evidence/history/visibility.ts';
+import { listProjects } from '../platform/access/tenancy/projects.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, skipUnreadable } from '../platform/store/read.ts';
+import { deleteItem, schemas, upsertItem } from '../platform/store/schemas.ts';
 
 /** The report is read with the incident and for each notification. */
 const limits = { items: 50, length: 40_000 };

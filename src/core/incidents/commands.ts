@@ -6,13 +6,13 @@ import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { canApprove } from '../approvals/approvers.ts';
-import { redactText } from '../common/redaction.ts';
-import type { Store } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildEscalation } from './escalation.ts';
 import {
   buildClosing,

@@ -1,12 +1,12 @@
 import type { CorrelationKey, DeadLetter } from '../../contracts/store/items.ts';
 import { deriveIncidentId, type IngestResult, type QueuedDelivery } from '../alerts/incoming.ts';
-import { redactText } from '../common/redaction.ts';
-import type { Ports } from '../ports.ts';
-import { buildSystemEntry, commitWithDynamicScope } from '../store/commit.ts';
-import { sha256Hex } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { buildSystemEntry, commitWithDynamicScope } from '../platform/store/commit.ts';
+import { sha256Hex } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { buildEscalation } from './escalation.ts';
 import { combine, fromStep } from './transitions.ts';
 

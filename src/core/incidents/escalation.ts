@@ -2,10 +2,10 @@ import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
-import type { Write } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
-import { type Stored, schemas, upsertItem } from '../store/schemas.ts';
+import type { Write } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { type Stored, schemas, upsertItem } from '../platform/store/schemas.ts';
 
 /** Why an incident needs a human. */
 export interface Escalation {

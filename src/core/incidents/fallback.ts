@@ -1,10 +1,10 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import type { Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
-import { loadItem } from '../store/read.ts';
-import { type Stored, schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { hasExecutableFix } from './relevant-findings.ts';
 import { buildNextInvestigation, combine, fromStep, type Transition } from './transitions.ts';
 

@@ -5,10 +5,11 @@ import type { Proposal, Remediation } from '../../contracts/remediation/remediat
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { getDryRunRefusal, listSpentFixes } from '../learning/spent-fixes.ts';
 import { isAccessDenial } from '../planning/permissions.ts';
-import type { Ports, Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { canInvestigate, type FollowUp, type LlmHandover } from './llm-state.ts';
 
 /** The state of an execution is limited in size, and a reason can quote many objects. */

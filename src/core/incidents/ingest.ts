@@ -2,7 +2,6 @@ import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { findOwningProject } from '../../contracts/tenancy/project.ts';
-import { listProjects } from '../access/tenancy/projects.ts';
 import { getCorrelationScope } from '../alerts/clusters.ts';
 import {
   type AlertChange,
@@ -24,12 +23,14 @@ import {
   takeAlertBatch,
 } from '../alerts/incoming.ts';
 import { suppressAlerts } from '../alerts/suppression.ts';
-import type { Ports, Store, Write } from '../ports.ts';
-import { buildSystemEntry, commitWithDynamicScope } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { queueReconciliation } from '../store/outbox.ts';
-import { createItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import { listProjects } from '../platform/access/tenancy/projects.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commitWithDynamicScope } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
+import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { forgetEscalationReason } from './escalation.ts';
 import { raiseSeverity } from './merge.ts';
 import { queueInvestigation } from './transitions.ts';

@@ -9,8 +9,8 @@ import {
   loadStandingRequest,
 } from '../execution/authorization.ts';
 import { evaluateWithAutonomy } from '../learning/autonomy.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
 import { getProposalFacts } from '../policy/facts.ts';
-import type { Store, Write } from '../ports.ts';
 import { buildConfirmationWrites, type RemediationContext } from './remediation.ts';
 
 /** Checks everything that allowed a plan to start, before one of its steps. Freezes have their own rule. */

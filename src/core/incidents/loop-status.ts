@@ -4,10 +4,10 @@ import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.
 import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { readMetrics } from '../learning/metrics.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { loadIncidentDetails } from './details.ts';
 import { requireIncident } from './transitions.ts';
 

@@ -10,12 +10,12 @@ import {
   maxAlertsPerTransaction,
   takeAlertBatch,
 } from '../alerts/incoming.ts';
-import type { Store, Write } from '../ports.ts';
-import { buildLogWrites, commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { queueReconciliation } from '../store/outbox.ts';
-import { loadItem, requireItem } from '../store/read.ts';
-import { createItem, deleteItem, parseItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { buildLogWrites, commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { createItem, deleteItem, parseItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildCancellation } from './transitions.ts';
 
 /** A request to move alerts from the incident `source` to the incident `target`. */

@@ -2,13 +2,13 @@ import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasOutage } from '../alerts/incoming.ts';
-import type { Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
-import { loadItem } from '../store/read.ts';
-import { type Stored, schemas, updateItem } from '../store/schemas.ts';
-import { buildFollowUpRow } from './history.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import type { FollowUp } from './llm-state.ts';
+import { buildFollowUpRow } from './past-incidents.ts';
 import { deriveActiveStatus, deriveFinalStatus } from './status.ts';
 import {
   buildEnding,

@@ -5,10 +5,10 @@ import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts
 import { isOpen } from '../approvals/requests.ts';
 import { loadApprovalDetails } from '../approvals/views.ts';
 import { loadEpisodes } from '../learning/memory.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { listItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { listItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 /** Lists what an incident needs from users. The list is derived from its records, so it cannot disagree with them. */
 export async function listPendingActions(store: Store, incident: Incident, now: Instant): Promise<PendingAction[]> {

@@ -1,10 +1,10 @@
 import type { Json } from '../../contracts/common/json.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Write } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import type { Write } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 
 /**
  * Builds the writes that open an incident whose plans are known, and that start its remediations at the dry run, without

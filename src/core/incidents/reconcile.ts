@@ -6,11 +6,12 @@ import type { Remediation, Verification } from '../../contracts/remediation/reme
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { isRechecked } from '../execution/verification/recheck.ts';
-import type { Ports, Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { deleteItem, type Stored, schemas } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
 import { isLikelyToRefire } from './status.ts';
 import {
   buildClosing,

@@ -1,12 +1,12 @@
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { isUnresolved } from '../alerts/incoming.ts';
-import { toTargetKey } from '../model/format.ts';
-import type { Store } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { loadItem, parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { loadItem, parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 const maxNeighborsRead = 50;
 

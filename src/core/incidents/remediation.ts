@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Confirmation, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
-import type { Store, Write } from '../ports.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItems, requireItem } from '../store/read.ts';
-import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItems, requireItem } from '../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { deriveActiveStatus } from './status.ts';
 import { StepInput } from './workflow-state.ts';
 

@@ -2,11 +2,11 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import type { RestoreRecord } from '../../contracts/store/items.ts';
-import type { Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
-import { iterateIndex, loadItem, loadItems } from '../store/read.ts';
-import { parseItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
+import { iterateIndex, loadItem, loadItems } from '../platform/store/read.ts';
+import { parseItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 
 /** Records that a tenant's history after `backupAt` is unknown. */
 export async function recordRestore(store: Store, restore: RestoreRecord): Promise<void> {

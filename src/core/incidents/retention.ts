@@ -1,11 +1,12 @@
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { EventName } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { loadTenants } from '../access/tenancy/tenants.ts';
-import type { Ports, Store, Write } from '../ports.ts';
-import { incidentPartition, indexes, keys, llmPartition, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems, parseList } from '../store/read.ts';
-import { deleteItem, parseItem, schemas, upsertItem } from '../store/schemas.ts';
+import { loadTenants } from '../platform/access/tenancy/tenants.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { incidentPartition, indexes, keys, llmPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems, parseList } from '../platform/store/read.ts';
+import { deleteItem, parseItem, schemas, upsertItem } from '../platform/store/schemas.ts';
 
 type RetentionPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'objects'>;
 

@@ -5,10 +5,10 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { IncidentState, type PendingAction, StateStep } from '../../contracts/incidents/state.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems, parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItems, parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { getActionName } from './pending-actions.ts';
 import { requireIncident } from './transitions.ts';
 

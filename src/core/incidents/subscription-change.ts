@@ -1,10 +1,10 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
-import type { Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
 
 type SubscriptionChange = NonNullable<QueuedDelivery['subscription']>;
 

@@ -9,11 +9,12 @@ import {
   loadSuppressionRules,
   type SuppressionRules,
 } from '../alerts/suppression.ts';
-import type { Ports, Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { indexes } from '../store/keys.ts';
-import { iterateList, loadItem } from '../store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { indexes } from '../platform/store/keys.ts';
+import { iterateList, loadItem } from '../platform/store/read.ts';
+import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildEscalation } from './escalation.ts';
 import { ingestAlerts } from './ingest.ts';
 import { buildClosing, buildEntry, combine, fromStep, requireIncident, type Transition } from './transitions.ts';

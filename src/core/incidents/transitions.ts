@@ -8,14 +8,14 @@ import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { cancelApprovalRequest } from '../approvals/outbox.ts';
-import type { Store, Write } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
-import { listItems, loadItem, loadItems, requireItem } from '../store/read.ts';
-import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { listItems, loadItem, loadItems, requireItem } from '../platform/store/read.ts';
+import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { buildEscalation, type Escalation } from './escalation.ts';
-import { buildFollowUpRow } from './history.ts';
+import { buildFollowUpRow } from './past-incidents.ts';
 import type { StepInput } from './workflow-state.ts';
 
 /** The writes and audit entries of a change to an incident, to be committed together. */

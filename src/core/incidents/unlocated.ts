@@ -4,11 +4,12 @@ import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getAlertLocation, isAboutKubernetes } from '../alerts/clusters.ts';
 import { cloudWatchWebhookId } from '../alerts/incoming.ts';
-import type { Ports, Write } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Write } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 
 /** How to locate an alarm whose metrics do not say what it is about. */
 export const alarmDescriptionHint =

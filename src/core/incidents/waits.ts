@@ -3,12 +3,12 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
 import { isOpen } from '../approvals/requests.ts';
-import type { Store } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { type Announcement, queueAnnouncement } from '../store/outbox.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { type Announcement, queueAnnouncement } from '../platform/store/outbox.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 /** How long a critical incident may wait for a human before the subscribers of `escalated` are told. */
 const maxUnansweredSeconds = 300;

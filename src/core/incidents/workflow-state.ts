@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { truncateText } from '../../contracts/common/text.ts';
 import { Instant } from '../../contracts/common/time.ts';
 import type { ReasoningNote } from '../../contracts/llm/reasoning.ts';
-import { redactText } from '../common/redaction.ts';
+import { redactText } from '../platform/common/redaction.ts';
 
 /** Step Functions sets either field to null if the failure has none. */
 const FailedState = z.looseObject({

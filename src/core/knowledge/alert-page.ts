@@ -3,7 +3,7 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { type DocumentRef, getAudience, isDemoDocument, sharedAudience } from '../../contracts/knowledge/document.ts';
 import { splitCamelCase } from '../../contracts/knowledge/text.ts';
-import type { Ports } from '../ports.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import { listDocuments } from './documents.ts';
 import { findSection, foldName, loadChunks, type Page } from './page.ts';
 

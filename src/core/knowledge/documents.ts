@@ -2,10 +2,11 @@ import type { DocumentList, DocumentQuery } from '../../contracts/api/knowledge.
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type DocumentRef, isDemoDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
 import type { DocumentRecord, KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
-import type { Ports, Store, Write } from '../ports.ts';
-import { documentPartition, keys } from '../store/keys.ts';
-import { loadItem, parseList } from '../store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { documentPartition, keys } from '../platform/store/keys.ts';
+import { loadItem, parseList } from '../platform/store/read.ts';
+import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 
 /** Bounds the work of one filtered list request. */
 const maxPagesPerList = 50;

@@ -1,5 +1,5 @@
 import type { DocumentRef } from '../../contracts/knowledge/document.ts';
-import type { Ports } from '../ports.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 
 /** Whether a tenant allows logs to be sent to a language model or an embedding model. */
 export const maySendLogs = async (settings: Ports['settings'], tenant: string): Promise<boolean> =>

@@ -1,5 +1,5 @@
 import type { Chunk } from '../../contracts/knowledge/document.ts';
-import type { KnowledgeIndex } from '../ports.ts';
+import type { KnowledgeIndex } from '../platform/ports/knowledge.ts';
 
 /** A document or, on a page about several problems, the section about one of them. */
 export interface Page {

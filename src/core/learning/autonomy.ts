@@ -5,11 +5,11 @@ import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../con
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import type { Policy, PolicyDecision, SettingRef } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import { applyBandOverride } from '../policy/band-override.ts';
 import { evaluatePolicy } from '../policy/evaluate.ts';
 import type { PolicyFacts } from '../policy/facts.ts';
 import { applyFreezes } from '../policy/freezes.ts';
-import type { Ports } from '../ports.ts';
 import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections } from './fixes.ts';
 import { loadEpisodes, loadStrategies } from './memory.ts';
 import { isRevoked } from './strategies.ts';

@@ -9,10 +9,10 @@ import { type FieldChange, isIrreversible, type PatchStep } from '../../contract
 import { redactConfigMap } from '../actions/credentials.ts';
 import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue, repeatChange } from '../actions/workloads/repeat-change.ts';
-import { redactJson, redactText } from '../common/redaction.ts';
-import type { ClusterState } from '../model/types.ts';
+import type { ClusterState } from '../evidence/types.ts';
+import { redactJson, redactText } from '../platform/common/redaction.ts';
+import { hashJson } from '../platform/store/hash.ts';
 import { isFromUserRule } from '../policy/facts.ts';
-import { hashJson } from '../store/hash.ts';
 
 /** Returns the history that an incident may draw on. AWS resources are real, whichever webhook reported them. */
 export const getDataset = ({ cluster, resource }: Pick<Incident, 'cluster' | 'resource'>): Dataset =>

@@ -1,10 +1,10 @@
 import type { Solution } from '../../contracts/knowledge/graph.ts';
 import type { Problem } from '../../contracts/learning/episode.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
-import type { Store } from '../ports.ts';
-import { indexes, keys, learningPartition, prefixes } from '../store/keys.ts';
-import { iterateList, listItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { indexes, keys, learningPartition, prefixes } from '../platform/store/keys.ts';
+import { iterateList, listItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { getScopeId } from './strategies.ts';
 
 type GraphScope = Pick<Problem, 'tenant' | 'dataset'> & { cause?: string | undefined; project?: string | undefined };

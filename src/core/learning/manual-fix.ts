@@ -9,8 +9,8 @@ import type { FieldChange } from '../../contracts/remediation/step.ts';
 import { diffFields, findTarget } from '../actions/edit.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { revalidatePrecondition } from '../diagnosis/revalidate.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import { deriveId } from '../store/hash.ts';
+import { createClusterState } from '../evidence/state/cluster-state.ts';
+import { deriveId } from '../platform/store/hash.ts';
 import { hashChanges, toProblem, toStoredFix } from './fixes.ts';
 
 /** Lists the edits to a finding's object between evidence that shows the problem and evidence that shows it healthy. */

@@ -3,11 +3,11 @@ import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Episode, Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy, type WeightChange } from '../../contracts/learning/strategy.ts';
-import type { Store, Write } from '../ports.ts';
-import { buildSystemEntry } from '../store/commit.ts';
-import { incidentPartition, keys, learningPartition, prefixes } from '../store/keys.ts';
-import { listItems, loadItem, loadItems } from '../store/read.ts';
-import { createItem, schemas, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { buildSystemEntry } from '../platform/store/commit.ts';
+import { incidentPartition, keys, learningPartition, prefixes } from '../platform/store/keys.ts';
+import { listItems, loadItem, loadItems } from '../platform/store/read.ts';
+import { createItem, schemas, upsertItem } from '../platform/store/schemas.ts';
 import { getConfidence } from './estimate.ts';
 import {
   applyContribution,

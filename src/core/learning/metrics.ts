@@ -2,10 +2,10 @@ import { chunk, errorFunction, sum } from 'simple-statistics';
 import type { CalibrationBucket, MetricsReport, PeriodMetrics } from '../../contracts/api/analytics.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { DailyTotals, Problem } from '../../contracts/learning/episode.ts';
-import type { Store } from '../ports.ts';
-import { keys, prefixes } from '../store/keys.ts';
-import { listItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys, prefixes } from '../platform/store/keys.ts';
+import { listItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { addSums, bucketCount, type Sums } from './totals.ts';
 
 /** Selects one tenant's dataset. */

@@ -11,8 +11,8 @@ import type {
   Remediation,
   Verification,
 } from '../../contracts/remediation/remediation.ts';
-import { redactText } from '../common/redaction.ts';
-import { formatBytes, formatMillicores } from '../model/format.ts';
+import { formatBytes, formatMillicores } from '../evidence/format.ts';
+import { redactText } from '../platform/common/redaction.ts';
 import { listAmounts } from './amounts.ts';
 import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections, toStoredFix } from './fixes.ts';
 import { getDuration } from './strategies.ts';

@@ -3,8 +3,8 @@ import { type AppliedFix, hasFailed } from '../../contracts/learning/episode.ts'
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy, StrategyCounts, Weights } from '../../contracts/learning/strategy.ts';
 import type { Plan, StrategyChoice } from '../../contracts/remediation/plan.ts';
-import { isJsonEqual } from '../common/json.ts';
 import type { BuiltPlans } from '../planning/select-plan.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, listInsufficientFixes } from './amounts.ts';
 import { addWeights, estimateSuccess, negate, refineEstimate } from './estimate.ts';
 import { getStrategyName, hashFix } from './fixes.ts';

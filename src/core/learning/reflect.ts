@@ -5,8 +5,8 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import type { Episode, FailureMode, Reflection } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
-import { redactText } from '../common/redaction.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
+import { redactText } from '../platform/common/redaction.ts';
 
 type Settings = LearningSettings['reflection'];
 type Subject = Pick<Episode, 'strategy' | 'decision' | 'comment' | 'outcome' | 'observation'>;

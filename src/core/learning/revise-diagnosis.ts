@@ -1,7 +1,7 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Diagnosis, Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Ports } from '../ports.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import {
   describeExhaustion,
   type ExhaustedField,

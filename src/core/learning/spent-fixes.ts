@@ -4,12 +4,12 @@ import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { SpentFix } from '../../contracts/llm/reasoning.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { toTargetKey } from '../model/format.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { hashFix } from './fixes.ts';
 import { loadEpisodes } from './memory.ts';
 

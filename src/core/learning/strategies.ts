@@ -10,7 +10,7 @@ import {
   type WeightChange,
   type Weights,
 } from '../../contracts/learning/strategy.ts';
-import { hashJson } from '../store/hash.ts';
+import { hashJson } from '../platform/store/hash.ts';
 import { addWeights, isProvenReliable } from './estimate.ts';
 
 const maxDurations = 50;

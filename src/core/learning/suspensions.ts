@@ -1,9 +1,9 @@
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Key, Store, Write } from '../ports.ts';
-import { hashJson } from '../store/hash.ts';
-import { keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { createItem, deleteItem, schemas } from '../store/schemas.ts';
+import type { Key, Store, Write } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
 import { getProblem, getStrategyName } from './fixes.ts';
 
 function getKey(proposal: Proposal): Key {

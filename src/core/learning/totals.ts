@@ -1,9 +1,9 @@
 import { Phase } from '../../contracts/api/analytics.ts';
 import { type DailyTotals, type Episode, hasFailed } from '../../contracts/learning/episode.ts';
-import type { Store, Write } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 
 /** Named sums. A missing name is zero. */
 export type Sums = DailyTotals['sums'];

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { SettingName, SettingValue } from '../../contracts/config/settings.ts';
 import { connectionTestId, type LlmTier } from '../../contracts/llm/call.ts';
-import type { Settings } from '../ports.ts';
+import type { Settings } from '../platform/ports/configuration.ts';
 import { callLlm, type LlmPorts, type LlmResult } from './client.ts';
 
 /** Asks a tier's model for a trivial structured reply, with the request options of a question. It sends no incident data. */

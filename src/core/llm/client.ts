@@ -10,9 +10,11 @@ import {
   notConfigured,
   type PromptName,
 } from '../../contracts/llm/call.ts';
-import type { CommandGuard } from '../command-guard/guard.ts';
-import { redactJson, redactText } from '../common/redaction.ts';
-import type { ChatMessage, Completion, CompletionRequest, FailedCompletion, Ports, Store } from '../ports.ts';
+import { redactJson, redactText } from '../platform/common/redaction.ts';
+import type { ChatMessage, Completion, CompletionRequest, FailedCompletion } from '../platform/ports/llm.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import { loadModelGuard } from './commands.ts';
 import { addCharges, assumedPrice, describeMissingPrice, findPrice, noCharge, priceTokens } from './cost.ts';
 import { fitsBudget, saveCall, saveHealth } from './ledger.ts';

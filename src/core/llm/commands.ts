@@ -4,9 +4,9 @@ import { type ChildMapper, mapChildren } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { formatVerdict, type GuardResult } from '../../contracts/config/guard.ts';
 import type { Resolution } from '../../contracts/diagnosis/diagnosis.ts';
-import { type CommandGuard, loadCommandGuard } from '../command-guard/guard.ts';
-import { pickStrictest } from '../command-guard/verdict.ts';
-import type { Ports } from '../ports.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
+import { pickStrictest } from '../policy/command-guard/verdict.ts';
 
 /** Replaces a command that the guard refuses. */
 export const refusedCommand = '(command removed: the command guard refuses it)';

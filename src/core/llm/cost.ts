@@ -6,7 +6,7 @@ import {
   type LlmFailure,
   type LlmTotals,
 } from '../../contracts/llm/call.ts';
-import type { TokenUsage } from '../ports.ts';
+import type { TokenUsage } from '../platform/ports/llm.ts';
 
 /** The charge for a request that the provider did not process. */
 export const noCharge: LlmCharge = {

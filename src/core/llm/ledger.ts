@@ -1,10 +1,10 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { LlmSettings } from '../../contracts/config/llm.ts';
 import type { LlmCall, LlmCharge, LlmCounter, LlmFailure, LlmHealth } from '../../contracts/llm/call.ts';
-import type { Key, Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import type { Key, Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { addCharges, addTotals, checkBudget, emptyCounter, noCharge } from './cost.ts';
 
 /** A call record. `seq` is assigned when it is first saved. */

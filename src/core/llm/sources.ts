@@ -5,8 +5,8 @@ import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
-import { redactJson, redactText } from '../common/redaction.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
+import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { omitLogEvidence, omitLogQuotes } from './without-logs.ts';
 
 /** Limits each kind of record, so that a prompt does not grow with the incident. */

@@ -1,10 +1,10 @@
 import Mustache from 'mustache';
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import type { CommandGuard } from '../command-guard/guard.ts';
-import { parseUntrustedJson } from '../common/parse-json.ts';
-import { redactJson } from '../common/redaction.ts';
-import type { Completion } from '../ports.ts';
+import { parseUntrustedJson } from '../platform/common/parse-json.ts';
+import { redactJson } from '../platform/common/redaction.ts';
+import type { Completion } from '../platform/ports/llm.ts';
+import type { CommandGuard } from '../policy/command-guard/guard.ts';
 import { checkReply } from './commands.ts';
 
 /** What a valid reply looks like. */

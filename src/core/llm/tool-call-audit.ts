@@ -1,13 +1,13 @@
 // Records what a model sends to an MCP server. LLM functions cannot write an incident's audit log, so they store an
 // outbox row before each call, and `deliver-outbox` appends the entry.
 import { normalizeLine } from '../../contracts/common/text.ts';
-import { redactText } from '../common/redaction.ts';
-import type { Ports } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { callOutboxPrefix, keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { createItem, deleteItem, schemas } from '../store/schemas.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { callOutboxPrefix, keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
 
 /** A call of a source's tool. `arguments` is the JSON that is sent. */
 export interface SourceToolCall {

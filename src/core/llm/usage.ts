@@ -1,10 +1,10 @@
 import type { LlmUsage, LlmUsageReport } from '../../contracts/api/llm.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { LlmCounter } from '../../contracts/llm/call.ts';
-import type { Store } from '../ports.ts';
-import { keys, llmBudgetPartition, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { type Stored, schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys, llmBudgetPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { addTotals, emptyCounter, roundUsd } from './cost.ts';
 
 const maxReportedIncidents = 20;

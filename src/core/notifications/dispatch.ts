@@ -2,10 +2,10 @@ import { type MendgateError, toMendgateError } from '../../contracts/common/erro
 import type { Json } from '../../contracts/common/json.ts';
 import type { AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import type { NotificationRecord, OutboxRow } from '../../contracts/store/items.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { deleteItem, type Stored, schemas } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
 import { leaseRow, maxConsecutiveFailures } from './email-retries.ts';
 import { findPendingEmails, type PendingEmails } from './recipients.ts';
 import { type EmailPorts, sendApprovalEmail } from './send.ts';

@@ -1,7 +1,7 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
-import type { Store } from '../ports.ts';
-import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 
 type EmailRow = Extract<OutboxRow, { kind: 'notify' | 'announce' }>;
 

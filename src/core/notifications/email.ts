@@ -12,7 +12,7 @@ import { type IncidentOverview, listExternalLinks, listOverviewSections } from '
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type PlanContext, type PlanDescription } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
-import { redactText } from '../common/redaction.ts';
+import { redactText } from '../platform/common/redaction.ts';
 
 /** An email with plain-text and HTML bodies. */
 export interface RenderedEmail {

@@ -1,13 +1,13 @@
 import type { User } from '../../contracts/auth/user.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
 import type { NotificationRecord } from '../../contracts/store/items.ts';
-import { coversPlan } from '../access/tenancy/plans.ts';
 import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { coversPlan } from '../platform/access/tenancy/plans.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import type { ApprovalOutcome } from './email.ts';
 
 /** A user with an email address. */

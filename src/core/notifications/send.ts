@@ -9,12 +9,12 @@ import {
 } from '../approvals/notification-records.ts';
 import { loadApprovalDetails } from '../approvals/views.ts';
 import { loadIncidentChanges } from '../incidents/changes.ts';
-import type { Ports } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { renderOutcomeEmail, renderRequestEmail } from './email.ts';
 import type { PendingEmails, Recipient } from './recipients.ts';
 

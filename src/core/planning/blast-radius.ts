@@ -4,18 +4,18 @@ import type { BlastRadius } from '../../contracts/remediation/plan.ts';
 import type { Write } from '../actions/action.ts';
 import { listKnown } from '../actions/edit.ts';
 import { splitEviction, toPatchOp } from '../actions/objects/define.ts';
-import { asRecord, parsePods, parseServices } from '../model/cluster-state/parse.ts';
-import { toObjectKey, toTargetKey } from '../model/format.ts';
-import { getServicesByName } from '../model/network/resolve.ts';
-import { getRouteBackends } from '../model/network/routes.ts';
-import { matchesServiceSelector } from '../model/network/services.ts';
-import { getPodOwner, isDaemonOrStaticPod } from '../model/nodes/node-pods.ts';
-import { isActivePod } from '../model/pods/pod-state.ts';
-import { listPvcReferences } from '../model/storage/pvcs.ts';
-import type { ClusterState } from '../model/types.ts';
-import { isWorkloadKind } from '../model/workloads/kinds.ts';
-import { matchesLabelSelector } from '../model/workloads/label-selector.ts';
-import { normalizeWorkload } from '../model/workloads/normalize.ts';
+import { getServicesByName } from '../evidence/cluster/network/resolve.ts';
+import { getRouteBackends } from '../evidence/cluster/network/routes.ts';
+import { matchesServiceSelector } from '../evidence/cluster/network/services.ts';
+import { getPodOwner, isDaemonOrStaticPod } from '../evidence/cluster/nodes/node-pods.ts';
+import { isActivePod } from '../evidence/cluster/pods/pod-state.ts';
+import { listPvcReferences } from '../evidence/cluster/storage/pvcs.ts';
+import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
+import { matchesLabelSelector } from '../evidence/cluster/workloads/label-selector.ts';
+import { normalizeWorkload } from '../evidence/cluster/workloads/normalize.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { asRecord, parsePods, parseServices } from '../evidence/state/parse.ts';
+import type { ClusterState } from '../evidence/types.ts';
 
 /** Counts the workloads and pods that writes affect, directly or through the changed objects, and lists their Services. */
 export function computeBlastRadius(writes: readonly Write[], cluster: ClusterState): BlastRadius {

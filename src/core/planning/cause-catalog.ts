@@ -1,10 +1,10 @@
 import { recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Risk } from '../../contracts/remediation/plan.ts';
 import { findAction } from '../actions/registry.ts';
-import { awsCauses, awsCausesVersion } from '../causes/aws/registry.ts';
-import type { Cause } from '../causes/cause.ts';
-import { listDerivableActions } from '../causes/derive.ts';
-import { causes } from '../causes/registry.ts';
+import { awsCauses, awsCausesVersion } from '../diagnosis/causes/aws/registry.ts';
+import type { Cause } from '../diagnosis/causes/cause.ts';
+import { listDerivableActions } from '../diagnosis/causes/derive.ts';
+import { causes } from '../diagnosis/causes/registry.ts';
 
 /** An entry in the catalog of causes. */
 export interface KnownCause {

@@ -3,12 +3,17 @@ import type { SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { ValueSource, ValueSources } from '../../contracts/remediation/value-source.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
+import { flattenValues } from '../actions/safety/fields.ts';
 import { getRevisions, listWorkedTemplates, type Workload } from '../actions/workloads/workload.ts';
-import { findOtherOwner, hasIdentity, type Identity, listIdentities } from '../model/configuration/identities.ts';
-import { isEvidentTypo } from '../model/configuration/typos.ts';
-import type { ClusterState } from '../model/types.ts';
-import { normalizeWorkload } from '../model/workloads/normalize.ts';
-import { flattenValues } from '../safety/fields.ts';
+import {
+  findOtherOwner,
+  hasIdentity,
+  type Identity,
+  listIdentities,
+} from '../evidence/cluster/configuration/identities.ts';
+import { isEvidentTypo } from '../evidence/cluster/configuration/typos.ts';
+import { normalizeWorkload } from '../evidence/cluster/workloads/normalize.ts';
+import type { ClusterState } from '../evidence/types.ts';
 
 /**
  * Checks where each image, Secret, ConfigMap, ServiceAccount and PVC that a plan gives to a workload comes from. It must

@@ -4,11 +4,11 @@ import { mapChildren } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
-import { createPseudonymizer } from '../common/evidence-redactor.ts';
-import { parsePointer } from '../common/json.ts';
-import { createMasker } from '../common/masking.ts';
-import { hasPlaceholder, isVariable } from '../common/redaction.ts';
-import { formatObjectRef } from '../model/finding.ts';
+import { formatObjectRef } from '../evidence/finding.ts';
+import { createPseudonymizer } from '../platform/common/evidence-redactor.ts';
+import { parsePointer } from '../platform/common/json.ts';
+import { createMasker } from '../platform/common/masking.ts';
+import { hasPlaceholder, isVariable } from '../platform/common/redaction.ts';
 
 /**
  * Renders a unified YAML diff of the changed fields for approvers. Secret values are hidden, but the diff shows whether

@@ -4,10 +4,10 @@ import { Deployment, type KubeObject, type PodTemplate } from '../../contracts/k
 import type { PatchStep } from '../../contracts/remediation/step.ts';
 import { isPatchApplied, passesPatchTests } from '../actions/patch.ts';
 import { resolveMaxUnavailable } from '../actions/workloads/workload.ts';
-import { getValueAt, isJsonEqual, parsePointer } from '../common/json.ts';
-import { parseAdmissionError } from '../model/admission/rejection-messages.ts';
-import { asRecord } from '../model/cluster-state/parse.ts';
-import type { Cluster } from '../ports.ts';
+import { parseAdmissionError } from '../evidence/cluster/admission/rejection-messages.ts';
+import { asRecord } from '../evidence/state/parse.ts';
+import { getValueAt, isJsonEqual, parsePointer } from '../platform/common/json.ts';
+import type { Cluster } from '../platform/ports/cluster.ts';
 
 /**
  * Builds a Pod from a workload's template, to check it against Pod Security, quotas and LimitRanges. Use it only in a

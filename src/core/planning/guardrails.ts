@@ -8,8 +8,8 @@ import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../con
 import { type Action, listRules } from '../actions/action.ts';
 import { describeTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
-import { formatPointer, isJsonEqual } from '../common/json.ts';
-import { toObjectKey, toTargetKey } from '../model/format.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { formatPointer, isJsonEqual } from '../platform/common/json.ts';
 
 /**
  * Checks that the patch and its inverse test the uid first and write exactly the `changes` that approvers see.

@@ -12,16 +12,17 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { requireCluster } from '../access/tenancy/clusters.ts';
 import { listRules } from '../actions/action.ts';
 import { findAction } from '../actions/registry.ts';
+import { checkSafety, type SafetyResult } from '../actions/safety/check-safety.ts';
+import { listSafetyKinds, listSafetyLogs } from '../actions/safety/evidence.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
-import { createClusterState } from '../model/cluster-state/cluster-state.ts';
-import { toTargetKey } from '../model/format.ts';
-import type { ClusterState, LogQuery } from '../model/types.ts';
-import type { Cluster, Ports } from '../ports.ts';
-import { checkSafety, type SafetyResult } from '../safety/check-safety.ts';
-import { listSafetyKinds, listSafetyLogs } from '../safety/evidence.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { createClusterState } from '../evidence/state/cluster-state.ts';
+import type { ClusterState, LogQuery } from '../evidence/types.ts';
+import { requireCluster } from '../platform/access/tenancy/clusters.ts';
+import type { Cluster } from '../platform/ports/cluster.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 
 type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
 

@@ -5,8 +5,8 @@ import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { GitStep, PlanStep } from '../../contracts/remediation/step.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
-import { findResourceManager, type ResourceManager } from '../actions/resource-manager.ts';
-import { maskJson } from '../common/masking.ts';
+import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
+import { maskJson } from '../platform/common/masking.ts';
 import { describeValueChanges } from './helm-conventions.ts';
 import { buildMergePatch, diffSource } from './source-changes.ts';
 

@@ -1,9 +1,9 @@
 import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { formatKubectl } from '../actions/action.ts';
-import type { ResourceManager } from '../actions/resource-manager.ts';
-import { hasPlaceholder } from '../common/redaction.ts';
-import { longRunningKinds } from '../model/workloads/kinds.ts';
+import type { ResourceManager } from '../evidence/cluster/resource-manager.ts';
+import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { hasPlaceholder } from '../platform/common/redaction.ts';
 
 type Params = Readonly<Record<string, Json>>;
 type ArgsBuilder = (object: Target, params: Params) => string[] | undefined;

@@ -1,14 +1,14 @@
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import { findTarget } from '../actions/edit.ts';
-import { getCause } from '../causes/registry.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { getDependencyEdges } from '../model/dependencies/edges.ts';
-import { toObjectKey, toTargetKey } from '../model/format.ts';
-import { listSelectedWorkloads } from '../model/network/services.ts';
-import { isReady } from '../model/pods/pod-state.ts';
-import type { ClusterState } from '../model/types.ts';
-import { isWorkloadKind } from '../model/workloads/kinds.ts';
-import { getWorkloadView } from '../model/workloads/workload-view.ts';
+import { getCause } from '../diagnosis/causes/registry.ts';
+import { listSelectedWorkloads } from '../evidence/cluster/network/services.ts';
+import { isReady } from '../evidence/cluster/pods/pod-state.ts';
+import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { getDependencyEdges } from '../evidence/graph/edges.ts';
+import type { ClusterState } from '../evidence/types.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 
 const maxOtherFaults = 3;
 

@@ -1,8 +1,8 @@
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { toTargetKey } from '../model/format.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 import { splitFinding } from './finding-parts.ts';
 import { filterPlannable } from './suggestions.ts';
 

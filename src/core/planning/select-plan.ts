@@ -3,8 +3,8 @@ import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ActionCall, Plan, SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../contracts/remediation/remediation.ts';
 import { attributeValues } from '../../contracts/remediation/value-source.ts';
-import type { ClusterState } from '../model/types.ts';
-import type { KnownFault } from '../safety/effect.ts';
+import type { KnownFault } from '../actions/safety/effect.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import { buildPlan } from './build-plan.ts';
 
 /** The action that an approver selected, and any values that they entered. */

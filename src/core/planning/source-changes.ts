@@ -1,9 +1,9 @@
 import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
-import { diffValues } from '../common/diff.ts';
-import { isJsonEqual } from '../common/json.ts';
-import { redactJson } from '../common/redaction.ts';
+import { diffValues } from '../platform/common/diff.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+import { redactJson } from '../platform/common/redaction.ts';
 
 /** Source: the `patchMergeKey` of each list in the Kubernetes API. */
 const mergeKeys = new Map([

@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { compilePredicate, estimateCompiledBytes, type Predicate } from '../common/cel.ts';
+import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
 
 /** The fields that conditions can read, with their CEL types. */

@@ -4,7 +4,7 @@ import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import { type DryRunResult, getOrigin, type Origin, type Plan, type Risk } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import type { Stored } from '../store/schemas.ts';
+import type { Stored } from '../platform/store/schemas.ts';
 
 /** The facts about a plan that policy conditions can test. */
 export interface PolicyFacts {

@@ -1,8 +1,8 @@
 import type { KillSwitch } from '../../contracts/store/items.ts';
-import type { Store } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
 /** Returns how often a kill switch was turned on. A record without the count has only its state. */
 export const countStops = (record: KillSwitch | undefined): number => record?.stops ?? (record?.stopped ? 1 : 0);

@@ -1,9 +1,9 @@
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Policy } from '../../contracts/remediation/policy.ts';
-import type { Store, Write } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
 import { findBlockingFreeze } from './freezes.ts';

@@ -2,12 +2,12 @@ import { Severity } from '../../contracts/alerts/alert.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { listDependencies, listProbes, type Service, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import { formatProbeKind, type Issue, type ProbeResult, type ServiceResult } from '../../contracts/probes/report.ts';
-import { type ProbeCause, type ProbeCauseId, probeCauses } from '../causes/services/causes.ts';
 import { findNearestRoot } from '../diagnosis/attribution/root-causes.ts';
-import { extractLogSignals } from '../model/logs/extract.ts';
-import { isDependencySignal } from '../model/logs/resolved.ts';
-import { type LogSignal, logSignalKinds } from '../model/logs/signal.ts';
-import { hashJson } from '../store/hash.ts';
+import { type ProbeCause, type ProbeCauseId, probeCauses } from '../diagnosis/causes/services/causes.ts';
+import { extractLogSignals } from '../evidence/logs/extract.ts';
+import { isDependencySignal } from '../evidence/logs/resolved.ts';
+import { type LogSignal, logSignalKinds } from '../evidence/logs/signal.ts';
+import { hashJson } from '../platform/store/hash.ts';
 import { type ServiceFixContext, suggestFixes } from './fixes.ts';
 
 /** An unhealthy service and what its own probes show. */

@@ -7,7 +7,7 @@ import type {
   PageObservation,
 } from '../../contracts/probes/observations.ts';
 import type { ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
-import type { ProbeCauseId } from '../causes/services/causes.ts';
+import type { ProbeCauseId } from '../diagnosis/causes/services/causes.ts';
 
 /** What an observation means, before redaction. */
 export interface Evaluation

@@ -5,9 +5,9 @@ import type { ProbeStatus, ServiceFix } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
 import type { Origin } from '../../contracts/remediation/plan.ts';
 import { containerActions } from '../actions/containers.ts';
-import type { ProbeCauseId } from '../causes/services/causes.ts';
-import { isDependencySignal } from '../model/logs/resolved.ts';
-import type { LogSignal } from '../model/logs/signal.ts';
+import type { ProbeCauseId } from '../diagnosis/causes/services/causes.ts';
+import { isDependencySignal } from '../evidence/logs/resolved.ts';
+import type { LogSignal } from '../evidence/logs/signal.ts';
 
 /** The settings that limit and label fixes. */
 export interface ServiceFixContext {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { listDependencies, listProbes, ServiceManifest } from '../../contracts/probes/manifest.ts';
-import { parseYamlDocument } from '../common/parse-yaml.ts';
+import { parseYamlDocument } from '../platform/common/parse-yaml.ts';
 
 /** Values for the variables of a manifest or Compose file. */
 export type Variables = Readonly<Record<string, string | undefined>>;

@@ -5,10 +5,11 @@ import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Probe, ProbeOf } from '../../contracts/probes/manifest.ts';
 import { type ProbeResult, ProbeStatus } from '../../contracts/probes/report.ts';
 import type { ProbeSettings } from '../../contracts/probes/settings.ts';
-import { classifyError } from '../causes/services/causes.ts';
-import { loadCommandGuard } from '../command-guard/guard.ts';
-import { maskText } from '../common/masking.ts';
-import type { Ports, Prober } from '../ports.ts';
+import { classifyError } from '../diagnosis/causes/services/causes.ts';
+import { maskText } from '../platform/common/masking.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Prober } from '../platform/ports/probes.ts';
+import { loadCommandGuard } from '../policy/command-guard/guard.ts';
 import {
   type Evaluation,
   evaluateCertificate,

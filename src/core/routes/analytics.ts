@@ -4,15 +4,16 @@ import type { Instant } from '../../contracts/common/time.ts';
 import type { Dataset, Episode } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
-import { getCause } from '../causes/registry.ts';
+import { getCause } from '../diagnosis/causes/registry.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { draftPostmortem, measureDurations } from '../learning/analytics/postmortem.ts';
 import { getConfidence } from '../learning/estimate.ts';
 import { readMetrics } from '../learning/metrics.ts';
-import type { Ports, Store } from '../ports.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
-import { loadItems, readFilteredPage, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItems, readFilteredPage, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Read-only handlers for strategies, episodes, metrics, patterns and postmortems. */

@@ -1,6 +1,5 @@
 import type { AnswerResponse } from '../../contracts/api/approvals.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
-import { assertProjects } from '../access/tenancy/projects.ts';
 import { requireApprover } from '../approvals/approvers.ts';
 import { applyAnswer } from '../approvals/decisions.ts';
 import { readApprovalQueue } from '../approvals/queue.ts';
@@ -9,10 +8,11 @@ import { formatApprovalName, getApprovalRequest } from '../approvals/requests.ts
 import { assertWithinWindows } from '../approvals/schedule.ts';
 import { submitBatchDecision, submitDecision, submitReplacement } from '../approvals/submit.ts';
 import { loadApprovalDetails } from '../approvals/views.ts';
-import { commit } from '../store/commit.ts';
-import { deriveId, hashJson } from '../store/hash.ts';
-import { skipUnreadable } from '../store/read.ts';
-import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';
+import { assertProjects } from '../platform/access/tenancy/projects.ts';
+import { commit } from '../platform/store/commit.ts';
+import { deriveId, hashJson } from '../platform/store/hash.ts';
+import { skipUnreadable } from '../platform/store/read.ts';
+import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for answering a question about a plan and for selecting an alternative. */

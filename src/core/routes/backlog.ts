@@ -1,5 +1,5 @@
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
-import { loadBacklog } from '../targets/backlog.ts';
+import { loadBacklog } from '../incidents/backlog.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Serves the backlog of the caller's tenant. */

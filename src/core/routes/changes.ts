@@ -2,11 +2,11 @@ import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { canAccessProject, findOwningProject, type Location } from '../../contracts/tenancy/project.ts';
-import { clusterNotFound, listConnectedClusters } from '../access/tenancy/clusters.ts';
-import { authorizeTarget, listProjects } from '../access/tenancy/projects.ts';
-import { recordDeployment } from '../history/deployments.ts';
-import { listChanges } from '../history/list-changes.ts';
-import { limitChanges } from '../history/visibility.ts';
+import { recordDeployment } from '../evidence/history/deployments.ts';
+import { listChanges } from '../evidence/history/list-changes.ts';
+import { limitChanges } from '../evidence/history/visibility.ts';
+import { clusterNotFound, listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
+import { authorizeTarget, listProjects } from '../platform/access/tenancy/projects.ts';
 import { defineHandlers, ok, type RoutePorts } from './handler.ts';
 
 const defaultPeriodSeconds = 86_400;

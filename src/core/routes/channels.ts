@@ -1,8 +1,6 @@
 import { SlackUrlVerification } from '../../contracts/channels/slack.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { assertProjects } from '../access/tenancy/projects.ts';
 import { isRecentTimestamp } from '../alerts/signatures.ts';
-import { parseUntrustedJson } from '../common/parse-json.ts';
 import {
   deleteChannel,
   listChannels,
@@ -14,6 +12,8 @@ import {
 import { getSlackLink, linkSlackAccount, unlinkSlackAccount } from '../notifications/channels/slack-accounts.ts';
 import { handleSlackInteraction } from '../notifications/channels/slack-clicks.ts';
 import { handleSlackEvent } from '../notifications/channels/slack-questions.ts';
+import { assertProjects } from '../platform/access/tenancy/projects.ts';
+import { parseUntrustedJson } from '../platform/common/parse-json.ts';
 import { parseChange, withEtag } from './connections.ts';
 import { defineHandlers, ok } from './handler.ts';
 

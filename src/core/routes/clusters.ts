@@ -1,12 +1,12 @@
 import type { ClusterTest } from '../../contracts/api/tenancy.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { ClusterIdentity } from '../../contracts/deployment/clusters.ts';
 import { canAccessProject, getProjectLimit } from '../../contracts/tenancy/project.ts';
-import { testSource } from '../access/evidence-sources/test-source.ts';
-import { clusterNotFound, listConnectedClusters } from '../access/tenancy/clusters.ts';
-import { authorizeTarget, listProjects } from '../access/tenancy/projects.ts';
-import { redactText } from '../common/redaction.ts';
-import type { ClusterIdentity } from '../ports.ts';
+import { testSource } from '../platform/access/evidence-sources/test-source.ts';
+import { clusterNotFound, listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
+import { authorizeTarget, listProjects } from '../platform/access/tenancy/projects.ts';
+import { redactText } from '../platform/common/redaction.ts';
 import { defineHandlers, ok, type RoutePorts } from './handler.ts';
 
 /** Handlers for listing clusters and testing their credentials. */

@@ -11,9 +11,9 @@ import {
   putCredential,
   requireConnection,
   requireCredential,
-} from '../access/connections/connections.ts';
-import { redactText } from '../common/redaction.ts';
-import { hashJson } from '../store/hash.ts';
+} from '../platform/access/connections/connections.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import { hashJson } from '../platform/store/hash.ts';
 import { assertIfMatch, defineHandlers, ok, type UserRequest } from './handler.ts';
 
 const getEtag = (item: object | undefined): string => `"${hashJson(JSON.stringify(item ?? null))}"`;

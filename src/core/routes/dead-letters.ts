@@ -2,12 +2,12 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { runRequestTask } from '../common/parser-task.ts';
-import { commit } from '../store/commit.ts';
-import { sha256Hex } from '../store/hash.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { loadItem, parseList, requireItem } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { runRequestTask } from '../platform/common/parser-task.ts';
+import { commit } from '../platform/store/commit.ts';
+import { sha256Hex } from '../platform/store/hash.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { loadItem, parseList, requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading and replaying dead letters. */

@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { assertPrimaryTenant } from '../access/tenancy/tenants.ts';
-import { recordChange } from '../store/audit/record-change.ts';
+import { assertPrimaryTenant } from '../platform/access/tenancy/tenants.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Starts demo outages, whose alerts arrive through the Alertmanager webhook. */

@@ -4,10 +4,6 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Report } from '../../contracts/diagnosis/report.ts';
 import { type KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
-import { openWithSources } from '../access/evidence-sources/attach.ts';
-import { assertTenantCluster } from '../access/tenancy/clusters.ts';
-import { authorizeTarget, isVisibleToProject } from '../access/tenancy/projects.ts';
-import { redactText } from '../common/redaction.ts';
 import {
   assertAlertsLocated,
   collectForAlerts,
@@ -16,13 +12,17 @@ import {
   parseSuppliedAlerts,
 } from '../diagnosis/on-demand.ts';
 import { toDiagnosis } from '../diagnosis/result.ts';
-import { attachHistory } from '../history/evidence.ts';
-import { isReady, listContainers } from '../model/pods/pod-state.ts';
+import { isReady, listContainers } from '../evidence/cluster/pods/pod-state.ts';
+import { attachHistory } from '../evidence/history/evidence.ts';
 import { suggestFixes } from '../planning/suggestions.ts';
-import { recordChange } from '../store/audit/record-change.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { parseList, requireItem } from '../store/read.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { openWithSources } from '../platform/access/evidence-sources/attach.ts';
+import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
+import { authorizeTarget, isVisibleToProject } from '../platform/access/tenancy/projects.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { parseList, requireItem } from '../platform/store/read.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 const maxFindings = 25;

@@ -4,10 +4,10 @@ import {
   listStoredSources,
   putStoredSource,
   requireStoredSource,
-} from '../access/evidence-sources/stored.ts';
-import { testSource } from '../access/evidence-sources/test-source.ts';
-import { listConnectedClusters } from '../access/tenancy/clusters.ts';
-import { listProjects } from '../access/tenancy/projects.ts';
+} from '../platform/access/evidence-sources/stored.ts';
+import { testSource } from '../platform/access/evidence-sources/test-source.ts';
+import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
+import { listProjects } from '../platform/access/tenancy/projects.ts';
 import { parseChange, withEtag } from './connections.ts';
 import { defineHandlers, ok } from './handler.ts';
 

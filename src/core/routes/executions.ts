@@ -8,8 +8,6 @@ import type { OperationRecord, Proposal, Remediation } from '../../contracts/rem
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../contracts/runbooks/definition.ts';
 import { type AccessScope, getCallerScope } from '../../contracts/tenancy/project.ts';
-import { assertTenantCluster } from '../access/tenancy/clusters.ts';
-import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { getCheckpointTopic } from '../execution/executors/runbook.ts';
 import {
   buildEntry,
@@ -18,14 +16,16 @@ import {
   queueInvestigation,
   requireIncident,
 } from '../incidents/transitions.ts';
-import type { Store } from '../ports.ts';
-import { loadProposalOperations } from '../runbooks/commands/prepare.ts';
-import { resolveParameters } from '../runbooks/parameters.ts';
-import { loadActiveVersion } from '../runbooks/store.ts';
-import { commit } from '../store/commit.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
-import { listItems, loadItems, readFilteredPage, requireItem } from '../store/read.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { loadProposalOperations } from '../planning/runbooks/commands/prepare.ts';
+import { resolveParameters } from '../planning/runbooks/parameters.ts';
+import { loadActiveVersion } from '../planning/runbooks/store.ts';
+import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
+import { authorizeTarget, selectProject } from '../platform/access/tenancy/projects.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
+import { listItems, loadItems, readFilteredPage, requireItem } from '../platform/store/read.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 import { resolveIncidentId } from './resolve-ids.ts';
 

@@ -2,15 +2,15 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { matchesQuery } from '../../contracts/incidents/filter.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
 import { summarizeApprovals } from '../approvals/views.ts';
-import { readEvidencePage } from '../evidence/read-page.ts';
-import { exportSnapshot } from '../evidence/snapshot.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
+import { readEvidencePage } from '../incidents/evidence-viewer/read-page.ts';
+import { exportSnapshot } from '../incidents/evidence-viewer/snapshot.ts';
+import { loadSubmissionStatus } from '../incidents/proposals/submissions/status.ts';
 import { loadIncidentState } from '../incidents/state.ts';
-import { loadSubmissionStatus } from '../proposals/submissions/status.ts';
-import { recordChange } from '../store/audit/record-change.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../store/keys.ts';
-import { listItems, loadItem, parseList, readFilteredPage, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
+import { listItems, loadItem, parseList, readFilteredPage, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for reading incidents, their audit logs and their alerts. */

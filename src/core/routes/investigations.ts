@@ -2,8 +2,6 @@ import type { CreateIncidentRequest } from '../../contracts/api/incidents.ts';
 import { normalizeLine, normalizeText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { assertTenantCluster } from '../access/tenancy/clusters.ts';
-import { authorizeTarget, selectProject } from '../access/tenancy/projects.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { extractAlertContext } from '../alerts/labels.ts';
 import { alertLimits } from '../alerts/normalize.ts';
@@ -13,9 +11,11 @@ import { ingestAlerts } from '../incidents/ingest.ts';
 import { getLoopState, loadLoopStatus } from '../incidents/loop-status.ts';
 import { inferCluster, summarizeInvestigation } from '../incidents/namespace-investigation.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import type { Store } from '../ports.ts';
-import { commit } from '../store/commit.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
+import { authorizeTarget, selectProject } from '../platform/access/tenancy/projects.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Recorded in place of a webhook ID. */

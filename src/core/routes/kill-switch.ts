@@ -1,11 +1,11 @@
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { KillSwitch } from '../../contracts/store/items.ts';
-import { assertTenantWide } from '../access/tenancy/projects.ts';
+import { assertTenantWide } from '../platform/access/tenancy/projects.ts';
+import { commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { countStops } from '../policy/kill-switch.ts';
-import { commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
 import { assertIfMatch, defineHandlers, ok } from './handler.ts';
 
 const toState = ({ stops: _, ...state }: KillSwitch) => state;

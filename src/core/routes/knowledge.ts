@@ -1,5 +1,3 @@
-import { assertTenantWide, selectProject } from '../access/tenancy/projects.ts';
-import { redactText } from '../common/redaction.ts';
 import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
 import { getEmbeddingStatus, requestEmbedding } from '../knowledge/ingestion/embedding.ts';
 import { encodeChunk } from '../knowledge/ingestion/export-format.ts';
@@ -7,11 +5,13 @@ import { createJob, enqueueDocument, getPartKey, toJobView } from '../knowledge/
 import { withUploadQuota } from '../knowledge/ingestion/quota.ts';
 import { searchKnowledge } from '../knowledge/retrieval/search.ts';
 import { listSolutions } from '../learning/graph.ts';
-import type { Store } from '../ports.ts';
-import { recordChange } from '../store/audit/record-change.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { parseList, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { assertTenantWide, selectProject } from '../platform/access/tenancy/projects.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { parseList, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok, type UserRequest } from './handler.ts';
 
 function requireDocument(store: Store, request: UserRequest<'document'>) {

@@ -8,10 +8,10 @@ import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
 import { splitIncident } from '../incidents/split.ts';
 import { type Origin, requireIncident, type Transition } from '../incidents/transitions.ts';
-import { commit } from '../store/commit.ts';
-import { suppressedPartition } from '../store/keys.ts';
-import { readFilteredPage } from '../store/read.ts';
-import { type Stored, schemas } from '../store/schemas.ts';
+import { commit } from '../platform/store/commit.ts';
+import { suppressedPartition } from '../platform/store/keys.ts';
+import { readFilteredPage } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 import { resolveIncidentId } from './resolve-ids.ts';
 

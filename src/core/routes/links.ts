@@ -2,7 +2,6 @@ import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
-import { coversPlan } from '../access/tenancy/plans.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import {
   type ApprovalLink,
@@ -14,11 +13,12 @@ import {
 } from '../approvals/link.ts';
 import { getNotificationKey } from '../approvals/notification-records.ts';
 import { loadApprovalDetails } from '../approvals/views.ts';
-import { redactJson } from '../common/redaction.ts';
-import type { Store } from '../ports.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { coversPlan } from '../platform/access/tenancy/plans.ts';
+import { redactJson } from '../platform/common/redaction.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /**

@@ -1,15 +1,15 @@
 import type { Conversation } from '../../contracts/api/llm.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { isJobOverdue } from '../common/job-timeout.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { type AgentProgress, listAgentProgress, readAgentProgress } from '../llm/investigation/conversation.ts';
 import { digestObservation } from '../llm/investigation/quotations.ts';
 import { opinionConversationPrefix } from '../llm/second-opinion.ts';
 import { readIncidentUsage, readUsageReport } from '../llm/usage.ts';
-import { keys, prefixes } from '../store/keys.ts';
-import { parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { isJobOverdue } from '../platform/common/job-timeout.ts';
+import { keys, prefixes } from '../platform/store/keys.ts';
+import { parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 function toConversation(

@@ -1,10 +1,10 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { canAccessProject, type Project } from '../../contracts/tenancy/project.ts';
-import { requireConnection } from '../access/connections/connections.ts';
-import { assertTenantCluster } from '../access/tenancy/clusters.ts';
-import { changeProject, listProjects } from '../access/tenancy/projects.ts';
-import type { Store } from '../ports.ts';
-import { deriveId } from '../store/hash.ts';
+import { requireConnection } from '../platform/access/connections/connections.ts';
+import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
+import { changeProject, listProjects } from '../platform/access/tenancy/projects.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { deriveId } from '../platform/store/hash.ts';
 import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 const getEtag = (project: Project | undefined): string => `"${deriveId(JSON.stringify(project ?? null))}"`;

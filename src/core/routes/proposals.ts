@@ -1,7 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers } from './handler.ts';
 
 /**

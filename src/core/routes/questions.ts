@@ -1,6 +1,6 @@
+import { askQuestion } from '../incidents/questions/ask.ts';
+import { listQuestions } from '../incidents/questions/store.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import { askQuestion } from '../questions/ask.ts';
-import { listQuestions } from '../questions/store.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for follow-up questions. They only queue the question; `process-llm-job` answers it. */

@@ -2,7 +2,7 @@ import type { Route } from '../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { toMillis } from '../../contracts/common/time.ts';
-import type { Ports } from '../ports.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import type { ApiRequest, RateLimiter } from './handler.ts';
 
 const windowMs = 60_000;

@@ -7,12 +7,12 @@ import { parseSnsMessage, verifyWebhookSecret } from '../alerts/authenticate.ts'
 import { decompressBody } from '../alerts/decompress.ts';
 import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { runRequestTask } from '../common/parser-task.ts';
 import { isSubscriptionChangeRecorded } from '../incidents/subscription-change.ts';
-import type { Ports } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { runRequestTask } from '../platform/common/parser-task.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers } from './handler.ts';
 
 const describeUnsubscribe = (topic: string) =>

@@ -6,9 +6,9 @@ import {
   setAutonomy,
   simulateReflection,
 } from '../learning/commands.ts';
-import { keys } from '../store/keys.ts';
-import { parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for the retry loop, strategy versions and earned autonomy. */

@@ -1,4 +1,9 @@
-import { connectRepository, disconnectRepository, listRepositories, testRepository } from '../gitops/repositories.ts';
+import {
+  connectRepository,
+  disconnectRepository,
+  listRepositories,
+  testRepository,
+} from '../planning/gitops/repositories.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for connecting Git repositories. */

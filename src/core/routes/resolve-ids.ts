@@ -4,12 +4,12 @@ import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
-import { canManage } from '../access/auth/tokens.ts';
 import { formatApprovalName } from '../approvals/requests.ts';
-import type { Key, Store } from '../ports.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { iterateList } from '../store/read.ts';
-import { type ItemSchema, schemas } from '../store/schemas.ts';
+import { canManage } from '../platform/access/auth/tokens.ts';
+import type { Key, Store } from '../platform/ports/storage.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { iterateList } from '../platform/store/read.ts';
+import { type ItemSchema, schemas } from '../platform/store/schemas.ts';
 
 /** `store` must be limited to the user's projects. `params` has the full IDs of the earlier path parameters. */
 interface Lookup {

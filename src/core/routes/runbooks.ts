@@ -1,9 +1,7 @@
-import { loadCommandGuard } from '../command-guard/guard.ts';
 import { loadDraftResult, requestDraft } from '../drafting/jobs.ts';
 import { selectLeftOut } from '../drafting/steps.ts';
-import type { Clock, Ports } from '../ports.ts';
-import { parseRunbook } from '../runbooks/parse.ts';
-import { diffVersions, renderMarkdown } from '../runbooks/render.ts';
+import { parseRunbook } from '../planning/runbooks/parse.ts';
+import { diffVersions, renderMarkdown } from '../planning/runbooks/render.ts';
 import {
   activateRunbook,
   deactivateRunbook,
@@ -15,8 +13,11 @@ import {
   requireRunbookVersion,
   saveRunbook,
   shareRunbook,
-} from '../runbooks/store.ts';
-import { recordChange } from '../store/audit/record-change.ts';
+} from '../planning/runbooks/store.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Clock } from '../platform/ports/time.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
+import { loadCommandGuard } from '../policy/command-guard/guard.ts';
 import { defineHandlers, ok, type UserRequest } from './handler.ts';
 
 /** Handlers for drafting, editing and activating runbooks. */

@@ -4,14 +4,14 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ServiceFixRequest } from '../../contracts/probes/review.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { buildPlannedIncident } from '../incidents/planned-incident.ts';
+import { openRemediation } from '../incidents/proposals/open-remediation.ts';
+import { draftFixProposal } from '../incidents/proposals/service-fix.ts';
 import { buildEntry, combine, type Origin } from '../incidents/transitions.ts';
-import { openRemediation } from '../proposals/open-remediation.ts';
-import { draftFixProposal } from '../proposals/service-fix.ts';
-import { commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers } from './handler.ts';
 
 /** The handler that hands a reviewed fix to the remediation workflow. */

@@ -1,6 +1,7 @@
 import { getManifestPath } from '../../contracts/api/services.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
 import {
   deleteManifest,
   describeManifest,
@@ -10,7 +11,6 @@ import {
 } from '../probes/services/manifests.ts';
 import { describeRun, exportFile, listRuns, loadRun, readReport } from '../probes/services/reports.ts';
 import { requestEnhancement, requestRun } from '../probes/services/schedule.ts';
-import { recordChange } from '../store/audit/record-change.ts';
 import { defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Handlers for stored service manifests. They contact no service: a worker does the probing. */

@@ -1,11 +1,11 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { sendSignInEmail } from '../access/auth/email-sign-in.ts';
-import { buildSessionCookie, parseSessionCookie } from '../access/auth/session-cookie.ts';
-import { redeemSignInCode, type Session, startSession } from '../access/auth/sessions.ts';
-import { resolveSsoUser } from '../access/auth/single-sign-on.ts';
-import { hashSecret, revokeToken } from '../access/auth/tokens.ts';
-import { toCurrentUser } from '../access/auth/users.ts';
-import type { SingleSignOn } from '../ports.ts';
+import { sendSignInEmail } from '../platform/access/auth/email-sign-in.ts';
+import { buildSessionCookie, parseSessionCookie } from '../platform/access/auth/session-cookie.ts';
+import { redeemSignInCode, type Session, startSession } from '../platform/access/auth/sessions.ts';
+import { resolveSsoUser } from '../platform/access/auth/single-sign-on.ts';
+import { hashSecret, revokeToken } from '../platform/access/auth/tokens.ts';
+import { toCurrentUser } from '../platform/access/auth/users.ts';
+import type { SingleSignOn } from '../platform/ports/sign-on.ts';
 import { type ApiRequest, defineHandlers, ok, type RoutePorts } from './handler.ts';
 
 type RequestHeaders = Pick<ApiRequest, 'headers'>;

@@ -1,4 +1,4 @@
-import { submitProposals } from '../proposals/submissions/submit.ts';
+import { submitProposals } from '../incidents/proposals/submissions/submit.ts';
 import { defineHandlers } from './handler.ts';
 
 /** The handler that accepts plans from scripts and AI agents. It only reads their targets. */

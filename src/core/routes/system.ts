@@ -3,10 +3,10 @@ import type { OpenApi } from '../../contracts/api/system.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { buildOpenApiDocument } from '../../contracts/openapi/document.ts';
-import { hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, type Handler, ok } from './handler.ts';
 
 /** Serves the public configuration of the console. */

@@ -1,4 +1,4 @@
-import { confirmLogin, createServiceToken, listTokens, revokeToken } from '../access/auth/tokens.ts';
+import { confirmLogin, createServiceToken, listTokens, revokeToken } from '../platform/access/auth/tokens.ts';
 import { defineHandlers, ok } from './handler.ts';
 
 /** Handlers for service tokens, CLI logins and sessions. */

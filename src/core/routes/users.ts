@@ -1,13 +1,17 @@
 import { type SignInLink, UserId } from '../../contracts/api/users.ts';
 import { listCredentialHolders } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { requiresSso } from '../access/auth/email-sign-in.ts';
-import { createSignInCode, ownSignInCodeTtlSeconds, sharedSignInCodeTtlSeconds } from '../access/auth/tokens.ts';
-import { addUser, getUserEtag, toCurrentUser, toUserView, updateUser } from '../access/auth/users.ts';
-import { assertProjects } from '../access/tenancy/projects.ts';
-import { indexes, keys } from '../store/keys.ts';
-import { parseList, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { requiresSso } from '../platform/access/auth/email-sign-in.ts';
+import {
+  createSignInCode,
+  ownSignInCodeTtlSeconds,
+  sharedSignInCodeTtlSeconds,
+} from '../platform/access/auth/tokens.ts';
+import { addUser, getUserEtag, toCurrentUser, toUserView, updateUser } from '../platform/access/auth/users.ts';
+import { assertProjects } from '../platform/access/tenancy/projects.ts';
+import { indexes, keys } from '../platform/store/keys.ts';
+import { parseList, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } from './handler.ts';
 
 /** Serves the profile of the signed-in user. */

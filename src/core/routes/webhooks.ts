@@ -1,3 +1,5 @@
+import { deliveryTasks } from '../alerts/delivery-tasks.ts';
+import type { QueuedDelivery } from '../alerts/incoming.ts';
 import {
   addWebhook,
   getWebhookEtag,
@@ -6,14 +8,12 @@ import {
   toWebhookView,
   updateWebhook,
   warnOfUnknownClusters,
-} from '../access/auth/webhooks.ts';
-import { deliveryTasks } from '../alerts/delivery-tasks.ts';
-import type { QueuedDelivery } from '../alerts/incoming.ts';
-import { runRequestTask } from '../common/parser-task.ts';
-import { recordChange } from '../store/audit/record-change.ts';
-import { indexes } from '../store/keys.ts';
-import { parseList } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+} from '../platform/access/auth/webhooks.ts';
+import { runRequestTask } from '../platform/common/parser-task.ts';
+import { recordChange } from '../platform/store/audit/record-change.ts';
+import { indexes } from '../platform/store/keys.ts';
+import { parseList } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { assertIfMatch, defineHandlers, ok } from './handler.ts';
 
 /** The alert names its own namespace, so that the investigation cannot lead to a change of a real workload. */

@@ -2,9 +2,9 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import { webSocketLimits } from '../../contracts/incidents/event-stream.ts';
 import { getProjectLimit } from '../../contracts/tenancy/project.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import { sha256Hex } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { sha256Hex } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineHandlers, ok } from './handler.ts';
 import { resolveIncidentId } from './resolve-ids.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { CreateUserRequest } from '../../contracts/api/users.ts';
-import { addUser } from '../access/auth/users.ts';
+import { addUser } from '../platform/access/auth/users.ts';
 import { defineStep } from './step.ts';
 
 /** Creates a user when invoked directly by an administrator. This is how the first owner is added. */

@@ -1,9 +1,9 @@
+import { emptyReasoning } from '../incidents/proposals/citations.ts';
 import { requireIncident } from '../incidents/transitions.ts';
-import { emptyReasoning } from '../proposals/citations.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { applyReasoning, describeTriage, readTriage } from './apply-reasoning.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 

@@ -4,19 +4,19 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { getAnswerId, InvestigationState } from '../incidents/llm-state.ts';
+import { emptyReasoning, selectPlanCitations } from '../incidents/proposals/citations.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { buildFailureNote, describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
 import { type AppliedInvestigation, applyInvestigation } from '../llm/investigation/findings.ts';
 import { loadSubject } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
 import { buildTriageSchema } from '../llm/triage.ts';
-import type { Write } from '../ports.ts';
-import { emptyReasoning, selectPlanCitations } from '../proposals/citations.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { createItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import type { Write } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { createItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** `state` is the workflow state. It has the result or the caught error of each optional state. */

@@ -1,8 +1,8 @@
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { buildEnding, combine, fromStep, requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { commit } from '../store/commit.ts';
-import { queueReconciliation } from '../store/outbox.ts';
+import { commit } from '../platform/store/commit.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Closes an incident that needs no remediation, unless it is flapping. An earlier step has already set the reason. */

@@ -11,11 +11,11 @@ import { RemediationInput } from '../incidents/remediation.ts';
 import { combine, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
-import type { Store } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem, requireItem } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** The workflow's state if the last attempt allowed another. */

@@ -5,15 +5,15 @@ import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { EvidenceRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { collectAlertQueries, openQueryContext } from '../diagnosis/alert-query/collect.ts';
+import { addIncidentEvidence } from '../incidents/collect/incident-evidence.ts';
+import { readSharedState } from '../incidents/collect/shared-read.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { createItem, type Stored, schemas, updateItem } from '../store/schemas.ts';
-import { addIncidentEvidence } from '../targets/incident-evidence.ts';
-import { readSharedState } from '../targets/shared-read.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** How long an investigation waits for a cluster that does not respond, before its incident is escalated. */

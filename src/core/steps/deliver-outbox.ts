@@ -2,16 +2,22 @@ import * as z from 'zod';
 import type { LlmJob } from '../../contracts/llm/reasoning.ts';
 import { applySecondOpinion, requestSecondOpinion } from '../approvals/second-opinion.ts';
 import { saveSuggestion } from '../drafting/jobs.ts';
-import { indexIncident } from '../incidents/history.ts';
+import { indexIncident } from '../incidents/past-incidents.ts';
+import { advanceQuestion } from '../incidents/questions/ask.ts';
 import { reconcileIncident } from '../incidents/reconcile.ts';
 import { auditToolCall } from '../llm/tool-call-audit.ts';
 import { deliverAnnouncement } from '../notifications/announcements.ts';
 import { queueForChannels } from '../notifications/channels/routing.ts';
 import { notifyApprovers } from '../notifications/dispatch.ts';
-import { advanceQuestion } from '../questions/ask.ts';
-import { answerOutboxPrefix, callOutboxPrefix, draftOutboxId, keys, opinionOutboxPrefix } from '../store/keys.ts';
-import { loadItem, requireItem } from '../store/read.ts';
-import { deleteItem, schemas } from '../store/schemas.ts';
+import {
+  answerOutboxPrefix,
+  callOutboxPrefix,
+  draftOutboxId,
+  keys,
+  opinionOutboxPrefix,
+} from '../platform/store/keys.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { deleteItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** A rejected task token may have just been replaced. After this many reads, the row is left for the sweep. */

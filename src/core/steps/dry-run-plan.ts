@@ -1,7 +1,7 @@
 import { dryRunSteps } from '../execution/dry-run.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Dry-runs the plan and its rollback, and stores the result. A plan that still needs values has nothing to run. */

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { buildFollowUpRow } from '../incidents/history.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
+import { buildFollowUpRow } from '../incidents/past-incidents.ts';
 import { buildEnding, combine, fromStep, isInvestigatedBy, requireIncident } from '../incidents/transitions.ts';
 import { limitNotifications } from '../incidents/unlocated.ts';
 import { describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
-import { commit } from '../store/commit.ts';
-import { queueReconciliation } from '../store/outbox.ts';
+import { commit } from '../platform/store/commit.ts';
+import { queueReconciliation } from '../platform/store/outbox.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Escalates an incident when there is no plan, evidence is unavailable or a step has failed permanently. */

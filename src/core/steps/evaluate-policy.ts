@@ -1,8 +1,8 @@
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { findUnownedTarget } from '../access/tenancy/plans.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
-import { isJsonEqual } from '../common/json.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { applySafeguards } from '../incidents/proposals/safeguards.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -10,16 +10,16 @@ import {
   RemediationInput,
 } from '../incidents/remediation.ts';
 import { decideApproval } from '../learning/autonomy.ts';
-import { toTargetKey } from '../model/format.ts';
+import { findUnownedTarget } from '../platform/access/tenancy/plans.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { isAllowedBySeverity } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
 import { getEarliestRunTime } from '../policy/maintenance-window.ts';
-import type { Store } from '../ports.ts';
-import { applySafeguards } from '../proposals/safeguards.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { queueAnnouncement } from '../store/outbox.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** The branch for the workflow to take, with the approval timeout and earliest execution time. */

@@ -9,11 +9,11 @@ import {
   RemediationInput,
 } from '../incidents/remediation.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, type ChangeSet, commit, readReceipt } from '../platform/store/commit.ts';
+import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { findBlockingFreeze } from '../policy/freezes.ts';
-import type { Store } from '../ports.ts';
-import { buildSystemEntry, type ChangeSet, commit, readReceipt } from '../store/commit.ts';
-import { checkUnchanged, schemas, updateItem } from '../store/schemas.ts';
 import { defineStep } from './step.ts';
 
 type Output = Continuation | { verdict: ExecutionEnd['verdict'] | 'confirm' };

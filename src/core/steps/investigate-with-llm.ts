@@ -6,6 +6,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AgentStatus } from '../../contracts/llm/investigation.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { canInvestigate, getAnswerId, InvestigationState } from '../incidents/llm-state.ts';
+import { loadBackground } from '../incidents/proposals/background.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { type InvestigationRequest, investigate } from '../llm/investigation/agent.ts';
@@ -13,9 +14,8 @@ import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { openReadContext } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
 import { selectRuleFindings } from '../planning/finding-parts.ts';
-import { loadBackground } from '../proposals/background.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /** `paused` makes the workflow call the step again after `waitSeconds`. `calls` counts the pauses. */

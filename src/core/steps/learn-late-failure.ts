@@ -3,10 +3,10 @@ import type { Episode } from '../../contracts/learning/episode.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildNextInvestigation, combine, fromStep } from '../incidents/transitions.ts';
 import { buildLearning } from '../learning/memory.ts';
-import { commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 const id = 'learn-late-failure';

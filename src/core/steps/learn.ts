@@ -3,10 +3,10 @@ import { loadRemediationContext, RemediationInput } from '../incidents/remediati
 import { buildLearning, loadStrategies } from '../learning/memory.ts';
 import { mergeReflections, reflectByRules } from '../learning/reflect.ts';
 import { buildSuspensionEnd } from '../learning/suspensions.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem, requireItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Adds the reflection to the episode and counts it. Another attempt follows a rejection, or a failure that was rolled back. */

@@ -4,11 +4,11 @@ import { loadRemediationContext, type RemediationContext, RemediationInput } fro
 import { getProblem, getStrategyName } from '../learning/fixes.ts';
 import { loadStrategies } from '../learning/memory.ts';
 import { type Attempt, observeAttempt } from '../learning/observe.ts';
-import type { Store } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems } from '../store/read.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems } from '../platform/store/read.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Stores the current attempt as an episode. Returns `none` if its plan was withdrawn without a decision. */

@@ -4,10 +4,10 @@ import { Instant } from '../../contracts/common/time.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { deliveryTasks } from '../alerts/delivery-tasks.ts';
 import { type IngestResult, QueuedDelivery } from '../alerts/incoming.ts';
-import { runRequestTask } from '../common/parser-task.ts';
 import { recordDeadLetter } from '../incidents/dead-letters.ts';
 import { ingestAlerts } from '../incidents/ingest.ts';
 import { isSubscriptionChangeRecorded, recordSubscriptionChange } from '../incidents/subscription-change.ts';
+import { runRequestTask } from '../platform/common/parser-task.ts';
 import { defineStep } from './step.ts';
 
 /** Returns the message of an exceeded limit, and throws any other error. */

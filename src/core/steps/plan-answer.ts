@@ -3,8 +3,13 @@ import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import type { QuestionOrigin, QuestionPlan } from '../../contracts/llm/question.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { findForeignTarget } from '../access/tenancy/plans.ts';
+import { openResource } from '../incidents/collect/readers.ts';
 import { queueRemediation } from '../incidents/planned-incident.ts';
+import { addCitations } from '../incidents/proposals/citations.ts';
+import { openRemediation } from '../incidents/proposals/open-remediation.ts';
+import { draftFindingProposal } from '../incidents/proposals/sources/finding.ts';
+import { listQuestionAuthors, loadAsker } from '../incidents/questions/asker.ts';
+import { isFixOverdue, listOrigins, loadQuestion, queueQuestion } from '../incidents/questions/store.ts';
 import {
   buildCancellation,
   combine,
@@ -19,18 +24,13 @@ import { loadSubject } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
 import { sanitizeReply, validateFindings } from '../llm/investigation/validate.ts';
 import { filterPlannable } from '../planning/suggestions.ts';
-import type { Store } from '../ports.ts';
-import { addCitations } from '../proposals/citations.ts';
-import { openRemediation } from '../proposals/open-remediation.ts';
-import { draftFindingProposal } from '../proposals/sources/finding.ts';
-import { listQuestionAuthors, loadAsker } from '../questions/asker.ts';
-import { isFixOverdue, listOrigins, loadQuestion, queueQuestion } from '../questions/store.ts';
-import { commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { createItem, type Stored, schemas, updateItem, upsertItem } from '../store/schemas.ts';
-import { openResource } from '../targets/readers.ts';
+import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { createItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 const Input = z.strictObject({ ...StepInput.shape, question: z.string() });

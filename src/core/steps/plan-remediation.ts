@@ -4,7 +4,12 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { getOrigin } from '../../contracts/remediation/plan.ts';
+import { openTarget } from '../incidents/collect/readers.ts';
 import { canInvestigate, type Feedback, hasLlm, InvestigationState } from '../incidents/llm-state.ts';
+import { addCitations } from '../incidents/proposals/citations.ts';
+import type { DraftResult } from '../incidents/proposals/create-proposal.ts';
+import { openRemediation, refuseRemediation } from '../incidents/proposals/open-remediation.ts';
+import { draftFindingProposal } from '../incidents/proposals/sources/finding.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import {
@@ -16,16 +21,11 @@ import {
 } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
-import { addCitations } from '../proposals/citations.ts';
-import type { DraftResult } from '../proposals/create-proposal.ts';
-import { openRemediation, refuseRemediation } from '../proposals/open-remediation.ts';
-import { draftFindingProposal } from '../proposals/sources/finding.ts';
-import { commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { loadItems } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
-import { openTarget } from '../targets/readers.ts';
+import { commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /** More findings than this indicate a cluster-wide problem, which is escalated. */

@@ -2,13 +2,13 @@ import * as z from 'zod';
 import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { FollowUp } from '../incidents/llm-state.ts';
+import { getRunbookRef, openRemediation } from '../incidents/proposals/open-remediation.ts';
+import { selectRunbook } from '../incidents/proposals/sources/runbook.ts';
 import { combine, fromStep, requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { getRunbookRef, openRemediation } from '../proposals/open-remediation.ts';
-import { selectRunbook } from '../proposals/sources/runbook.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 const id = 'plan-runbook';

@@ -2,6 +2,10 @@ import pMap from 'p-map';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { ProbeReport } from '../../contracts/probes/report.ts';
 import { ProbeJob, type StoredManifest } from '../../contracts/probes/schedule.ts';
+import { hashJson } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { deleteItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { runProbes } from '../probes/run-probes.ts';
 import { resolveFailures, sendAlerts, trackFailures } from '../probes/services/alerts.ts';
 import {
@@ -15,10 +19,6 @@ import {
   storeResult,
 } from '../probes/services/reports.ts';
 import { getRetentionCutoff } from '../probes/services/schedule.ts';
-import { hashJson } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { deleteItem, schemas, updateItem } from '../store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 type JobPorts = StepPorts<'process-probe-job'>;

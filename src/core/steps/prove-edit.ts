@@ -1,9 +1,9 @@
-import { attachSuggestedEdit } from '../gitops/plan-pull-requests.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { attachSuggestedEdit } from '../planning/gitops/plan-pull-requests.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Renders the edits that the LLM suggested, and puts one in the plan if it is proven. The policy is evaluated after it. */

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import { queueChannelUpdate } from '../notifications/channels/routing.ts';
 import { broadcastEntry } from '../notifications/event-stream/broadcast.ts';
-import { copyToAuditTrail } from '../store/audit/replicate.ts';
+import { copyToAuditTrail } from '../platform/store/audit/replicate.ts';
 import { defineStep } from './step.ts';
 
 /**

@@ -13,10 +13,10 @@ import { getWatchInterval, hasProblemAgain } from '../execution/verification/wat
 import { buildOutcome } from '../incidents/outcome.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'recheck-recovery';

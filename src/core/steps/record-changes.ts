@@ -2,13 +2,13 @@ import * as z from 'zod';
 import type { HistorySettings } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
-import { listConnectedClusters } from '../access/tenancy/clusters.ts';
-import { detectProblems } from '../detection/detect.ts';
-import { isBeingRead, isRecordable, type ReadResult, recordCluster } from '../history/record-cluster.ts';
-import type { InventoryCluster } from '../ports.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { detectProblems } from '../diagnosis/detection/detect.ts';
+import { isBeingRead, isRecordable, type ReadResult, recordCluster } from '../evidence/history/record-cluster.ts';
+import { listConnectedClusters } from '../platform/access/tenancy/clusters.ts';
+import type { InventoryCluster } from '../platform/ports/cluster.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /**

@@ -3,8 +3,8 @@ import { maySendLogs } from '../knowledge/log-documents.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { reflectWithLlm } from '../learning/reflect.ts';
 import { isFromObject } from '../llm/without-logs.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Asks the LLM, if there is one, why a fix failed. It can write only the LLM partition, so Learn applies the result. */

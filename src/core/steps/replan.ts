@@ -2,6 +2,11 @@ import { secondsBetween } from '../../contracts/common/time.ts';
 import { type Episode, hasFailed } from '../../contracts/learning/episode.ts';
 import type { ApprovalRequest, PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
+import { addCitations } from '../incidents/proposals/citations.ts';
+import { draftRevision } from '../incidents/proposals/edit.ts';
+import { getRunbookRef } from '../incidents/proposals/open-remediation.ts';
+import type { RebuildOptions, RebuildResult } from '../incidents/proposals/sources/rebuild.ts';
+import { rebuildProposal } from '../incidents/proposals/sources/registry.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -11,16 +16,11 @@ import {
 import { loadEpisodes } from '../learning/memory.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import type { Choice } from '../planning/select-plan.ts';
-import { addCitations } from '../proposals/citations.ts';
-import { draftRevision } from '../proposals/edit.ts';
-import { getRunbookRef } from '../proposals/open-remediation.ts';
-import type { RebuildOptions, RebuildResult } from '../proposals/sources/rebuild.ts';
-import { rebuildProposal } from '../proposals/sources/registry.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
-import { loadItem } from '../store/read.ts';
-import { createItem, schemas, updateItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 /**

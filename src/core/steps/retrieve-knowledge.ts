@@ -1,14 +1,14 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Reasoning } from '../../contracts/llm/reasoning.ts';
+import { emptyReasoning, listCauses, listCitations, retrieveCitations } from '../incidents/proposals/citations.ts';
 import { hasExecutableFix } from '../incidents/relevant-findings.ts';
 import { buildFailureNote, StepInput } from '../incidents/workflow-state.ts';
 import { getDataset } from '../learning/fixes.ts';
 import { listSolutions } from '../learning/graph.ts';
-import { emptyReasoning, listCauses, listCitations, retrieveCitations } from '../proposals/citations.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { incidentPartition, keys, prefixes } from '../store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /**

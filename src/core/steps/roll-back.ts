@@ -7,7 +7,7 @@ import { buildInterruption } from '../incidents/interruptions.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { defineStep } from './step.ts';
 
 type Output = Continuation | { verdict: 'ended' | 'confirm' };

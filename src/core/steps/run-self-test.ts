@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Returns the encryption context of a self-test's task token. No approval request has the same one. */

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { isAuthorized, isConnecting } from '../notifications/event-stream/connections.ts';
 import { greetConnection } from '../notifications/event-stream/hello.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /**

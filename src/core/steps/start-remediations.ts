@@ -3,10 +3,10 @@ import type { OutboxRow } from '../../contracts/store/items.ts';
 import { hasLlm, InvestigationState, type LlmHandover } from '../incidents/llm-state.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { deriveId } from '../store/hash.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Queues one independent workflow execution per remediation through the outbox. */

@@ -3,9 +3,9 @@ import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { PlatformTime } from '../../contracts/common/time.ts';
 import { type StepId, stepWiring } from '../../contracts/deployment/wiring.ts';
-import { bindBulkheads, scopeStepPorts } from '../access/tenancy/scoped-ports.ts';
 import type { StepInput } from '../incidents/workflow-state.ts';
-import type { Ports } from '../ports.ts';
+import { bindBulkheads, scopeStepPorts } from '../platform/access/tenancy/scoped-ports.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 
 /** The ports that a step is allowed to use. */
 export type StepPorts<N extends StepId> = Pick<Ports, (typeof stepWiring)[N][number]>;

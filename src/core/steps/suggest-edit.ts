@@ -1,8 +1,8 @@
-import { EditReply } from '../gitops/suggestions.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { callLlm } from '../llm/client.ts';
-import { keys } from '../store/keys.ts';
-import { createItem, schemas } from '../store/schemas.ts';
+import { EditReply } from '../planning/gitops/suggestions.ts';
+import { keys } from '../platform/store/keys.ts';
+import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Asks the LLM, if there is one, where to edit a source. It has no access to Git, so Prove edit applies the reply. */

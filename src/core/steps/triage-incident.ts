@@ -4,12 +4,12 @@ import { triageAlerts } from '../alerts/triage/triage.ts';
 import { isLikelyToRefire } from '../incidents/status.ts';
 import { requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import type { Store, Write } from '../ports.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { incidentPartition, prefixes } from '../store/keys.ts';
-import { queueAnnouncement, queueReconciliation } from '../store/outbox.ts';
-import { loadItems } from '../store/read.ts';
-import { type Stored, schemas, updateItem } from '../store/schemas.ts';
+import type { Store, Write } from '../platform/ports/storage.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
+import { loadItems } from '../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Determines the incident's severity and category, and whether it is actionable. A user's correction takes precedence. */

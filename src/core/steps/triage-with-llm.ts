@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
+import { hasMatchingRunbook } from '../incidents/proposals/sources/runbook.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
@@ -8,10 +9,9 @@ import { maySendLogs } from '../knowledge/log-documents.ts';
 import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { listSources } from '../llm/sources.ts';
 import { requestTriage } from '../llm/triage.ts';
-import { hasMatchingRunbook } from '../proposals/sources/runbook.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { schemas, upsertItem } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 /** `off`: no LLM is configured. `later`: the rules or a runbook can plan without it, so it is asked afterwards. */

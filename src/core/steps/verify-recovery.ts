@@ -12,10 +12,10 @@ import {
   RemediationInput,
 } from '../incidents/remediation.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { requireItem } from '../store/read.ts';
-import { schemas, updateItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 type Output = { verdict: 'continue' | Conclusion['next']; waitSeconds: number };

@@ -9,10 +9,10 @@ import { findOnlyApprover } from '../approvals/quorum.ts';
 import { deriveCallbackId, deriveShortCode } from '../approvals/requests.ts';
 import { isSkippable } from '../execution/executors/runbook.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
-import { buildSystemEntry, commit } from '../store/commit.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../store/schemas.ts';
+import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { checkUnchanged, createItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Used if the policy step did not set an approval timeout. */

@@ -5,11 +5,11 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import { webSocketLimits } from '../../contracts/incidents/event-stream.ts';
 import type { Connection } from '../../contracts/store/items.ts';
 import { canSubscribe } from '../notifications/event-stream/connections.ts';
-import type { Store } from '../ports.ts';
-import { sha256Hex } from '../store/hash.ts';
-import { connectionPartition, keys, prefixes } from '../store/keys.ts';
-import { listItems, loadItem } from '../store/read.ts';
-import { createItem, deleteItem, type Stored, schemas, upsertItem } from '../store/schemas.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { sha256Hex } from '../platform/store/hash.ts';
+import { connectionPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { listItems, loadItem } from '../platform/store/read.ts';
+import { createItem, deleteItem, type Stored, schemas, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Several browser tabs can connect at once and compete for the same slot. */

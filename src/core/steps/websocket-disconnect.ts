@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { removeConnection } from '../notifications/event-stream/connections.ts';
-import { keys } from '../store/keys.ts';
-import { loadItem } from '../store/read.ts';
-import { deleteItem, schemas } from '../store/schemas.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem } from '../platform/store/read.ts';
+import { deleteItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
 
 /** Unregisters a closed WebSocket connection. Unknown connections are ignored. */

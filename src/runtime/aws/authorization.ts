@@ -3,13 +3,13 @@ import type { Route } from '../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../contracts/auth/principal.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
-import { authenticateBearer, authorizeRoute } from '../../core/access/auth/authenticate.ts';
-import { loadLink, settleLink } from '../../core/access/auth/identities.ts';
-import { acceptInvitation, isInvitedByPrimary } from '../../core/access/auth/invitations.ts';
-import type { Store } from '../../core/ports.ts';
-import { keys } from '../../core/store/keys.ts';
-import { loadItem } from '../../core/store/read.ts';
-import { schemas } from '../../core/store/schemas.ts';
+import { authenticateBearer, authorizeRoute } from '../../core/platform/access/auth/authenticate.ts';
+import { loadLink, settleLink } from '../../core/platform/access/auth/identities.ts';
+import { acceptInvitation, isInvitedByPrimary } from '../../core/platform/access/auth/invitations.ts';
+import type { Store } from '../../core/platform/ports/storage.ts';
+import { keys } from '../../core/platform/store/keys.ts';
+import { loadItem } from '../../core/platform/store/read.ts';
+import { schemas } from '../../core/platform/store/schemas.ts';
 
 /** Claims of a JWT whose signature, issuer, audience and validity period API Gateway has verified. */
 export type JwtClaims = Readonly<Record<string, unknown>>;

@@ -13,10 +13,11 @@ import {
 import { NoResponseError, NotSentError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { OpenCircuit } from '../../contracts/store/items.ts';
-import type { Key, Ports } from '../../core/ports.ts';
-import { loadItem } from '../../core/store/read.ts';
-import { deleteItem, type Stored, schemas, upsertItem } from '../../core/store/schemas.ts';
-import { isCurrent } from '../../core/targets/backlog.ts';
+import { isCurrent } from '../../core/incidents/backlog.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
+import type { Key } from '../../core/platform/ports/storage.ts';
+import { loadItem } from '../../core/platform/store/read.ts';
+import { deleteItem, type Stored, schemas, upsertItem } from '../../core/platform/store/schemas.ts';
 
 /** The limits that are the same for every target. */
 export const defaultBulkheadLimits = {

@@ -3,9 +3,11 @@ import type { SendResult } from '../../contracts/channels/delivery.ts';
 import { MendgateError, NoResponseError, NotSentError } from '../../contracts/common/errors.ts';
 import type { BulkheadPortName } from '../../contracts/deployment/wiring.ts';
 import type { AccessScope } from '../../contracts/tenancy/project.ts';
-import type { Caller, Cluster, FailedCompletion, Ports } from '../../core/ports.ts';
-import { deriveId } from '../../core/store/hash.ts';
-import { keys } from '../../core/store/keys.ts';
+import type { Cluster } from '../../core/platform/ports/cluster.ts';
+import type { FailedCompletion } from '../../core/platform/ports/llm.ts';
+import type { Caller, Ports } from '../../core/platform/ports/ports.ts';
+import { deriveId } from '../../core/platform/store/hash.ts';
+import { keys } from '../../core/platform/store/keys.ts';
 import { type BulkheadLimits, Circuit, defaultBulkheadLimits, type Target, type TargetCall } from './circuit.ts';
 
 /** The circuits of one caller's tenant. */

@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
-import type { LocalQueue, QueueMessage } from '../../adapters/sqlite/queue.ts';
+import type { LocalQueue, QueueMessage } from '../../adapters/store/sqlite/queue.ts';
 import { type ErrorCode, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { QueuedDelivery } from '../../core/alerts/incoming.ts';
-import type { Ports } from '../../core/ports.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
 import { openIncident } from '../../core/steps/open-incident.ts';
 
 interface AlertConsumerOptions {

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { openDatabaseReadOnly } from '../../adapters/sqlite/database.ts';
+import { openDatabaseReadOnly } from '../../adapters/store/sqlite/database.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { verifyAnchors } from '../../core/store/audit/verify-anchors.ts';
+import { verifyAnchors } from '../../core/platform/store/audit/verify-anchors.ts';
 import {
   type AuditLogVerification,
   type StoredAuditLog,
   verifyAuditLog,
   verifyChain,
-} from '../../core/store/audit-chain.ts';
+} from '../../core/platform/store/audit-chain.ts';
 
 export type { AuditLogVerification };
 /** Verifies the hash chain of exported audit log entries. */

@@ -5,12 +5,12 @@ import { alertSources } from '../../contracts/alerts/sources.ts';
 import { type Webhook, webhookSecretPrefix } from '../../contracts/alerts/webhook.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { buildOwnerWrites } from '../../core/access/auth/owners.ts';
-import type { Store } from '../../core/ports.ts';
-import { commit } from '../../core/store/commit.ts';
-import { indexes, keys } from '../../core/store/keys.ts';
-import { loadItem, parseList } from '../../core/store/read.ts';
-import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../core/store/schemas.ts';
+import { buildOwnerWrites } from '../../core/platform/access/auth/owners.ts';
+import type { Store } from '../../core/platform/ports/storage.ts';
+import { commit } from '../../core/platform/store/commit.ts';
+import { indexes, keys } from '../../core/platform/store/keys.ts';
+import { loadItem, parseList } from '../../core/platform/store/read.ts';
+import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../core/platform/store/schemas.ts';
 
 /** The tenant that is created on first start. */
 export const defaultTenant = 'default';

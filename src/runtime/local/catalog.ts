@@ -5,7 +5,7 @@ import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Policy } from '../../contracts/remediation/policy.ts';
 import { actions } from '../../core/actions/registry.ts';
 import { assertValidPolicy } from '../../core/approvals/policy-review/validate.ts';
-import { listCausesFixedBy } from '../../core/causes/derive.ts';
+import { listCausesFixedBy } from '../../core/diagnosis/causes/derive.ts';
 import { listKnownCauses } from '../../core/planning/cause-catalog.ts';
 
 /**

@@ -5,8 +5,9 @@ import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts'
 import { serverLimits } from '../../adapters/kubernetes/connection.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ClusterConfig, type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
-import { attachSources } from '../../core/access/evidence-sources/attach.ts';
-import type { Cluster, Clusters, EvidenceClient } from '../../core/ports.ts';
+import { attachSources } from '../../core/platform/access/evidence-sources/attach.ts';
+import type { Cluster, Clusters } from '../../core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 import type { LocalCluster } from './cluster-file.ts';
 
 /** Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has evidence sources. */

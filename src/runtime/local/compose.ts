@@ -3,46 +3,39 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type AwsAccess, createAws } from '../../adapters/aws-resources/accounts.ts';
 import { createChannels } from '../../adapters/channels/registry.ts';
 import { createConnectors } from '../../adapters/connectors/connectors.ts';
-import { createExternalSecrets } from '../../adapters/credentials/external-secrets.ts';
 import { createEvidence } from '../../adapters/evidence/evidence.ts';
 import { createEvidenceSetup } from '../../adapters/evidence/setup.ts';
 import { createMemoryUploadStore, type LocalUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { gitHosts } from '../../adapters/git/hosts.ts';
 import { disabledLlm } from '../../adapters/llm/disabled.ts';
 import { inlineParser } from '../../adapters/parser/parser.ts';
+import { createSnsTopics } from '../../adapters/queue/sns/topics.ts';
 import { openPrograms } from '../../adapters/renderer/programs.ts';
 import { createRenderer } from '../../adapters/renderer/renderer.ts';
+import { createExternalSecrets } from '../../adapters/secrets/external/external-secrets.ts';
 import { disabledMailer } from '../../adapters/shared/email.ts';
 import { disabledEmbedder, disabledReranker } from '../../adapters/shared/embeddings.ts';
-import { createSnsTopics } from '../../adapters/sns/topics.ts';
-import { acknowledgeChanges, type Change, readChanges } from '../../adapters/sqlite/change-stream.ts';
-import type { Database } from '../../adapters/sqlite/database.ts';
-import { createSqliteExecutionStore } from '../../adapters/sqlite/executions.ts';
-import { createSqliteFileStore } from '../../adapters/sqlite/file-store.ts';
-import { createSqliteKnowledgeIndex } from '../../adapters/sqlite/knowledge-index.ts';
-import { createSqliteObjectStore } from '../../adapters/sqlite/object-store.ts';
-import { createSqliteQueue } from '../../adapters/sqlite/queue.ts';
-import { withLockRetries } from '../../adapters/sqlite/retry.ts';
-import { createSqliteStore } from '../../adapters/sqlite/store.ts';
+import { acknowledgeChanges, type Change, readChanges } from '../../adapters/store/sqlite/change-stream.ts';
+import type { Database } from '../../adapters/store/sqlite/database.ts';
+import { createSqliteExecutionStore } from '../../adapters/store/sqlite/executions.ts';
+import { createSqliteFileStore } from '../../adapters/store/sqlite/file-store.ts';
+import { createSqliteKnowledgeIndex } from '../../adapters/store/sqlite/knowledge-index.ts';
+import { createSqliteObjectStore } from '../../adapters/store/sqlite/object-store.ts';
+import { createSqliteQueue } from '../../adapters/store/sqlite/queue.ts';
+import { withLockRetries } from '../../adapters/store/sqlite/retry.ts';
+import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
 import { createEngine } from '../../asl/index.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
-import { createConnectionLookup, createEncryptedValues } from '../../core/access/connections/lookup.ts';
-import { createEvidenceLookup } from '../../core/access/evidence-sources/stored.ts';
-import type {
-  Clock,
-  Clusters,
-  EmailSender,
-  Encryptor,
-  EvidenceClient,
-  IdGenerator,
-  Ports,
-  Secrets,
-  SecretWriter,
-  Site,
-  SnsVerifier,
-  WebSocketGateway,
-} from '../../core/ports.ts';
-import { createSettingsReader } from '../../core/store/settings.ts';
+import { createConnectionLookup, createEncryptedValues } from '../../core/platform/access/connections/lookup.ts';
+import { createEvidenceLookup } from '../../core/platform/access/evidence-sources/stored.ts';
+import type { SnsVerifier } from '../../core/platform/ports/aws.ts';
+import type { Clusters } from '../../core/platform/ports/cluster.ts';
+import type { Encryptor, Secrets, SecretWriter, Site } from '../../core/platform/ports/configuration.ts';
+import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
+import type { EmailSender, WebSocketGateway } from '../../core/platform/ports/notifications.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
+import type { Clock, IdGenerator } from '../../core/platform/ports/time.ts';
+import { createSettingsReader } from '../../core/platform/store/settings.ts';
 import type { BulkheadLimits } from '../bulkheads/circuit.ts';
 import { withBulkheads } from '../bulkheads/ports.ts';
 import { instrumentPorts } from '../telemetry/ports.ts';

@@ -1,8 +1,9 @@
+import { createSmtpMailer } from '../../adapters/email/smtp/mailer.ts';
+import { parseSmtpUrl } from '../../adapters/email/smtp/url.ts';
 import { disabledMailer, isEmailAddress } from '../../adapters/shared/email.ts';
-import { createSmtpMailer } from '../../adapters/smtp/mailer.ts';
-import { parseSmtpUrl } from '../../adapters/smtp/url.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { EmailSender, Secrets } from '../../core/ports.ts';
+import type { Secrets } from '../../core/platform/ports/configuration.ts';
+import type { EmailSender } from '../../core/platform/ports/notifications.ts';
 
 /** SMTP options of `mendgate start`. */
 export interface EmailOptions {

@@ -2,7 +2,7 @@ import { randomBytes, randomFillSync } from 'node:crypto';
 import { ulid } from 'ulid';
 import { systemClock } from '../../adapters/shared/system-clock.ts';
 import { toMillis } from '../../contracts/common/time.ts';
-import type { Clock, IdGenerator } from '../../core/ports.ts';
+import type { Clock, IdGenerator } from '../../core/platform/ports/time.ts';
 
 /**
  * Creates a generator of ULIDs and secrets. ULIDs use a pool of random numbers, because sixteen separate calls to the

@@ -1,7 +1,7 @@
 import type { SnapshotFile } from '../../adapters/snapshot/files.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { IncidentSnapshot } from '../../contracts/incidents/snapshot.ts';
-import { parseUntrustedJson, toValidationError } from '../../core/common/parse-json.ts';
+import { parseUntrustedJson, toValidationError } from '../../core/platform/common/parse-json.ts';
 
 const maxMegabytes = 256;
 const limits = { bytes: maxMegabytes * 1024 * 1024, depth: 128, nodes: 20_000_000 };

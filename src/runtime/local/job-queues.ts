@@ -1,7 +1,8 @@
-import type { Database } from '../../adapters/sqlite/database.ts';
-import { createSqliteQueue, type LocalQueue } from '../../adapters/sqlite/queue.ts';
+import type { Database } from '../../adapters/store/sqlite/database.ts';
+import { createSqliteQueue, type LocalQueue } from '../../adapters/store/sqlite/queue.ts';
 import { KnowledgeMessage } from '../../contracts/knowledge/ingestion.ts';
-import type { Clock, Ports } from '../../core/ports.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
+import type { Clock } from '../../core/platform/ports/time.ts';
 import { processChannelJob } from '../../core/steps/process-channel-job.ts';
 import { processKnowledgeJob } from '../../core/steps/process-knowledge-job.ts';
 import { processLlmJob } from '../../core/steps/process-llm-job.ts';

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { LocalUploadStore } from '../../adapters/filesystem/upload-store.ts';
-import type { KnowledgeIndex } from '../../core/ports.ts';
+import type { KnowledgeIndex } from '../../core/platform/ports/knowledge.ts';
 
 interface KnowledgeStorage {
   uploads: LocalUploadStore;

@@ -1,12 +1,12 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
-import { findModelFiles } from '../../adapters/onnx/model-files.ts';
-import { createOnnxEmbedder, createOnnxReranker, type OnnxOptions } from '../../adapters/onnx/runner.ts';
+import { findModelFiles } from '../../adapters/embeddings/onnx/model-files.ts';
+import { createOnnxEmbedder, createOnnxReranker, type OnnxOptions } from '../../adapters/embeddings/onnx/runner.ts';
 import { disabledEmbedder, disabledReranker } from '../../adapters/shared/embeddings.ts';
 import { withScale } from '../../adapters/shared/similarity-scale.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import type { Embedder, Reranker } from '../../core/ports.ts';
+import type { Embedder, Reranker } from '../../core/platform/ports/knowledge.ts';
 import { findPackageRoot } from './package-root.ts';
 
 /** Similarities are compared on this model's scale. */
@@ -50,7 +50,7 @@ export async function createSearchModels(
     },
     workerPath: join(
       findPackageRoot(),
-      import.meta.url.endsWith('.ts') ? 'src/adapters/onnx/worker.ts' : 'dist/onnx-worker.js',
+      import.meta.url.endsWith('.ts') ? 'src/adapters/embeddings/onnx/worker.ts' : 'dist/onnx-worker.js',
     ),
     signal: shutdown.signal,
   });
@@ -77,7 +77,7 @@ async function createEmbedder(
         '--embedding-url is not an HTTP URL',
         'For example http://localhost:11434/v1',
       );
-    const { createOpenAiEmbedder } = await import('../../adapters/openai/embedder.ts');
+    const { createOpenAiEmbedder } = await import('../../adapters/embeddings/openai.ts');
     return createOpenAiEmbedder({
       baseUrl,
       model: model || 'text-embedding-3-small',
@@ -92,7 +92,7 @@ async function createEmbedder(
     );
   if (embeddings === 'local') return createOnnxEmbedder(getOnnxOptions(model || defaultLocalModel));
   if (embeddings === 'bedrock') {
-    const { createTitanEmbedder } = await import('../../adapters/bedrock/embedder.ts');
+    const { createTitanEmbedder } = await import('../../adapters/embeddings/bedrock.ts');
     return createTitanEmbedder({ model: model || 'amazon.titan-embed-text-v2:0', dimensions: 512 });
   }
   throw new MendgateError(

@@ -1,14 +1,15 @@
 import { readLlmConfig } from '../../adapters/llm/config.ts';
 import { createLlm } from '../../adapters/llm/llm.ts';
 import { systemClock } from '../../adapters/shared/system-clock.ts';
-import { openDatabase } from '../../adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../adapters/sqlite/store.ts';
+import { openDatabase } from '../../adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import { notConfigured } from '../../contracts/llm/call.ts';
 import type { LlmPorts } from '../../core/llm/client.ts';
-import type { Llm, Secrets } from '../../core/ports.ts';
-import { createSettingsReader } from '../../core/store/settings.ts';
+import type { Secrets } from '../../core/platform/ports/configuration.ts';
+import type { Llm } from '../../core/platform/ports/llm.ts';
+import { createSettingsReader } from '../../core/platform/store/settings.ts';
 
 /**
  * Creates the `Llm` port from the `LLM_*` environment variables. It is disabled if they are not set.

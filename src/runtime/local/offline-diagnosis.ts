@@ -12,8 +12,7 @@ import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { assertValidRules } from '../../core/causes/user-rules/validate.ts';
-import { createEvidenceRedactor } from '../../core/common/evidence-redactor.ts';
+import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
 import {
   assertAlertsLocated,
@@ -24,11 +23,12 @@ import {
 } from '../../core/diagnosis/on-demand.ts';
 import { toDiagnosis } from '../../core/diagnosis/result.ts';
 import type { Symptoms } from '../../core/diagnosis/symptoms.ts';
+import { listUncollectedKinds } from '../../core/evidence/state/uncollected.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { resolveReadScope } from '../../core/llm/investigation/reads/scope.ts';
-import { listUncollectedKinds } from '../../core/model/cluster-state/uncollected.ts';
 import { suggestFixes, toFindingRecord } from '../../core/planning/suggestions.ts';
-import type { Cluster, RecordedHistory } from '../../core/ports.ts';
+import { createEvidenceRedactor } from '../../core/platform/common/evidence-redactor.ts';
+import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
 import { readIncidentSnapshot } from './incident-snapshot.ts';

@@ -7,14 +7,14 @@ import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
-import { createClusterState } from '../../core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../core/evidence/state/cluster-state.ts';
 import { fetchPlanningState } from '../../core/planning/live-state.ts';
 import { hasExecutableAction, isRecordOf, selectFindingsToPlan } from '../../core/planning/select-findings.ts';
 import { selectPlan } from '../../core/planning/select-plan.ts';
+import type { Cluster } from '../../core/platform/ports/cluster.ts';
+import { hashJson } from '../../core/platform/store/hash.ts';
 import { evaluatePolicy } from '../../core/policy/evaluate.ts';
 import { buildPolicyFacts } from '../../core/policy/facts.ts';
-import type { Cluster } from '../../core/ports.ts';
-import { hashJson } from '../../core/store/hash.ts';
 
 /** Proposed plans, and the findings for which no plan could be built. */
 export interface OfflinePlans {

@@ -1,2 +1,2 @@
 // The CLI reaches the core only through this module's folder.
-export { parseRunbook } from '../../core/runbooks/parse.ts';
+export { parseRunbook } from '../../core/planning/runbooks/parse.ts';

@@ -1,5 +1,5 @@
 import { toMillis } from '../../contracts/common/time.ts';
-import type { Clock } from '../../core/ports.ts';
+import type { Clock } from '../../core/platform/ports/time.ts';
 import { withLogContext } from '../telemetry/logger.ts';
 import type { Worker, WorkerJob } from './worker.ts';
 

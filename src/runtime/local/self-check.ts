@@ -12,11 +12,11 @@ import {
   validateDataDirectory,
 } from '../../adapters/filesystem/layout.ts';
 import { openPrograms } from '../../adapters/renderer/programs.ts';
-import { openDatabaseReadOnly } from '../../adapters/sqlite/database.ts';
-import { scanItems } from '../../adapters/sqlite/store.ts';
+import { openDatabaseReadOnly } from '../../adapters/store/sqlite/database.ts';
+import { scanItems } from '../../adapters/store/sqlite/store.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { RenderProgram } from '../../contracts/gitops/rendering.ts';
-import { assertCompatible, currentVersions, listStoredProblems } from '../../core/store/compatibility.ts';
+import { assertCompatible, currentVersions, listStoredProblems } from '../../core/platform/store/compatibility.ts';
 import { toListenError } from './http/listener.ts';
 
 const formatSize = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;

@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { Role } from '../../contracts/auth/user.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
-import type { EmailMessage, EmailSender, SingleSignOn } from '../../core/ports.ts';
+import type { EmailMessage, EmailSender } from '../../core/platform/ports/notifications.ts';
+import type { SingleSignOn } from '../../core/platform/ports/sign-on.ts';
 import { defaultTenant } from './bootstrap.ts';
 
 /** Splits at the last `=`, because LDAP group names contain that character. */

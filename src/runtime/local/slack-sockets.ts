@@ -5,10 +5,11 @@ import { normalizeLine } from '../../contracts/common/text.ts';
 import { loadHealth, updateHealth } from '../../core/notifications/channels/channels.ts';
 import { handleSlackInteraction } from '../../core/notifications/channels/slack-clicks.ts';
 import { handleSlackEvent } from '../../core/notifications/channels/slack-questions.ts';
-import type { ConnectionLookup, Ports } from '../../core/ports.ts';
-import { indexes } from '../../core/store/keys.ts';
-import { iterateList } from '../../core/store/read.ts';
-import { schemas } from '../../core/store/schemas.ts';
+import type { ConnectionLookup } from '../../core/platform/ports/connectors.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
+import { indexes } from '../../core/platform/store/keys.ts';
+import { iterateList } from '../../core/platform/store/read.ts';
+import { schemas } from '../../core/platform/store/schemas.ts';
 
 type Envelope = { ack(): Promise<void>; body: unknown };
 

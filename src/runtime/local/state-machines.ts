@@ -3,7 +3,7 @@ import remediation from '../../../statemachines/remediation.asl.json' with { typ
 import { loadMachine, type StateMachine } from '../../asl/index.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
-import type { Ports } from '../../core/ports.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
 import { workflowSteps } from '../../core/steps/registry.ts';
 import { TaskPayload } from '../../core/steps/step.ts';
 import { logFailure } from '../telemetry/logger.ts';

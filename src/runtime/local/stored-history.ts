@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { getDataLayout } from '../../adapters/filesystem/layout.ts';
-import { openDatabaseReadOnly } from '../../adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../adapters/sqlite/store.ts';
+import { openDatabaseReadOnly } from '../../adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { listTenants } from '../../core/access/tenancy/tenants.ts';
-import { type ChangeHistory, type ChangeQuery, listChanges } from '../../core/history/list-changes.ts';
-import { keys } from '../../core/store/keys.ts';
-import { loadItem } from '../../core/store/read.ts';
-import { schemas } from '../../core/store/schemas.ts';
+import { type ChangeHistory, type ChangeQuery, listChanges } from '../../core/evidence/history/list-changes.ts';
+import { listTenants } from '../../core/platform/access/tenancy/tenants.ts';
+import { keys } from '../../core/platform/store/keys.ts';
+import { loadItem } from '../../core/platform/store/read.ts';
+import { schemas } from '../../core/platform/store/schemas.ts';
 import { defaultTenant } from './bootstrap.ts';
 
 /** The change history in a data directory. Both methods return undefined for a cluster that has not been recorded. */

@@ -1,4 +1,4 @@
-import type { Ports } from '../../core/ports.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
 import { withWebhookCache } from './webhook-cache.ts';
 
 /** Alerts that arrive less than this far apart belong to the same burst. */

@@ -1,6 +1,6 @@
 import { getWriteKey } from '../../adapters/shared/store-limits.ts';
-import type { Item, Store } from '../../core/ports.ts';
-import { keys } from '../../core/store/keys.ts';
+import type { Item, Store } from '../../core/platform/ports/storage.ts';
+import { keys } from '../../core/platform/store/keys.ts';
 
 const { sk: webhookSortKey } = keys.webhook('any');
 

@@ -5,9 +5,9 @@ import { alertSources } from '../../contracts/alerts/sources.ts';
 import { type Webhook, webhookSecretPrefix } from '../../contracts/alerts/webhook.ts';
 import { DeliveryResponse, type WebhookView } from '../../contracts/api/webhooks.ts';
 import { type ErrorCode, MendgateError, Problem } from '../../contracts/common/errors.ts';
-import { buildWebhookHeaders } from '../../core/access/auth/webhooks.ts';
 import { redactAlert, validateDelivery } from '../../core/alerts/parse-delivery.ts';
 import { signPayload } from '../../core/alerts/signatures.ts';
+import { buildWebhookHeaders } from '../../core/platform/access/auth/webhooks.ts';
 import { requireRunningServer } from './server-discovery.ts';
 
 /** Parses a webhook payload without a running server. */

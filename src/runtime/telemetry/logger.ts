@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import * as z from 'zod';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import { redactText } from '../../core/common/redaction.ts';
+import { redactText } from '../../core/platform/common/redaction.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 

@@ -1,6 +1,8 @@
 import { systemClock } from '../../adapters/shared/system-clock.ts';
 import type { LlmFailure } from '../../contracts/llm/call.ts';
-import type { Channels, EmailSender, Llm, Ports } from '../../core/ports.ts';
+import type { Llm } from '../../core/platform/ports/llm.ts';
+import type { Channels, EmailSender } from '../../core/platform/ports/notifications.ts';
+import type { Ports } from '../../core/platform/ports/ports.ts';
 import { instrumentStore } from './store.ts';
 import { startTimer, type Telemetry } from './telemetry.ts';
 

@@ -1,13 +1,14 @@
 import { type Instant, toMillis } from '../../contracts/common/time.ts';
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { listTenants } from '../../core/access/tenancy/tenants.ts';
+import { loadBacklog } from '../../core/incidents/backlog.ts';
+import { listTenants } from '../../core/platform/access/tenancy/tenants.ts';
+import type { Item, Store } from '../../core/platform/ports/storage.ts';
+import type { Clock } from '../../core/platform/ports/time.ts';
+import { indexes } from '../../core/platform/store/keys.ts';
+import { iterateIndex } from '../../core/platform/store/read.ts';
+import { parseItem, schemas } from '../../core/platform/store/schemas.ts';
 import { isKillSwitchOn } from '../../core/policy/kill-switch.ts';
-import type { Clock, Item, Store } from '../../core/ports.ts';
-import { indexes } from '../../core/store/keys.ts';
-import { iterateIndex } from '../../core/store/read.ts';
-import { parseItem, schemas } from '../../core/store/schemas.ts';
-import { loadBacklog } from '../../core/targets/backlog.ts';
 import { logFailure } from './logger.ts';
 import type { Telemetry } from './telemetry.ts';
 

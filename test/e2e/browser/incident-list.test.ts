@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createSignInCode } from '../../../src/core/access/auth/tokens.ts';
+import { createSignInCode } from '../../../src/core/platform/access/auth/tokens.ts';
 import { startHttpServer } from '../../../src/runtime/local/http/server.ts';
 import { createTestServer, tenant } from '../../support/server/test-server.ts';
 import {

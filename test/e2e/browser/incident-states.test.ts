@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import type { IncidentOverview } from '../../../src/contracts/incidents/overview.ts';
-import { createSignInCode } from '../../../src/core/access/auth/tokens.ts';
+import { createSignInCode } from '../../../src/core/platform/access/auth/tokens.ts';
 import { type HttpTestServer, startTestServer } from '../../support/server/http.ts';
 import { administer } from '../../support/server/tenancy.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../support/server/test-server.ts';

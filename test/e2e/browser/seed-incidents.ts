@@ -1,7 +1,7 @@
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
-import type { Ports } from '../../../src/core/ports.ts';
-import { keys } from '../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../src/core/store/schemas.ts';
+import type { Ports } from '../../../src/core/platform/ports/ports.ts';
+import { keys } from '../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 
 const severities = ['low', 'medium', 'high', 'critical'] as const;
 const statuses = ['open', 'waiting', 'running', 'recovered', 'escalated', 'closed'] as const;

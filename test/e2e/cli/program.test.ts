@@ -9,7 +9,7 @@ import { buildManifests } from '../../../src/adapters/kubernetes/manifests.ts';
 import { buildProgram } from '../../../src/cli/program.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import type { Policy } from '../../../src/contracts/remediation/policy.ts';
-import { chainEntry } from '../../../src/core/store/audit-chain.ts';
+import { chainEntry } from '../../../src/core/platform/store/audit-chain.ts';
 import { createTempDir, expectCliError, mendgate, repoPath, spawnCli } from '../../support/process/run-cli.ts';
 
 const kubeconfig = (server: string): string => {

@@ -5,17 +5,18 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
-import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import type { HistorySettings } from '../../../src/contracts/changes/history.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
-import { listChanges } from '../../../src/core/history/list-changes.ts';
-import type { Cluster, Store, Write } from '../../../src/core/ports.ts';
+import { listChanges } from '../../../src/core/evidence/history/list-changes.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import type { Store, Write } from '../../../src/core/platform/ports/storage.ts';
+import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
-import { createSettingsReader } from '../../../src/core/store/settings.ts';
 import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
 import {
   type ControlPlane,

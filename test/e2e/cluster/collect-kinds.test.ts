@@ -3,7 +3,7 @@ import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clust
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import { kinds } from '../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState, collectedKinds } from '../../../src/core/diagnosis/collect/collect.ts';
-import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import { collectionSettings as settings } from '../../../tools/incidents/dataset.ts';
 import { createKubeClient, startControlPlane, stopControlPlane } from '../../../tools/k8s/kube.ts';
 import { createObject } from '../../../tools/remediation/changes.ts';

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createEksConnector } from '../../../src/adapters/eks/connections.ts';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
+import type { ClusterIdentity } from '../../../src/contracts/deployment/clusters.ts';
 import { type ClusterConfigOf, clusterIdentities, getRbacGroup } from '../../../src/contracts/deployment/clusters.ts';
 import type { ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
-import type { Attribution, ClusterIdentity, Clusters } from '../../../src/core/ports.ts';
+import type { Attribution, Clusters } from '../../../src/core/platform/ports/cluster.ts';
 import {
   type ControlPlane,
   createKubeClient,

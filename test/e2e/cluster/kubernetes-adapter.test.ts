@@ -7,8 +7,8 @@ import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
 import { toInstant } from '../../../src/contracts/common/time.ts';
 import type { ClusterConfig } from '../../../src/contracts/deployment/clusters.ts';
 import { Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../../src/core/common/evidence-redactor.ts';
-import type { Cluster, Clusters } from '../../../src/core/ports.ts';
+import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
+import type { Cluster, Clusters } from '../../../src/core/platform/ports/cluster.ts';
 import {
   type ControlPlane,
   createKubeClient,

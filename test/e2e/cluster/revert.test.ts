@@ -8,20 +8,20 @@ import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/
 import type { Plan, SourcedCall } from '../../../src/contracts/remediation/plan.ts';
 import { listRollbackOrder, type StepOutput } from '../../../src/contracts/remediation/step.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
-import { createEvidenceRedactor } from '../../../src/core/common/evidence-redactor.ts';
+import { checkSafety } from '../../../src/core/actions/safety/check-safety.ts';
+import { getDesiredState } from '../../../src/core/evidence/changes/desired-state.ts';
+import { diffObjects } from '../../../src/core/evidence/changes/diff.ts';
 import type { ExecutionContext, StepResult } from '../../../src/core/execution/executors/executor.ts';
 import { getExecutor } from '../../../src/core/execution/executors/registry.ts';
 import { countReadyEndpoints } from '../../../src/core/execution/verification/kubernetes/namespace-health.ts';
 import { kubernetesVerifier } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/registry.ts';
 import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
-import { getDesiredState } from '../../../src/core/model/changes/desired-state.ts';
-import { diffObjects } from '../../../src/core/model/changes/diff.ts';
 import { createEmptyAnalysis, toStep } from '../../../src/core/planning/build-plan.ts';
 import { checkGuardrails } from '../../../src/core/planning/guardrails.ts';
 import { fetchPlanningState } from '../../../src/core/planning/live-state.ts';
-import type { Clusters } from '../../../src/core/ports.ts';
-import { checkSafety } from '../../../src/core/safety/check-safety.ts';
+import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
+import type { Clusters } from '../../../src/core/platform/ports/cluster.ts';
 import {
   createKubeClient,
   createWorkloadClient,

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject, Pod } from '../../../src/contracts/kubernetes/core.ts';
-import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
-import { parsePods } from '../../../src/core/model/cluster-state/parse.ts';
-import { getPodConstraints } from '../../../src/core/model/scheduling/constraints.ts';
-import { type FilterFailure, filterNodes } from '../../../src/core/model/scheduling/filters.ts';
-import { listNodeInfos } from '../../../src/core/model/scheduling/node-resources.ts';
-import { parseSchedulerMessage } from '../../../src/core/model/scheduling/scheduler-messages.ts';
+import { getPodConstraints } from '../../../src/core/evidence/cluster/scheduling/constraints.ts';
+import { type FilterFailure, filterNodes } from '../../../src/core/evidence/cluster/scheduling/filters.ts';
+import { listNodeInfos } from '../../../src/core/evidence/cluster/scheduling/node-resources.ts';
+import { parseSchedulerMessage } from '../../../src/core/evidence/cluster/scheduling/scheduler-messages.ts';
+import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
+import { parsePods } from '../../../src/core/evidence/state/parse.ts';
 import {
   type ControlPlane,
   createKubeClient,

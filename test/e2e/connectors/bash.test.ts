@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { checkShell } from '../../../src/core/command-guard/shell.ts';
-import { allowed } from '../../../src/core/command-guard/verdict.ts';
-import { identifier, unknownText } from '../../../src/core/command-guard/words.ts';
+import { checkShell } from '../../../src/core/policy/command-guard/shell.ts';
+import { allowed } from '../../../src/core/policy/command-guard/verdict.ts';
+import { identifier, unknownText } from '../../../src/core/policy/command-guard/words.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'mendgate-bash-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,6 +1,9 @@
 import { SecretsManager } from '@aws-sdk/client-secrets-manager';
 import { afterAll, expect, test, vi } from 'vitest';
-import { createSecretsManagerValues, readTaggedSecret } from '../../../src/adapters/credentials/secrets-manager.ts';
+import {
+  createSecretsManagerValues,
+  readTaggedSecret,
+} from '../../../src/adapters/secrets/external/secrets-manager.ts';
 import type { AwsRequest } from '../../../src/contracts/connectors/request.ts';
 import { account, region, startMiniStack } from '../../../tools/stack/up.ts';
 import { connectTo, rejected } from '../../support/connectors/helpers.ts';

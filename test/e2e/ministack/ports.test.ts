@@ -10,15 +10,15 @@ import {
 } from '@aws-sdk/client-sesv2';
 import { CreateQueueCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { createKmsEncryptor } from '../../../src/adapters/kms/encryptor.ts';
-import { createS3ObjectStore } from '../../../src/adapters/s3/object-store.ts';
+import { createSesMailer } from '../../../src/adapters/email/ses.ts';
+import { decodeSqsMessage } from '../../../src/adapters/queue/sqs/message.ts';
+import { createSqsQueue } from '../../../src/adapters/queue/sqs/queue.ts';
+import { createKmsEncryptor } from '../../../src/adapters/secrets/kms-encryptor.ts';
 import {
   createSecretsManagerReader,
   createSecretsManagerWriter,
-} from '../../../src/adapters/secrets-manager/secrets.ts';
-import { createSesMailer } from '../../../src/adapters/ses/mailer.ts';
-import { decodeSqsMessage } from '../../../src/adapters/sqs/message.ts';
-import { createSqsQueue } from '../../../src/adapters/sqs/queue.ts';
+} from '../../../src/adapters/secrets/secrets-manager.ts';
+import { createS3ObjectStore } from '../../../src/adapters/store/s3/object-store.ts';
 import { account, region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
 import { drain } from '../../support/fakes/fauxqs.ts';
 import { emailContract } from '../../support/port-contracts/email-contract.ts';
@@ -224,5 +224,5 @@ const openMail = async () => {
 };
 
 emailContract('SES email', openMail, {
-  throttling: 'MiniStack does not throttle; see test/unit/adapters/ses/mailer.test.ts',
+  throttling: 'MiniStack does not throttle; see test/unit/adapters/email/ses.test.ts',
 });

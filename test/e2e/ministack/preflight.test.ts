@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import example from '../../../deployments/example.ts';
 import { DeployContext, stackDescription } from '../../../lib/context.ts';
-import { schemas } from '../../../src/core/store/schemas.ts';
+import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
 import { runPreflight } from '../../../tools/aws/preflight.ts';
 import { prepareApp } from '../../../tools/aws/prepare-app.ts';

@@ -1,7 +1,7 @@
 import { ApiGatewayManagementApiClient } from '@aws-sdk/client-apigatewaymanagementapi';
 import { afterAll, beforeAll } from 'vitest';
 import { WebSocket } from 'ws';
-import { createApiGatewayConnections } from '../../../src/adapters/api-gateway/connections.ts';
+import { createApiGatewayConnections } from '../../../src/adapters/websocket/api-gateway.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 import { region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
 import { eventStreamContract, type TestClient } from '../../support/port-contracts/event-stream-contract.ts';

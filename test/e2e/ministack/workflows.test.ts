@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createStepFunctionsWorkflows, getExecutionArn } from '../../../src/adapters/step-functions/workflows.ts';
-import type { Workflows } from '../../../src/core/ports.ts';
+import type { Workflows } from '../../../src/core/platform/ports/workflows.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 import { account, region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
 import { catchErrorCode } from '../../support/port-contracts/fixtures.ts';

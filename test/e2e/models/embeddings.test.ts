@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { createSettings } from '../../../bench/retrieval/corpus.ts';
 import { disabledReranker } from '../../../src/adapters/shared/embeddings.ts';
-import { createSqliteKnowledgeIndex } from '../../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../../src/adapters/store/sqlite/knowledge-index.ts';
 import { searchIndex } from '../../../src/core/knowledge/retrieval/search.ts';
 import { createSearchModels } from '../../../src/runtime/local/knowledge.ts';
 import { buildChunk } from '../../support/builders/chunks.ts';

@@ -3,9 +3,9 @@ import { createSettings, loadChunks, loadQueries } from '../../../bench/retrieva
 import { createOpenSearchKnowledgeIndex } from '../../../src/adapters/opensearch/knowledge-index.ts';
 import { getIndexName } from '../../../src/adapters/opensearch/mapping.ts';
 import { disabledEmbedder, disabledReranker } from '../../../src/adapters/shared/embeddings.ts';
-import { createSqliteKnowledgeIndex } from '../../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../../src/adapters/store/sqlite/knowledge-index.ts';
 import { searchIndex } from '../../../src/core/knowledge/retrieval/search.ts';
-import type { KnowledgeIndex } from '../../../src/core/ports.ts';
+import type { KnowledgeIndex } from '../../../src/core/platform/ports/knowledge.ts';
 import { type OpenSearchServer, startOpenSearch } from '../../../tools/opensearch/server.ts';
 import { buildChunk } from '../../support/builders/chunks.ts';
 import { knowledgeIndexContract } from '../../support/port-contracts/knowledge-index-contract.ts';

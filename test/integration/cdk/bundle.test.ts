@@ -44,7 +44,7 @@ describe('Lambda bundles', () => {
     const excluded = [
       /^(test|tools|bench|lib)\//,
       /^src\/(asl|cli|runtime\/local)\//,
-      /^src\/adapters\/(crypto|demo|smtp|snapshot|sqlite|websocket)\//,
+      /^src\/adapters\/(demo\/|email\/smtp\/|secrets\/aes-|snapshot\/|store\/sqlite\/|websocket\/local)/,
       // Functions read the default configuration from a Lambda layer.
       /^src\/adapters\/filesystem\/(?!default-config\.ts)/,
     ];

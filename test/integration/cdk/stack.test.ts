@@ -5,8 +5,8 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { findFunction, functionIds, functionSpecs, getFunctionPorts } from '../../../lib/lambda/function-specs.ts';
 import { auditDeniedActions } from '../../../lib/storage/tables.ts';
 import { listTaskStates, stateMachineNames } from '../../../lib/workflows/definitions.ts';
-import { auditTableDefinition } from '../../../src/adapters/dynamodb/audit-table.ts';
-import { incidentsTable } from '../../../src/adapters/dynamodb/table.ts';
+import { auditTableDefinition } from '../../../src/adapters/store/dynamodb/audit-table.ts';
+import { incidentsTable } from '../../../src/adapters/store/dynamodb/table.ts';
 import { Environment, environmentByPort } from '../../../src/contracts/deployment/environment.ts';
 import type { PortName } from '../../../src/contracts/deployment/wiring.ts';
 import {

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import { type AuditEntry, type AuditEntryDraft, tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
-import { anchorLogs } from '../../../src/core/store/audit/anchor-logs.ts';
-import { chainEntry } from '../../../src/core/store/audit-chain.ts';
-import { commit } from '../../../src/core/store/commit.ts';
-import { keys } from '../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../src/core/store/schemas.ts';
+import { anchorLogs } from '../../../src/core/platform/store/audit/anchor-logs.ts';
+import { chainEntry } from '../../../src/core/platform/store/audit-chain.ts';
+import { commit } from '../../../src/core/platform/store/commit.ts';
+import { keys } from '../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import { type CliResult, createTempDir, expectCliError, mendgate, repoPath } from '../../support/process/run-cli.ts';
 
 const at = '2026-03-01T08:00:00.000Z';
@@ -307,7 +307,7 @@ describe('audit verify is read-only', () => {
 
   test('reads the write-ahead log of a killed server without checkpointing it', async () => {
     const data = createTempDir();
-    const database = pathToFileURL(repoPath('src/adapters/sqlite/database.ts')).href;
+    const database = pathToFileURL(repoPath('src/adapters/store/sqlite/database.ts')).href;
     const killed = spawnSync(process.execPath, [
       '--input-type=module',
       '-e',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { awsCauses } from '../../../src/core/causes/aws/registry.ts';
-import { causes } from '../../../src/core/causes/registry.ts';
+import { awsCauses } from '../../../src/core/diagnosis/causes/aws/registry.ts';
+import { causes } from '../../../src/core/diagnosis/causes/registry.ts';
 import { mendgate } from '../../support/process/run-cli.ts';
 
 const Causes = z.object({

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDemoCluster } from '../../../src/adapters/demo/index.ts';
 import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
-import { createEvidenceRedactor } from '../../../src/core/common/evidence-redactor.ts';
+import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
 import { answerWith, buildFinding, hideCause, scriptAgent } from '../../support/llm/agent-script.ts';
 import { type Script, startScriptedServer } from '../../support/llm/scripted-server.ts';
 import { createTempDir, mendgate } from '../../support/process/run-cli.ts';

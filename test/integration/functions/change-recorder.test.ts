@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { listChanges } from '../../../src/core/history/list-changes.ts';
-import { pruneHistory } from '../../../src/core/history/retention.ts';
+import { listChanges } from '../../../src/core/evidence/history/list-changes.ts';
+import { pruneHistory } from '../../../src/core/evidence/history/retention.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { createConcurrentScheduleHandler } from '../../../src/runtime/aws/handlers/steps.ts';
 import { createRecorder, start } from '../../support/change-recorder.ts';

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Connectors } from '../../../src/core/ports.ts';
+import type { Connectors } from '../../../src/core/platform/ports/connectors.ts';
 import { sendCheckRequest } from '../../../src/core/steps/send-check-request.ts';
 import { createStepHandler } from '../../../src/runtime/aws/handlers/steps.ts';
 import { forwardedConnectors } from '../../../src/runtime/aws/ports/connection-tester.ts';

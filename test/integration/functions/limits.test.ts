@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { scheduleRetry } from '../../../src/adapters/sqs/retry.ts';
+import { scheduleRetry } from '../../../src/adapters/queue/sqs/retry.ts';
 import { currentUserHandlers } from '../../../src/core/routes/users.ts';
 import { openIncident } from '../../../src/core/steps/open-incident.ts';
 import { createRouteHandler } from '../../../src/runtime/aws/handlers/http.ts';

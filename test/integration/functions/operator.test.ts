@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
+import { incidentPartition, prefixes } from '../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { currentUserHandlers } from '../../../src/core/routes/users.ts';
 import { addUserStep } from '../../../src/core/steps/add-user.ts';
-import { incidentPartition, prefixes } from '../../../src/core/store/keys.ts';
-import { loadItems } from '../../../src/core/store/read.ts';
-import { schemas } from '../../../src/core/store/schemas.ts';
 import { createRouteHandler } from '../../../src/runtime/aws/handlers/http.ts';
 import { createOperatorHandler } from '../../../src/runtime/aws/handlers/steps.ts';
 import { dynoxideSkipReason } from '../../support/fakes/dynoxide.ts';

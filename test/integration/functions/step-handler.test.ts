@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type ErrorCode, errorCodes, MendgateError } from '../../../src/contracts/common/errors.ts';
-import type { Store } from '../../../src/core/ports.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { closeIncident } from '../../../src/core/steps/close-incident.ts';
 import { diagnoseIncident } from '../../../src/core/steps/diagnose-incident.ts';
 import { defineStep } from '../../../src/core/steps/step.ts';

@@ -3,12 +3,18 @@ import { WebSocketTicket } from '../../../src/contracts/api/auth.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import { HelloMessage, parseStreamEvent } from '../../../src/contracts/incidents/event-stream.ts';
+import { commit } from '../../../src/core/platform/store/commit.ts';
+import {
+  connectionPartition,
+  incidentPartition,
+  indexes,
+  keys,
+  prefixes,
+} from '../../../src/core/platform/store/keys.ts';
+import { loadItem, loadItems } from '../../../src/core/platform/store/read.ts';
+import { schemas, upsertItem } from '../../../src/core/platform/store/schemas.ts';
 import { webSocketTicketHandlers } from '../../../src/core/routes/websocket-tickets.ts';
 import { sweep } from '../../../src/core/steps/sweep.ts';
-import { commit } from '../../../src/core/store/commit.ts';
-import { connectionPartition, incidentPartition, indexes, keys, prefixes } from '../../../src/core/store/keys.ts';
-import { loadItem, loadItems } from '../../../src/core/store/read.ts';
-import { schemas, upsertItem } from '../../../src/core/store/schemas.ts';
 import { createRouteHandler } from '../../../src/runtime/aws/handlers/http.ts';
 import { createScheduleHandler } from '../../../src/runtime/aws/handlers/steps.ts';
 import { createStreamHandler } from '../../../src/runtime/aws/handlers/stream.ts';

@@ -1,9 +1,9 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { describeWorkflowFailure } from '../../../src/core/incidents/workflow-state.ts';
+import { deleteItem, parseItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import { handleFailedExecution } from '../../../src/core/steps/handle-failed-execution.ts';
 import { openIncident } from '../../../src/core/steps/open-incident.ts';
-import { deleteItem, parseItem, schemas } from '../../../src/core/store/schemas.ts';
 import { createQueueHandler } from '../../../src/runtime/aws/handlers/queue.ts';
 import { createFailureHandler } from '../../../src/runtime/aws/handlers/workflow-failure.ts';
 import { dynoxideSkipReason } from '../../support/fakes/dynoxide.ts';

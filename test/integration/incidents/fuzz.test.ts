@@ -5,8 +5,8 @@ import { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import { Kind, KubeObject, kinds, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Target } from '../../../src/contracts/remediation/plan.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
-import { findPodProblem } from '../../../src/core/model/pods/health.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import { findPodProblem } from '../../../src/core/evidence/cluster/pods/health.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import {
   collectIncident,
   diagnoseIncident,

@@ -4,7 +4,7 @@ import type { Resource } from '../../../src/contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
-import { isWorkloadKind } from '../../../src/core/model/workloads/kinds.ts';
+import { isWorkloadKind } from '../../../src/core/evidence/cluster/workloads/kinds.ts';
 import { collectionSettings, incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../tools/incidents/replay.ts';
 import { revalidateBothWays } from '../../support/builders/revalidation.ts';

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { loadSnapshot } from '../../../src/adapters/snapshot/reader.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../src/contracts/common/time.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import { incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
 import { createReplay, readRecording } from '../../../tools/incidents/replay.ts';
 import { createTempDir, mendgate, repoPath } from '../../support/process/run-cli.ts';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
 import type { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
-import { createEvidenceRedactor } from '../../../src/core/common/evidence-redactor.ts';
+import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { diagnoseIncident, incidentsFolder } from '../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../tools/incidents/replay.ts';

@@ -1,7 +1,7 @@
 import * as yaml from 'yaml';
 import { findKind, getApiVersion } from '../../../src/adapters/snapshot/kinds.ts';
 import { Kind, type KubeObject, kinds, Pod } from '../../../src/contracts/kubernetes/core.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 
 /** All objects and logs of a cluster. */
 export interface ClusterContents {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createDynamoAuditTrail } from '../../../src/adapters/dynamodb/audit-table.ts';
+import { createDynamoAuditTrail } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import { dynoxideSkipReason, type LocalDynamo, readAuditTable, startDynoxide } from '../../support/fakes/dynoxide.ts';
 import { auditContract, buildChain } from '../../support/port-contracts/audit-contract.ts';

@@ -1,9 +1,9 @@
 // @module-tag slow
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { createDynamoStore } from '../../../src/adapters/dynamodb/store.ts';
-import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
-import type { Store, Write } from '../../../src/core/ports.ts';
+import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
+import type { Store, Write } from '../../../src/core/platform/ports/storage.ts';
 import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.ts';
 import { checkConcurrentDecisions, decisionsContract } from '../../support/port-contracts/decisions-contract.ts';
 

@@ -1,10 +1,10 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { SMTPServerOptions } from 'smtp-server';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { createSmtpMailer } from '../../../src/adapters/email/smtp/mailer.ts';
+import type { SmtpServer } from '../../../src/adapters/email/smtp/url.ts';
 import { disabledMailer } from '../../../src/adapters/shared/email.ts';
-import { createSmtpMailer } from '../../../src/adapters/smtp/mailer.ts';
-import type { SmtpServer } from '../../../src/adapters/smtp/url.ts';
-import type { EmailSender } from '../../../src/core/ports.ts';
+import type { EmailSender } from '../../../src/core/platform/ports/notifications.ts';
 import { startSmtpServer, type TestSmtpServer } from '../../support/fakes/smtp-server.ts';
 import { createSelfSignedCertificate } from '../../support/fakes/tls-certificate.ts';
 import { buildEmail, emailContract } from '../../support/port-contracts/email-contract.ts';

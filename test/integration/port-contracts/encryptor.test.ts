@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { createAesEncryptor } from '../../../src/adapters/crypto/aes-encryptor.ts';
+import { createAesEncryptor } from '../../../src/adapters/secrets/aes-encryptor.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import { encryptorContract } from '../../support/port-contracts/encryptor-contract.ts';
 import { catchErrorCode } from '../../support/port-contracts/fixtures.ts';

@@ -3,8 +3,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { createApiGatewayConnections } from '../../../src/adapters/api-gateway/connections.ts';
-import { createSocketRegistry } from '../../../src/adapters/websocket/connections.ts';
+import { createApiGatewayConnections } from '../../../src/adapters/websocket/api-gateway.ts';
+import { createSocketRegistry } from '../../../src/adapters/websocket/local.ts';
 import { websockets as deployedWebSockets } from '../../../src/runtime/aws/ports/notifications.ts';
 import { startFakeApiGateway } from '../../support/fakes/fake-api-gateway.ts';
 import {

@@ -1,4 +1,4 @@
-import { createSqliteKnowledgeIndex } from '../../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../../src/adapters/store/sqlite/knowledge-index.ts';
 import { knowledgeIndexContract } from '../../support/port-contracts/knowledge-index-contract.ts';
 
 knowledgeIndexContract('SQLite knowledge index', async () => {

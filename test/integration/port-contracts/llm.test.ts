@@ -5,7 +5,7 @@ import { createFileSecrets } from '../../../src/adapters/filesystem/secrets.ts';
 import { type LlmConfig, readLlmConfig } from '../../../src/adapters/llm/config.ts';
 import { createLlm } from '../../../src/adapters/llm/llm.ts';
 import { toJsonSchema } from '../../../src/core/llm/structured-output.ts';
-import type { CompletionRequest } from '../../../src/core/ports.ts';
+import type { CompletionRequest } from '../../../src/core/platform/ports/llm.ts';
 import { type Script, type ScriptedReply, startScriptedServer } from '../../support/llm/scripted-server.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
-import { createSqliteObjectStore } from '../../../src/adapters/sqlite/object-store.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteObjectStore } from '../../../src/adapters/store/sqlite/object-store.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import { objectStoreContract } from '../../support/port-contracts/object-store-contract.ts';
 

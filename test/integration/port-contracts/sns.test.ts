@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { createSnsTopics } from '../../../src/adapters/sns/topics.ts';
+import { createSnsTopics } from '../../../src/adapters/queue/sns/topics.ts';
 import { startFakeSns } from '../../support/fakes/fake-sns.ts';
 import { snsContract } from '../../support/port-contracts/sns-contract.ts';
 

@@ -1,4 +1,5 @@
-import type { Cluster, Ports } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 
 /**
  * Simulates a process crash. Afterwards, the current port call and all later ones never settle, so no `catch` or

@@ -1,12 +1,13 @@
-import type { Database } from '../../../src/adapters/sqlite/database.ts';
+import type { Database } from '../../../src/adapters/store/sqlite/database.ts';
 import { revokeCredentials, type User } from '../../../src/contracts/auth/user.ts';
 import { NoResponseError } from '../../../src/contracts/common/errors.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../../src/contracts/common/time.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
-import type { Cluster, Store } from '../../../src/core/ports.ts';
-import { keys } from '../../../src/core/store/keys.ts';
-import { requireItem } from '../../../src/core/store/read.ts';
-import { schemas, updateItem } from '../../../src/core/store/schemas.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
+import { keys } from '../../../src/core/platform/store/keys.ts';
+import { requireItem } from '../../../src/core/platform/store/read.ts';
+import { schemas, updateItem } from '../../../src/core/platform/store/schemas.ts';
 import { openSteadyClock } from '../../../src/runtime/local/clock/steady-clock.ts';
 import type { Random } from '../../support/random.ts';
 

@@ -1,6 +1,6 @@
 import type { RecordedCall } from '../../../src/adapters/demo/index.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
-import type { Ports } from '../../../src/core/ports.ts';
+import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { addPreparation, withExecutor, withSteps } from '../../support/server/plans.ts';
 
 /** What happens to the last of four steps. A `non-idempotent` one needs a human if its result is unknown. */

@@ -3,10 +3,11 @@ import type { ChannelMessage } from '../../../src/contracts/channels/delivery.ts
 import { secondsBetween } from '../../../src/contracts/common/time.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import type { Wait } from '../../../src/core/incidents/waits.ts';
-import type { Ports, Store } from '../../../src/core/ports.ts';
-import { incidentPartition, keys, prefixes } from '../../../src/core/store/keys.ts';
-import { loadItems } from '../../../src/core/store/read.ts';
-import { createItem, schemas } from '../../../src/core/store/schemas.ts';
+import type { Ports } from '../../../src/core/platform/ports/ports.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
+import { incidentPartition, keys, prefixes } from '../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../src/core/platform/store/read.ts';
+import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import { defaultTenant as tenant } from '../../../src/runtime/local/bootstrap.ts';
 import { listPendingApprovals } from '../../support/server/pending-approvals.ts';
 

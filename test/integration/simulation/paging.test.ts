@@ -6,7 +6,7 @@ import type { IncidentStatus } from '../../../src/contracts/incidents/incident.t
 import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import type { Wait } from '../../../src/core/incidents/waits.ts';
-import type { Ports } from '../../../src/core/ports.ts';
+import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { withExecutor, withSteps } from '../../support/server/plans.ts';
 import { type SimulationOptions, simulate } from './simulate.ts';
 

@@ -1,12 +1,14 @@
 import type { User } from '../../../src/contracts/auth/user.ts';
 import type { AuditEntry } from '../../../src/contracts/incidents/audit-log.ts';
 import { parseStreamEvent, type StreamEvent } from '../../../src/contracts/incidents/event-stream.ts';
-import type { Clock, Store, WebSocketGateway } from '../../../src/core/ports.ts';
+import type { WebSocketGateway } from '../../../src/core/platform/ports/notifications.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
+import type { Clock } from '../../../src/core/platform/ports/time.ts';
+import { keys } from '../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import { webSocketTicketHandlers } from '../../../src/core/routes/websocket-tickets.ts';
 import { websocketConnect } from '../../../src/core/steps/websocket-connect.ts';
 import { websocketDisconnect } from '../../../src/core/steps/websocket-disconnect.ts';
-import { keys } from '../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../src/core/store/schemas.ts';
 
 export interface Subscriber {
   websockets: WebSocketGateway;

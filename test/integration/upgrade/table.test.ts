@@ -1,10 +1,10 @@
 // @module-tag slow
 import { PutCommand } from '@aws-sdk/lib-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { fromAttributes } from '../../../src/adapters/dynamodb/item.ts';
-import { createDynamoStore } from '../../../src/adapters/dynamodb/store.ts';
-import { assertCompatible, listStoredProblems } from '../../../src/core/store/compatibility.ts';
-import { schemas } from '../../../src/core/store/schemas.ts';
+import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
+import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
+import { assertCompatible, listStoredProblems } from '../../../src/core/platform/store/compatibility.ts';
+import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { loadStateMachines } from '../../../src/runtime/local/state-machines.ts';
 import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.ts';
 import { listPaths, releases, unpackRelease } from '../../support/releases/releases.ts';

@@ -1,5 +1,5 @@
-import { defineRequestTask } from '../../../src/core/common/parser-task.ts';
-import type { ParserTask } from '../../../src/core/ports.ts';
+import { defineRequestTask } from '../../../src/core/platform/common/parser-task.ts';
+import type { ParserTask } from '../../../src/core/platform/ports/parser.ts';
 
 const define = <Output>(name: string, run: (input: string) => Output) => defineRequestTask(name, run, () => false);
 

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { createProcessParser } from '../../../src/adapters/parser/parser.ts';
-import { runRequestTask } from '../../../src/core/common/parser-task.ts';
+import { runRequestTask } from '../../../src/core/platform/common/parser-task.ts';
 import { tasks } from './parser-tasks.ts';
 
 function setUp({ worker = 'parser-worker.ts', seconds = 60 } = {}) {

@@ -5,51 +5,51 @@ import { listFiles, listImports, readText } from '../../support/source-files.ts'
 
 /** The features of the core. Each may import only those before it, so they cannot form a cycle. */
 const coreFeatures = [
-  'common',
-  'store',
-  'access',
-  'command-guard',
+  'platform/ports',
+  'platform/common',
+  'platform/store',
+  'platform/access',
+  'policy/command-guard',
   'policy',
   'knowledge',
   'alerts',
-  'model',
-  'actions',
-  'safety',
-  'causes',
-  'diagnosis',
-  'planning',
-  'gitops',
-  'history',
-  'detection',
-  'runbooks',
-  'llm',
   'evidence',
+  'evidence/history',
+  'actions',
+  'actions/safety',
+  'diagnosis/causes',
+  'diagnosis',
+  'diagnosis/detection',
+  'planning',
+  'planning/gitops',
+  'planning/runbooks',
+  'llm',
   'probes',
   'approvals',
   'execution',
   'learning',
   'incidents',
-  'targets',
-  'proposals',
-  'questions',
+  'incidents/evidence-viewer',
+  'incidents/collect',
+  'incidents/proposals',
+  'incidents/questions',
   'notifications',
   'drafting',
 ].map((name) => `src/core/${name}/`);
 
 const contracts = 'src/contracts/';
-const common = 'src/core/common/';
-const ports = [contracts, 'src/core/ports.ts'];
+const ports = [contracts, 'src/core/platform/ports/'];
+const pure = [contracts, 'src/core/platform/common/', 'src/core/evidence/'];
 
 /** For each module, the path prefixes that it may import besides its own files. `*` is one folder name. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   [contracts]: [],
-  'src/core/ports.ts': [contracts],
-  ...Object.fromEntries(coreFeatures.map((feature, index) => [feature, [...ports, ...coreFeatures.slice(0, index)]])),
+  ...Object.fromEntries(coreFeatures.map((feature, index) => [feature, [contracts, ...coreFeatures.slice(0, index)]])),
   // Causes and their fixes are pure functions of the collected cluster state.
-  'src/core/model/': [contracts, common, 'src/core/alerts/labels.ts'],
-  'src/core/actions/': [contracts, common, 'src/core/model/'],
-  'src/core/safety/': [contracts, common, 'src/core/model/', 'src/core/actions/'],
-  'src/core/causes/': [contracts, common, 'src/core/model/', 'src/core/actions/'],
+  'src/core/evidence/': [...pure, 'src/core/alerts/labels.ts'],
+  'src/core/actions/': pure,
+  'src/core/actions/safety/': [...pure, 'src/core/actions/'],
+  'src/core/diagnosis/causes/': [...pure, 'src/core/actions/'],
   'src/core/steps/': [...ports, ...coreFeatures],
   'src/core/routes/': [...ports, ...coreFeatures],
   'src/asl/': [],
@@ -85,7 +85,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'src/adapters/evidence/registry.ts',
     'src/adapters/opensearch/mapping.ts',
     'src/runtime/aws/deployed-clusters.ts',
-    'src/core/store/keys.ts',
+    'src/core/platform/store/keys.ts',
     'src/core/approvals/link.ts',
     'statemachines/',
   ],
@@ -94,17 +94,26 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
 
 const ioPackages = /^(node:(?!crypto$|util$)|@aws-sdk\/|@kubernetes\/|(hono|ws|nodemailer)$)/;
 
-function findViolations(path: string, text: string): string[] {
+/** Returns the innermost module that has a file. */
+function findModule(path: string) {
   const folder = path.split('/')[2] ?? '';
-  const rule = Object.entries(allowedImports)
+  return Object.entries(allowedImports)
     .map(([pattern, allowed]) => ({ module: pattern.replace('*', folder), allowed }))
-    .find(({ module }) => path.startsWith(module));
+    .filter(({ module }) => path.startsWith(module))
+    .sort((a, b) => b.module.length - a.module.length)[0];
+}
+
+function findViolations(path: string, text: string): string[] {
+  const rule = findModule(path);
   if (rule === undefined) return [`${path} belongs to no module; add its folder to allowedImports`];
 
   const isAllowed = (specifier: string): boolean => {
     if (specifier.startsWith('.')) {
       const target = posix.join(posix.dirname(path), specifier);
-      return [rule.module, ...rule.allowed].some((prefix) => target.startsWith(prefix));
+      // Access to a feature does not include the features inside its folder.
+      return [rule.module, ...rule.allowed].some((prefix) =>
+        coreFeatures.includes(prefix) ? findModule(target)?.module === prefix : target.startsWith(prefix),
+      );
     }
     // Contracts also run in the browser.
     if (rule.module === contracts) return specifier === 'zod';
@@ -117,22 +126,23 @@ function findViolations(path: string, text: string): string[] {
 
 test('all imports respect the module boundaries', () => {
   const files = listFiles('{src,lib,functions,console}/**/*.{ts,tsx}');
-  expect(files).toContain('src/core/ports.ts');
+  expect(files).toContain('src/core/platform/ports/ports.ts');
   expect(files.flatMap((path) => findViolations(path, readText(path)))).toEqual([]);
 });
 
 test.each([
   ['src/core/unlisted/a.ts', ''],
-  ['src/contracts/a.ts', "import type { Ports } from '../core/ports.ts';"],
-  ['src/contracts/a.ts', "export * from '../core/ports.ts';"],
-  ['src/contracts/a.ts', "type Ports = import('../core/ports.ts').Ports;"],
+  ['src/contracts/a.ts', "import type { Ports } from '../core/platform/ports/ports.ts';"],
+  ['src/contracts/a.ts', "export * from '../core/platform/ports/ports.ts';"],
+  ['src/contracts/a.ts', "type Ports = import('../core/platform/ports/ports.ts').Ports;"],
   ['src/contracts/a.ts', "await import('node:crypto');"],
-  ['src/core/store/a.ts', "import '../incidents/b.ts';"],
-  ['src/core/store/a.ts', "import 'node:fs';"],
-  ['src/core/model/a.ts', "import '../causes/b.ts';"],
-  ['src/core/causes/a.ts', "import '../ports.ts';"],
-  ['src/core/steps/a.ts', "import '../../adapters/sqlite/b.ts';"],
-  ['src/adapters/sqlite/a.ts', "import '../dynamodb/b.ts';"],
+  ['src/core/alerts/a.ts', "import '../incidents/b.ts';"],
+  ['src/core/alerts/a.ts', "import 'node:fs';"],
+  ['src/core/evidence/a.ts', "import './history/b.ts';"],
+  ['src/core/diagnosis/causes/a.ts', "import '../diagnose.ts';"],
+  ['src/core/diagnosis/causes/a.ts', "import '../../platform/ports/ports.ts';"],
+  ['src/core/steps/a.ts', "import '../../adapters/store/b.ts';"],
+  ['src/adapters/store/a.ts', "import '../queue/b.ts';"],
   ['src/runtime/aws/a.ts', "import '../local/b.ts';"],
   ['console/a.tsx', "import '../src/core/policy/b.ts';"],
 ])('reports %s: %s', (path, text) => {

@@ -44,7 +44,7 @@ const timeZoneLookup = 'src/contracts/common/time-zone.ts: Intl';
 
 test('contracts and core use no clock, randomness, locale or I/O', () => {
   const files = listFiles('src/{contracts,core}/**/*.ts');
-  expect(files).toContain('src/core/ports.ts');
+  expect(files).toContain('src/core/platform/ports/ports.ts');
   expect(
     files.flatMap((path) => findNondeterministicApis(path, readText(path)).map((name) => `${path}: ${name}`)),
   ).toEqual([timeZoneLookup]);

@@ -3,13 +3,13 @@ import { listFiles, readText } from '../../support/source-files.ts';
 
 /** The code that opens connections without the address check, and who chooses its addresses. */
 const exempt = {
-  'src/adapters/credentials/external-secrets.ts': 'the operator',
+  'src/adapters/secrets/external/external-secrets.ts': 'the operator',
   'src/adapters/evidence/': 'an owner, so the next test applies',
   'src/adapters/kubernetes/': 'the operator',
   'src/adapters/llm/': 'the operator',
-  'src/adapters/onnx/': 'the operator',
+  'src/adapters/embeddings/onnx/': 'the operator',
   'src/adapters/shared/http.ts': 'its callers, which are listed here',
-  'src/adapters/sns/': 'AWS: the host is derived from the Region',
+  'src/adapters/queue/sns/': 'AWS: the host is derived from the Region',
   'src/runtime/aws/handlers/console-upload.ts': 'CloudFormation',
   'src/runtime/local/webhook-client.ts': 'the user of the CLI',
 };

@@ -13,13 +13,13 @@ test('only the shared entry point parses YAML, apart from files that the operato
     'src/adapters/snapshot/documents.ts',
     'src/cli/commands/proposals.ts',
     'src/cli/server-config.ts',
-    'src/core/common/parse-yaml.ts',
+    'src/core/platform/common/parse-yaml.ts',
     'src/runtime/local/cluster-file.ts',
   ]);
 });
 
 test('only the shared entry point compiles the regular expressions of users', () => {
-  expect(findUsers(/import \{[^}]*\} from 're2js'/)).toEqual(['src/core/common/patterns.ts']);
+  expect(findUsers(/import \{[^}]*\} from 're2js'/)).toEqual(['src/core/platform/common/patterns.ts']);
 });
 
 test('only a parser task reads the formats of documents', () => {

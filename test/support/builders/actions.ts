@@ -4,8 +4,8 @@ import type { Guardrails } from '../../../src/contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import type { Kind, KubeObject } from '../../../src/contracts/kubernetes/core.ts';
-import { getCause } from '../../../src/core/causes/registry.ts';
-import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
+import { getCause } from '../../../src/core/diagnosis/causes/registry.ts';
+import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 
 export const guardrails: Guardrails = {
   memoryFactor: 2,

@@ -3,7 +3,7 @@ import { addSeconds, type Instant } from '../../../src/contracts/common/time.ts'
 import type { Episode } from '../../../src/contracts/learning/episode.ts';
 import { LearningSettings } from '../../../src/contracts/learning/settings.ts';
 import { buildEpisodeWrites } from '../../../src/core/learning/memory.ts';
-import type { Store } from '../../../src/core/ports.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { createSeededRandom } from '../random.ts';
 
 /** The time at which the histories end. */

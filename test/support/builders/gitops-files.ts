@@ -6,13 +6,13 @@ import type { Json } from '../../../src/contracts/common/json.ts';
 import { Repository } from '../../../src/contracts/gitops/repository.ts';
 import { type FieldPath, formatEffect, type SourceEdit } from '../../../src/contracts/gitops/source.ts';
 import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
-import { locateSource } from '../../../src/core/gitops/locate.ts';
-import { chooseEdit } from '../../../src/core/gitops/proof/choose.ts';
-import { openProver } from '../../../src/core/gitops/proof/prove.ts';
-import { toBytes } from '../../../src/core/gitops/proof/tree.ts';
-import { createCheckout } from '../../../src/core/gitops/sources/checkout.ts';
-import { listCandidates } from '../../../src/core/gitops/sources/edit.ts';
-import { addRevert } from '../../../src/core/gitops/sources/revert.ts';
+import { locateSource } from '../../../src/core/planning/gitops/locate.ts';
+import { chooseEdit } from '../../../src/core/planning/gitops/proof/choose.ts';
+import { openProver } from '../../../src/core/planning/gitops/proof/prove.ts';
+import { toBytes } from '../../../src/core/planning/gitops/proof/tree.ts';
+import { createCheckout } from '../../../src/core/planning/gitops/sources/checkout.ts';
+import { listCandidates } from '../../../src/core/planning/gitops/sources/edit.ts';
+import { addRevert } from '../../../src/core/planning/gitops/sources/revert.ts';
 import { diffSource, withField } from '../../../src/core/planning/source-changes.ts';
 
 /** The text of each file. */

@@ -4,9 +4,9 @@ import { collectClusterState } from '../../../src/core/diagnosis/collect/collect
 import type { QueryContext } from '../../../src/core/diagnosis/collect/run-queries.ts';
 import { createStateReader } from '../../../src/core/diagnosis/collect/state-reader.ts';
 import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import { analyzerChecker } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
 import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
-import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
 import { collectionSettings } from '../../../tools/incidents/dataset.ts';
 
 /** Revalidates a finding twice: on all the evidence of its namespace, and on what a plan's check reads by itself. */

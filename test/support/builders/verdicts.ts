@@ -1,7 +1,7 @@
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import type { Cause } from '../../../src/core/causes/cause.ts';
-import { createClusterState } from '../../../src/core/model/cluster-state/cluster-state.ts';
-import type { CauseResult } from '../../../src/core/model/types.ts';
+import type { Cause } from '../../../src/core/diagnosis/causes/cause.ts';
+import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
+import type { CauseResult } from '../../../src/core/evidence/types.ts';
 import { deployment, type RevisionOptions, template } from './objects.ts';
 
 /** Runs the analyzer on the object named `cart`, or else on the first object of the kind. */

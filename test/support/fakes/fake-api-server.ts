@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { createKubernetesClusters } from '../../../src/adapters/kubernetes/clusters.ts';
 import type { RequestLimits } from '../../../src/adapters/kubernetes/connection.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 
 export interface RecordedRequest {
   method: string;

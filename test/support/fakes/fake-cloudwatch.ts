@@ -3,7 +3,7 @@ import { onTestFinished, vi } from 'vitest';
 import type { Credentials } from '../../../src/adapters/aws/assume-role.ts';
 import { createEvidenceClient } from '../../../src/adapters/evidence/client.ts';
 import type { CloudWatchConfig } from '../../../src/adapters/evidence/cloudwatch/config.ts';
-import type { EvidenceClient, EvidenceReader } from '../../../src/core/ports.ts';
+import type { EvidenceClient, EvidenceReader } from '../../../src/core/platform/ports/evidence-sources.ts';
 import { loadDescription, type Reply, startStandIn } from './stand-in.ts';
 
 const credentials: Credentials = { accessKeyId: 'ASIA1', secretAccessKey: 's', sessionToken: 't' };

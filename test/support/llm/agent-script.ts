@@ -1,6 +1,6 @@
 // Scripts a model for the investigation agent.
 import type { Observation, ProposedFinding } from '../../../src/contracts/llm/investigation.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { ScriptedCall, ScriptedReply, ScriptedRequest } from './scripted-server.ts';
 
 /** What a model has been told so far, in any protocol. */

@@ -5,7 +5,7 @@ import { type Background, collectInitialObservations } from '../../../src/core/l
 import { type Ownership, resolveReadScope } from '../../../src/core/llm/investigation/reads/scope.ts';
 import { createReadTools, type ToolContext } from '../../../src/core/llm/investigation/tools.ts';
 import { suggestFixes } from '../../../src/core/planning/suggestions.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 
 const { guardrails, diagnosis: settings } = loadConfig(undefined);

@@ -8,7 +8,7 @@ import type { Change } from '../../../src/contracts/changes/change.ts';
 import type { SignalItem, SignalType } from '../../../src/contracts/diagnosis/signals.ts';
 import { Kind, type KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { Project } from '../../../src/contracts/tenancy/project.ts';
-import type { Cluster } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 
 export const at = '2026-03-01T08:00:00.000Z';
 export const canary = 'canary';

@@ -6,7 +6,7 @@ import type {
   LogSearchResult,
   MetricsResult,
   ToolResult,
-} from '../../../src/core/ports.ts';
+} from '../../../src/core/platform/ports/evidence-sources.ts';
 import { at } from './shop-cluster.ts';
 
 type Line = LogSearchResult['lines'][number];

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { AuditEntry, AuditEntryDraft } from '../../../src/contracts/incidents/audit-log.ts';
-import type { AuditTrail } from '../../../src/core/ports.ts';
-import { chainEntry, verifyChain } from '../../../src/core/store/audit-chain.ts';
+import type { AuditTrail } from '../../../src/core/platform/ports/storage.ts';
+import { chainEntry, verifyChain } from '../../../src/core/platform/store/audit-chain.ts';
 import { catchErrorCode, uniqueKey } from './fixtures.ts';
 
 export interface AuditFixture {

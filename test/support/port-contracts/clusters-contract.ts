@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Json, PatchOp } from '../../../src/contracts/common/json.ts';
+import type { ClusterIdentity } from '../../../src/contracts/deployment/clusters.ts';
 import {
   Deployment,
   EndpointSlice,
@@ -8,7 +9,7 @@ import {
   type ObjectRef,
   Pod,
 } from '../../../src/contracts/kubernetes/core.ts';
-import type { Cluster, ClusterIdentity } from '../../../src/core/ports.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 
 export interface ClustersSetup {
   cluster(identity: ClusterIdentity): Promise<Cluster>;

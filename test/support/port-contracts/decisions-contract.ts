@@ -16,15 +16,16 @@ import {
   deriveNotificationId,
   formatApprovalName,
 } from '../../../src/core/approvals/requests.ts';
-import type { EmailMessage, Store } from '../../../src/core/ports.ts';
+import type { EmailMessage } from '../../../src/core/platform/ports/notifications.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
+import { verifyChain } from '../../../src/core/platform/store/audit-chain.ts';
+import { incidentPartition, keys, prefixes } from '../../../src/core/platform/store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../../../src/core/platform/store/read.ts';
+import { createItem, type ItemSchema, schemas } from '../../../src/core/platform/store/schemas.ts';
+import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { decisionHandlers } from '../../../src/core/routes/approvals.ts';
 import { deliverOutbox } from '../../../src/core/steps/deliver-outbox.ts';
 import { readDecision } from '../../../src/core/steps/read-decision.ts';
-import { verifyChain } from '../../../src/core/store/audit-chain.ts';
-import { incidentPartition, keys, prefixes } from '../../../src/core/store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../../../src/core/store/read.ts';
-import { createItem, type ItemSchema, schemas } from '../../../src/core/store/schemas.ts';
-import { createSettingsReader } from '../../../src/core/store/settings.ts';
 import { defaultConfigDir } from '../server/test-server.ts';
 
 const tenant = 'acme';

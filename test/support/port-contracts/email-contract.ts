@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { EmailMessage, EmailSender } from '../../../src/core/ports.ts';
+import type { EmailMessage, EmailSender } from '../../../src/core/platform/ports/notifications.ts';
 import { catchErrorCode } from './fixtures.ts';
 
 export interface ReceivedEmail {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Encryptor } from '../../../src/core/ports.ts';
+import type { Encryptor } from '../../../src/core/platform/ports/configuration.ts';
 import { catchErrorCode } from './fixtures.ts';
 
 const text = fc.string({ unit: 'grapheme' });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { WebSocketGateway } from '../../../src/core/ports.ts';
+import type { WebSocketGateway } from '../../../src/core/platform/ports/notifications.ts';
 import { pollUntil } from '../../../tools/k8s/poll.ts';
 
 /** A connected WebSocket client. */

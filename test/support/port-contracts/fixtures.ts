@@ -1,5 +1,5 @@
 import { type ErrorCode, MendgateError } from '../../../src/contracts/common/errors.ts';
-import type { Item, Store, Write } from '../../../src/core/ports.ts';
+import type { Item, Store, Write } from '../../../src/core/platform/ports/storage.ts';
 
 /** One adapter under test. */
 export interface StoreFixture {

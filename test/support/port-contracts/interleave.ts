@@ -1,4 +1,4 @@
-import type { Store } from '../../../src/core/ports.ts';
+import type { Store } from '../../../src/core/platform/ports/storage.ts';
 
 /** An operation that pauses before each store call. */
 export interface SteppedWorker<T> {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { IndexFilter } from '../../../src/contracts/knowledge/search.ts';
-import type { Embedding, IndexedChunk, KnowledgeIndex } from '../../../src/core/ports.ts';
+import type { Embedding, IndexedChunk, KnowledgeIndex } from '../../../src/core/platform/ports/knowledge.ts';
 import { buildChunk } from '../builders/chunks.ts';
 
 const embed = (vector: number[], model = 'model-a'): Embedding => ({ model, vector: Float32Array.from(vector) });

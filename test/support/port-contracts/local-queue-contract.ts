@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Database } from '../../../src/adapters/sqlite/database.ts';
-import { createSqliteQueue, type LocalQueue } from '../../../src/adapters/sqlite/queue.ts';
+import type { Database } from '../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteQueue, type LocalQueue } from '../../../src/adapters/store/sqlite/queue.ts';
 import { type Instant, toInstant } from '../../../src/contracts/common/time.ts';
 
 interface LocalQueueFixture {

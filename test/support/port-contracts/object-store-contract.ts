@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ObjectStore } from '../../../src/core/ports.ts';
+import type { ObjectStore } from '../../../src/core/platform/ports/storage.ts';
 
 export function objectStoreContract(
   name: string,

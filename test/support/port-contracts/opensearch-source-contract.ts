@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { createEvidenceClient } from '../../../src/adapters/evidence/client.ts';
-import type { LogSearch } from '../../../src/core/ports.ts';
+import type { LogSearch } from '../../../src/core/platform/ports/evidence-sources.ts';
 
 interface Line {
   at: string;

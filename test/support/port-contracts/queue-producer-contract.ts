@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Queue } from '../../../src/core/ports.ts';
+import type { Queue } from '../../../src/core/platform/ports/workflows.ts';
 
 export interface QueueFixture {
   queue: Queue;

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Secrets, SecretWriter } from '../../../src/core/ports.ts';
+import type { Secrets, SecretWriter } from '../../../src/core/platform/ports/configuration.ts';
 import { catchErrorCode } from './fixtures.ts';
 
 /** A secret reader and writer for the same backend. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type SignalType, signalSchemas } from '../../../src/contracts/diagnosis/signals.ts';
-import type { SignalQuery, SignalSource } from '../../../src/core/ports.ts';
+import type { SignalQuery, SignalSource } from '../../../src/core/platform/ports/evidence-sources.ts';
 
 export const signalsQuery: SignalQuery = {
   at: '2026-03-03T10:00:00.000Z',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SnsMessage } from '../../../src/contracts/alerts/sns.ts';
 import { errorCodes, type MendgateError } from '../../../src/contracts/common/errors.ts';
-import type { SnsVerifier } from '../../../src/core/ports.ts';
+import type { SnsVerifier } from '../../../src/core/platform/ports/aws.ts';
 import { type FakeSns, subscription } from '../fakes/fake-sns.ts';
 
 /** Contract tests for SNS verification. `open` must return an adapter connected to the fake SNS server. */

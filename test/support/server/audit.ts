@@ -1,7 +1,7 @@
 import { routes } from '../../../src/contracts/api/routes/registry.ts';
-import { indexes } from '../../../src/core/store/keys.ts';
-import { iterateIndex } from '../../../src/core/store/read.ts';
-import { parseItem, schemas } from '../../../src/core/store/schemas.ts';
+import { indexes } from '../../../src/core/platform/store/keys.ts';
+import { iterateIndex } from '../../../src/core/platform/store/read.ts';
+import { parseItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import { type TestServer, tenant } from './test-server.ts';
 
 /** The routes other than GET that need not write an audit entry during the request, by reason. */

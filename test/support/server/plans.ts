@@ -3,8 +3,10 @@ import type { KubeObject } from '../../../src/contracts/kubernetes/core.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import { buildCreateStep, buildEvictStep, buildPatchStep } from '../../../src/core/actions/kubernetes-steps.ts';
 import { computePlanHash } from '../../../src/core/planning/plan-hash.ts';
-import type { Cluster, Ports, Write } from '../../../src/core/ports.ts';
-import { createItem, parseItem, schemas } from '../../../src/core/store/schemas.ts';
+import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
+import type { Ports } from '../../../src/core/platform/ports/ports.ts';
+import type { Write } from '../../../src/core/platform/ports/storage.ts';
+import { createItem, parseItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 
 /** Returns the steps to run in place of the planned ones. */
 export type StepEditor = (steps: PlanStep[], cluster: Cluster) => Promise<PlanStep[]>;

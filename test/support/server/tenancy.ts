@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import type { User } from '../../../src/contracts/auth/user.ts';
-import { hashSecret } from '../../../src/core/access/auth/tokens.ts';
-import { keys } from '../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../src/core/store/schemas.ts';
+import { hashSecret } from '../../../src/core/platform/access/auth/tokens.ts';
+import { keys } from '../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts';
 import type { HttpTestServer, TestResponse } from './http.ts';
 import { emailFor, tenant as primary, tokenFor } from './test-server.ts';
 

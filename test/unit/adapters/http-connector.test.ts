@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createExternalSecrets } from '../../../src/adapters/credentials/external-secrets.ts';
+import { createExternalSecrets } from '../../../src/adapters/secrets/external/external-secrets.ts';
 import { CredentialMask } from '../../../src/contracts/common/credential-mask.ts';
 import { aborted, connectTo, rejected, serve } from '../../support/connectors/helpers.ts';
 

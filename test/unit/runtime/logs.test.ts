@@ -2,9 +2,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { openDatabase } from '../../../src/adapters/sqlite/database.ts';
-import { withLockRetries } from '../../../src/adapters/sqlite/retry.ts';
-import { createSqliteStore } from '../../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
+import { withLockRetries } from '../../../src/adapters/store/sqlite/retry.ts';
+import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
 import { type LogOptions, openServerLog } from '../../../src/runtime/local/telemetry/logs.ts';
 
 function createDirectory(): string {

@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { BedrockRuntimeClient } from '@aws-sdk/client-bedrock-runtime';
 import { expect, onTestFinished, test } from 'vitest';
-import { createTitanEmbedder } from '../../../src/adapters/bedrock/embedder.ts';
+import { createTitanEmbedder } from '../../../src/adapters/embeddings/bedrock.ts';
 import { createSearchModels } from '../../../src/runtime/local/knowledge.ts';
 
 const query = { purpose: 'query', timeoutSeconds: 100 } as const;

@@ -11,7 +11,7 @@ import { getApiPath } from '../../../src/adapters/kubernetes/api-paths.ts';
 import { type ErrorCode, errorCodes, toMendgateError } from '../../../src/contracts/common/errors.ts';
 import { type ClusterIdentity, clusterIdentities } from '../../../src/contracts/deployment/clusters.ts';
 import { Kind, type ObjectRef } from '../../../src/contracts/kubernetes/core.ts';
-import type { Cluster, WriteOptions } from '../../../src/core/ports.ts';
+import type { Cluster, WriteOptions } from '../../../src/core/platform/ports/cluster.ts';
 import { runInstaller } from '../../conda.ts';
 import { type Host, listen } from './listen.ts';
 

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { type DemoCluster, openDemoCluster } from '../../../src/adapters/demo/index.ts';
-import { createSecretsManagerWriter } from '../../../src/adapters/secrets-manager/secrets.ts';
+import { createSecretsManagerWriter } from '../../../src/adapters/secrets/secrets-manager.ts';
 import { systemClock } from '../../../src/adapters/shared/system-clock.ts';
 import type { ClusterTest } from '../../../src/contracts/api/tenancy.ts';
 import { clusterIdentities, getIdentityName } from '../../../src/contracts/deployment/clusters.ts';

@@ -1,4 +1,4 @@
-import type { LogPeriod } from '../../../core/ports.ts';
+import type { LogPeriod } from '../../../core/platform/ports/cluster.ts';
 import { hashParts } from '../identifiers.ts';
 import type { PodRecord } from '../state.ts';
 import type { Timings } from '../timings.ts';

@@ -11,7 +11,7 @@ import type { TimeRange } from '../../../contracts/aws/evidence.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tryParseJson } from '../../../contracts/common/json.ts';
 import { parseInstant, toInstant, toMillis } from '../../../contracts/common/time.ts';
-import type { LogSearch, LogSearchResult } from '../../../core/ports.ts';
+import type { LogSearch, LogSearchResult } from '../../../core/platform/ports/evidence-sources.ts';
 import { toPodPattern } from '../pod-names.ts';
 import { linkToLogs } from './links.ts';
 import { readMetricData } from './metric-data.ts';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tryParseJson } from '../../../contracts/common/json.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import type { MetricsQuery, MetricsResult } from '../../../core/ports.ts';
+import type { MetricsQuery, MetricsResult } from '../../../core/platform/ports/evidence-sources.ts';
 import { linkToMetrics } from './links.ts';
 import { readMetricData } from './metric-data.ts';
 import type { Session } from './session.ts';

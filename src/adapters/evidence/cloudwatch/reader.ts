@@ -3,7 +3,7 @@ import { CloudTrailClient, LookupEventsCommand } from '@aws-sdk/client-cloudtrai
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { toMillis } from '../../../contracts/common/time.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
-import type { EvidenceReader, SignalQuery } from '../../../core/ports.ts';
+import type { EvidenceReader, SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
 import type { SourceContext } from '../source.ts';
 import { readServiceCalls, readServiceMetrics } from './application-signals.ts';
 import { listCloudTrailChanges } from './cloudtrail.ts';

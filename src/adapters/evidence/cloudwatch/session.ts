@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { SignalBudget } from '../../../core/ports.ts';
+import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import { getAwsErrorName, mapClusterAccessError } from '../../aws/errors.ts';
 import type { AwsCredentials } from '../source.ts';
 

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { tryParseJson } from '../../../contracts/common/json.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
-import type { SignalBudget } from '../../../core/ports.ts';
+import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import type { SourceContext } from '../source.ts';
 import type { DatadogConfig } from './config.ts';
 

@@ -1,4 +1,4 @@
-import type { LogSearch, LogSearchResult } from '../../../core/ports.ts';
+import type { LogSearch, LogSearchResult } from '../../../core/platform/ports/evidence-sources.ts';
 import type { DatadogApi } from './api.ts';
 import { linkToLogs } from './links.ts';
 import { type SearchItem, search } from './search.ts';

@@ -1,6 +1,6 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
-import type { SignalQuery } from '../../../core/ports.ts';
+import type { SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
 import type { DatadogApi } from './api.ts';
 import { readRequestMetrics } from './apm.ts';
 import { assertOneCluster, findWorkload, formatScope, type TagScope, type Tags, workloadTags } from './tags.ts';

@@ -1,5 +1,5 @@
 import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
-import type { EvidenceReader, SignalBudget, SignalQuery } from '../../../core/ports.ts';
+import type { EvidenceReader, SignalBudget, SignalQuery } from '../../../core/platform/ports/evidence-sources.ts';
 import type { SourceContext } from '../source.ts';
 import { openDatadogApi } from './api.ts';
 import { readCalls } from './apm.ts';

@@ -3,7 +3,8 @@ import { StreamableHTTPError } from '@modelcontextprotocol/sdk/client/streamable
 import { ErrorCode, McpError } from '@modelcontextprotocol/sdk/types.js';
 import * as z from 'zod';
 import { MendgateError, NoResponseError } from '../../../contracts/common/errors.ts';
-import type { EvidenceReader, SignalBudget, ToolResult, ToolSpec } from '../../../core/ports.ts';
+import type { EvidenceReader, SignalBudget, ToolResult } from '../../../core/platform/ports/evidence-sources.ts';
+import type { ToolSpec } from '../../../core/platform/ports/llm.ts';
 import type { SourceContext } from '../source.ts';
 import type { McpConfig } from './config.ts';
 import { connectToUrl, startProcess } from './transports.ts';

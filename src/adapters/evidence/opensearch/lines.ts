@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { toInstant } from '../../../contracts/common/time.ts';
-import type { LogSearchResult } from '../../../core/ports.ts';
+import type { LogSearchResult } from '../../../core/platform/ports/evidence-sources.ts';
 import { type FieldRole, listCandidates, readField, readText } from './fields.ts';
 import type { LogStoreOptions } from './options.ts';
 

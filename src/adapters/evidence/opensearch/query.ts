@@ -1,5 +1,5 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { LogSearch, LogSearchResult } from '../../../core/ports.ts';
+import type { LogSearch, LogSearchResult } from '../../../core/platform/ports/evidence-sources.ts';
 import { toPodPattern } from '../pod-names.ts';
 import type { Field, FieldRole, Layout } from './fields.ts';
 import type { LogStoreOptions } from './options.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { EvidenceReader, LogSearch } from '../../../core/ports.ts';
+import type { EvidenceReader, LogSearch } from '../../../core/platform/ports/evidence-sources.ts';
 import { toExcerpt } from '../excerpt.ts';
 import { detectLayout, FieldCapabilities, listRequestedFields } from './fields.ts';
 import { Hit, toLines } from './lines.ts';

@@ -1,5 +1,5 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { SignalBudget } from '../../../core/ports.ts';
+import type { SignalBudget } from '../../../core/platform/ports/evidence-sources.ts';
 import { fetchText } from '../../shared/http.ts';
 import type { ApiResponse } from './response.ts';
 

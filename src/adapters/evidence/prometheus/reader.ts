@@ -1,5 +1,10 @@
 import { toMillis } from '../../../contracts/common/time.ts';
-import type { EvidenceReader, MetricsQuery, MetricsResult, SignalBudget } from '../../../core/ports.ts';
+import type {
+  EvidenceReader,
+  MetricsQuery,
+  MetricsResult,
+  SignalBudget,
+} from '../../../core/platform/ports/evidence-sources.ts';
 import type { SourceContext } from '../source.ts';
 import { openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
 import type { PrometheusConfig } from './config.ts';

@@ -2,7 +2,7 @@ import pMap from 'p-map';
 import { type MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { toMillis } from '../../../contracts/common/time.ts';
 import type { MetricSeries, SignalItem, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
-import type { SignalQuery, SignalSource } from '../../../core/ports.ts';
+import type { SignalQuery, SignalSource } from '../../../core/platform/ports/evidence-sources.ts';
 import { openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
 import { callQueries, type MetricQuery, metricQueries } from './queries.ts';
 import { type PrometheusSeries, parsePrometheusResponse } from './response.ts';

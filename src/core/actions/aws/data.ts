@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
-import { isConsuming } from '../../model/aws/queues.ts';
-import { type AwsView, getRecent, listRelated } from '../../model/aws/view.ts';
+import { isConsuming } from '../../evidence/aws/queues.ts';
+import { type AwsView, getRecent, listRelated } from '../../evidence/aws/view.ts';
 import { defineAwsAction } from './define.ts';
 
 /** Messages that are back within this time of a redrive would probably fail again. */

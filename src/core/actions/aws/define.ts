@@ -5,7 +5,7 @@ import type { AwsActionId, AwsChange } from '../../../contracts/aws/changes.ts';
 import { type AwsStateOf, type awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
-import { type AwsView, findAwsView, isViewOf } from '../../model/aws/view.ts';
+import { type AwsView, findAwsView, isViewOf } from '../../evidence/aws/view.ts';
 import type { Action, ActionRefusal } from '../action.ts';
 
 /** What an AWS action would do. */

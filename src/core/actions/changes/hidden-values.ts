@@ -3,11 +3,11 @@ import { type FieldDiff, formatFieldName } from '../../../contracts/changes/chan
 import type { Json } from '../../../contracts/common/json.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { PlanInput } from '../../../contracts/remediation/plan.ts';
-import { isJsonEqual } from '../../common/json.ts';
-import { maskJson } from '../../common/masking.ts';
-import { hasPlaceholder } from '../../common/redaction.ts';
-import { splitLines } from '../../model/changes/lines.ts';
-import { getField } from '../../model/changes/revert.ts';
+import { splitLines } from '../../evidence/changes/lines.ts';
+import { getField } from '../../evidence/changes/revert.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
+import { maskJson } from '../../platform/common/masking.ts';
+import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { dropPseudonyms } from '../credentials.ts';
 import { containsCredential } from '../objects/define.ts';
 

@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { type Deployment, Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { hasPlaceholder } from '../../common/redaction.ts';
-import { getManifest } from '../../model/changes/desired-state.ts';
-import { toObjectKey, toTargetKey } from '../../model/format.ts';
-import { isReady } from '../../model/pods/pod-state.ts';
+import { getManifest } from '../../evidence/changes/desired-state.ts';
+import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { Action, ActionContext, ActionRefusal } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
 import { describeTarget } from '../edit.ts';
 import { formatWrite, toDraft } from '../objects/define.ts';
-import { findResourceManager } from '../resource-manager.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
 import {
   authorParams,

@@ -4,10 +4,11 @@ import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { formatPointer, getValueAt, isJsonEqual } from '../../common/json.ts';
-import { hasPlaceholder } from '../../common/redaction.ts';
-import { getField, revertFields } from '../../model/changes/revert.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
+import { getField, revertFields } from '../../evidence/changes/revert.ts';
+import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
+import { formatPointer, getValueAt, isJsonEqual } from '../../platform/common/json.ts';
+import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import {
   type Action,
   type ActionContext,
@@ -20,7 +21,6 @@ import { listConsumers } from '../consumers.ts';
 import { canRestoreCredentials, redactConfigMap, repeatsCredential } from '../credentials.ts';
 import { describeTarget, diffFields, findTarget } from '../edit.ts';
 import { type ChangeSummary, containsCredential, toDraft } from '../objects/define.ts';
-import { findResourceManager } from '../resource-manager.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
 import { askForHiddenValue, hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
 import { Instant } from '../../../contracts/common/time.ts';
 import type { Deployment, Kind } from '../../../contracts/kubernetes/core.ts';
-import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { draftRestarts, type Restarts } from '../consumers.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods } from '../workloads/template-action.ts';

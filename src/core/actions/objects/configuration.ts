@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { longRunningKinds } from '../../model/workloads/kinds.ts';
+import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import type { Action } from '../action.ts';
 import { draftRestarts, listConsumers } from '../consumers.ts';
 import { editObject } from '../edit.ts';

@@ -5,13 +5,13 @@ import { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../../contracts/remediation/step.ts';
-import { isJsonEqual } from '../../common/json.ts';
-import { maskJson, setsMaskedValue } from '../../common/masking.ts';
-import { hasPlaceholder, redactJson } from '../../common/redaction.ts';
-import { createListParser } from '../../model/cluster-state/parse.ts';
-import { toTarget } from '../../model/finding.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { isBuiltInKind } from '../../model/workloads/kinds.ts';
+import { isBuiltInKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { createListParser } from '../../evidence/state/parse.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
+import { maskJson, setsMaskedValue } from '../../platform/common/masking.ts';
+import { hasPlaceholder, redactJson } from '../../platform/common/redaction.ts';
 import {
   type Action,
   type ActionContext,

@@ -1,8 +1,8 @@
 import type { Node } from '../../../contracts/kubernetes/cluster.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
-import { isDaemonOrStaticPod, listPodsOnNode } from '../../model/nodes/node-pods.ts';
-import { findCondition, isActivePod } from '../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { isDaemonOrStaticPod, listPodsOnNode } from '../../evidence/cluster/nodes/node-pods.ts';
+import { findCondition, isActivePod } from '../../evidence/cluster/pods/pod-state.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 
 /** Whether the node's Ready condition is true. */
 export const isNodeReady = ({ status }: Node): boolean => findCondition(status?.conditions, 'Ready')?.status === 'True';

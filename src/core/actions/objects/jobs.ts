@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { Job } from '../../../contracts/kubernetes/workloads.ts';
-import { findCondition } from '../../model/pods/pod-state.ts';
+import { findCondition } from '../../evidence/cluster/pods/pod-state.ts';
 import type { Action } from '../action.ts';
 import {
   containsCredential,

@@ -2,9 +2,9 @@ import { hash } from 'node:crypto';
 import * as z from 'zod';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { NetworkPolicy, type NetworkPolicyPeer } from '../../../contracts/kubernetes/network-policy.ts';
-import { parsePods } from '../../model/cluster-state/parse.ts';
-import { isolatesPod } from '../../model/network-policies/evaluate.ts';
-import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
+import { isolatesPod } from '../../evidence/cluster/network-policies/evaluate.ts';
+import { matchesLabelSelector } from '../../evidence/cluster/workloads/label-selector.ts';
+import { parsePods } from '../../evidence/state/parse.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
 import { editObject, listKnown } from '../edit.ts';
 import {

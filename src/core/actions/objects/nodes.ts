@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
-import { parsePods } from '../../model/cluster-state/parse.ts';
-import { isActivePod, isReady } from '../../model/pods/pod-state.ts';
+import { isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import {
   formatTaint,
   isConditionTaint,
   isControlPlaneTaint,
   isTerminationTaint,
-} from '../../model/scheduling/taints.ts';
+} from '../../evidence/cluster/scheduling/taints.ts';
+import { parsePods } from '../../evidence/state/parse.ts';
 import type { Action, ActionContext, ActionRefusal, Write } from '../action.ts';
 import { editObject, listKnown } from '../edit.ts';
 import { ObjectName, readEditableTarget, readObject, toDraft } from './define.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
-import { getRouteBackends, type RouteBackend } from '../../model/network/routes.ts';
+import { getRouteBackends, type RouteBackend } from '../../evidence/cluster/network/routes.ts';
 import type { Action } from '../action.ts';
 import { defineObjectEdit, formatPairs, ObjectName, PortReference, readObject } from './define.ts';
 

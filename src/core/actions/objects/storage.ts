@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { PersistentVolumeClaim } from '../../../contracts/kubernetes/storage.ts';
-import { getStorageClassName } from '../../model/storage/volumes.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { getStorageClassName } from '../../evidence/cluster/storage/volumes.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import type { Action } from '../action.ts';
 import {
   containsCredential,

@@ -1,9 +1,9 @@
 import { split } from 'shlex';
 import * as z from 'zod';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
-import { isJsonEqual } from '../../common/json.ts';
-import { isSecretVariable } from '../../common/secrets/names.ts';
-import { networkProbeHandlers, probeNames, resolvePort } from '../../model/probes/container-probes.ts';
+import { networkProbeHandlers, probeNames, resolvePort } from '../../evidence/cluster/probes/container-probes.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
+import { isSecretVariable } from '../../platform/common/secrets/names.ts';
 import { defineContainerAction, ObjectName } from './template-action.ts';
 import { listAllContainers } from './workload.ts';
 

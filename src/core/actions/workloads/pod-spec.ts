@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { Json } from '../../../contracts/common/json.ts';
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
-import { findContainer } from '../../model/configuration/environment.ts';
+import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 import { Amount } from './resources.ts';
 import { defineTemplateAction, ObjectName } from './template-action.ts';
 import { listAllContainers, listItems } from './workload.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { FieldChange } from '../../../contracts/remediation/step.ts';
-import { getValueAt, isJsonEqual, parsePointer } from '../../common/json.ts';
+import { getValueAt, isJsonEqual, parsePointer } from '../../platform/common/json.ts';
 import type { Action } from '../action.ts';
 import { describeTarget, findTarget } from '../edit.ts';
 import { formatPatchCommand } from './template-action.ts';

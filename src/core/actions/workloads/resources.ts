@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Container, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity, type Quantity } from '../../../contracts/kubernetes/quantity.ts';
-import { findContainer } from '../../model/configuration/environment.ts';
+import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import type { ActionRefusal } from '../action.ts';
 import { formatAmount } from '../quantities.ts';
 import { defineContainerAction, ObjectName } from './template-action.ts';

@@ -3,12 +3,12 @@ import { type RecommendedActionId, recommendedActions } from '../../../contracts
 import type { Container, KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import type { FieldChange } from '../../../contracts/remediation/step.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
-import { findContainer } from '../../model/configuration/environment.ts';
-import { isReady } from '../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { longRunningKinds } from '../../model/workloads/kinds.ts';
-import { isOwner } from '../../model/workloads/ownership.ts';
+import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
+import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
+import { isOwner } from '../../evidence/cluster/workloads/ownership.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import {
   type Action,
   type ActionContext,

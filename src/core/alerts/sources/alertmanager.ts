@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { normalizeLine } from '../../../contracts/common/text.ts';
-import { toValidationError } from '../../common/parse-json.ts';
+import { toValidationError } from '../../platform/common/parse-json.ts';
 import { deriveIdFromLabels } from '../fingerprint.ts';
 import { alertLimits, parseAlertTime, StringMap } from '../normalize.ts';
 import { type AlertDraft, buildDelivery, type SourceEvent } from './draft.ts';

@@ -1,4 +1,4 @@
-import { parseUntrustedJson } from '../../common/parse-json.ts';
+import { parseUntrustedJson } from '../../platform/common/parse-json.ts';
 import { alertLimits } from '../normalize.ts';
 import { type AlertDraft, type AlertState, defineSource, testNotification } from './draft.ts';
 import { Fields } from './fields.ts';

@@ -14,15 +14,16 @@ import type { Policy, SettingRef } from '../../../contracts/remediation/policy.t
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Item, Store } from '../../platform/ports/storage.ts';
+import { hashJson } from '../../platform/store/hash.ts';
+import { indexes, prefixes } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { parseItem, schemas } from '../../platform/store/schemas.ts';
 import { evaluatePolicy } from '../../policy/evaluate.ts';
 import { getProposalFacts, type PolicyFacts } from '../../policy/facts.ts';
 import { applyFreezes } from '../../policy/freezes.ts';
 import { listHourlyLimits } from '../../policy/limits.ts';
-import type { Item, Ports, Store } from '../../ports.ts';
-import { hashJson } from '../../store/hash.ts';
-import { indexes, prefixes } from '../../store/keys.ts';
-import { loadItems } from '../../store/read.ts';
-import { parseItem, schemas } from '../../store/schemas.ts';
 import { assertValidPolicy, findUnknownValue } from './validate.ts';
 
 type VersionedPolicy = { value: Policy; stamp: SettingRef };

@@ -8,11 +8,11 @@ import type { Policy } from '../../../contracts/remediation/policy.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
-import { probeCauses } from '../../causes/services/causes.ts';
-import { createPatternBudget } from '../../common/patterns.ts';
+import { probeCauses } from '../../diagnosis/causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
+import { createPatternBudget } from '../../platform/common/patterns.ts';
+import type { Store } from '../../platform/ports/storage.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
-import type { Store } from '../../ports.ts';
 import { listApprovers } from '../approvers.ts';
 
 /** The values of fields that have a fixed set. `open` matches those that are only known at run time. */

@@ -13,11 +13,13 @@ import {
   toMillis,
 } from '../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../contracts/incidents/incident.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
-import type { EvidenceClient, Ports, SignalBudget, Store } from '../../ports.ts';
-import { incidentPartition, prefixes } from '../../store/keys.ts';
-import { loadItems } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
+import type { EvidenceClient, SignalBudget } from '../../platform/ports/evidence-sources.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 import { signalBudget } from '../collect/run-queries.ts';
 import { alarmSource, interpretAlarm, listViolationTimes, type Reading, runRule } from './read.ts';
 import { findViolationPeriod, getMedian, listViolations } from './series.ts';

@@ -2,7 +2,7 @@ import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { AlertRule, AlertSeries, Measure } from '../../../contracts/alerts/query.ts';
 import type { AwsAlarm, TimeRange } from '../../../contracts/aws/evidence.ts';
 import { addSeconds, toMillis } from '../../../contracts/common/time.ts';
-import type { EvidenceClient, EvidenceResult, SignalBudget } from '../../ports.ts';
+import type { EvidenceClient, EvidenceResult, SignalBudget } from '../../platform/ports/evidence-sources.ts';
 import { aggregateSeries, getSpacing, isAlertSeries, listTimes, listViolations } from './series.ts';
 
 /** One measure of an alert's rule over a period. */

@@ -1,8 +1,8 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { getCause, isSymptom } from '../../causes/registry.ts';
-import { toObjectKey, toTargetKey } from '../../model/format.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import { getCause, isSymptom } from '../causes/registry.ts';
 
 /**
  * Finds results that should not be reported separately, because an object in their `causedBy` has its own cause or

@@ -1,10 +1,10 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import { suggestLogs, unknownCause } from '../../causes/rollout/unknown-cause.ts';
-import { computeFailureStats } from '../../model/failure-stats.ts';
-import { formatPodRef } from '../../model/finding.ts';
-import { listContainerProblems } from '../../model/pods/health.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
+import { listContainerProblems } from '../../evidence/cluster/pods/health.ts';
+import { formatPodRef } from '../../evidence/finding.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import { suggestLogs, unknownCause } from '../causes/rollout/unknown-cause.ts';
 
 /**
  * Returns a result for each failing container that the selected results leave out. An analyzer reports one container,

@@ -1,6 +1,6 @@
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { toObjectKey, toTargetKey } from '../../model/format.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 import { findSuspects, indexUnhealthy } from './suspects.ts';
 

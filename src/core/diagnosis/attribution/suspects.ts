@@ -1,16 +1,16 @@
 import type { Service } from '../../../contracts/kubernetes/core.ts';
-import { isSymptom } from '../../causes/registry.ts';
-import { identifyDependency } from '../../model/dependencies/dependency.ts';
-import { getDependencyEdges } from '../../model/dependencies/edges.ts';
-import { toObjectKey, toTargetKey } from '../../model/format.ts';
-import type { LogSignalKind } from '../../model/logs/signal.ts';
-import { getLogSignals } from '../../model/logs/workload-signals.ts';
-import { resolveAddress } from '../../model/network/resolve.ts';
-import { selectsWorkload } from '../../model/network/services.ts';
-import { listAwaitedPvcs } from '../../model/storage/pvcs.ts';
-import type { ClusterState } from '../../model/types.ts';
-import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { resolveAddress } from '../../evidence/cluster/network/resolve.ts';
+import { selectsWorkload } from '../../evidence/cluster/network/services.ts';
+import { listAwaitedPvcs } from '../../evidence/cluster/storage/pvcs.ts';
+import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { identifyDependency } from '../../evidence/graph/dependency.ts';
+import { getDependencyEdges } from '../../evidence/graph/edges.ts';
+import type { LogSignalKind } from '../../evidence/logs/signal.ts';
+import { getLogSignals } from '../../evidence/logs/workload-signals.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import { isSymptom } from '../causes/registry.ts';
 
 /** Log signals that indicate a failing dependency. */
 const dependencyErrors: readonly LogSignalKind[] = [

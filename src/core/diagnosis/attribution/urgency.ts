@@ -1,10 +1,10 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { getCause, isSymptom } from '../../causes/registry.ts';
-import { parseNodes } from '../../model/cluster-state/parse.ts';
-import { ageSeconds, findCondition, isReady } from '../../model/pods/pod-state.ts';
+import { ageSeconds, findCondition, isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { parseNodes } from '../../evidence/state/parse.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
+import { getCause, isSymptom } from '../causes/registry.ts';
 import type { Urgency } from '../hypothesis.ts';
 
 /** A problem older than this is unlikely to be related to the current incident. */

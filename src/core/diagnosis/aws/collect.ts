@@ -13,11 +13,11 @@ import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import { extractAlarmContext } from '../../alerts/sources/cloudwatch/dimensions.ts';
-import { maskText } from '../../common/masking.ts';
-import { redactJson } from '../../common/redaction.ts';
-import { listMetricQueries } from '../../model/aws/metrics.ts';
-import { listAlarmResources } from '../../model/aws/view.ts';
-import type { Aws, AwsReader } from '../../ports.ts';
+import { listMetricQueries } from '../../evidence/aws/metrics.ts';
+import { listAlarmResources } from '../../evidence/aws/view.ts';
+import { maskText } from '../../platform/common/masking.ts';
+import { redactJson } from '../../platform/common/redaction.ts';
+import type { Aws, AwsReader } from '../../platform/ports/aws.ts';
 import { listSuspectGroups } from './target-groups.ts';
 
 /** Limits on one collection. `resources` applies again behind a load balancer. The depth reaches from a dead-letter queue to the consumers of its sources. */

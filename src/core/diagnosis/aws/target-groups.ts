@@ -1,9 +1,9 @@
 import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import type { AwsStateOf } from '../../../contracts/aws/resources.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
-import { loadBalancerCauses } from '../../causes/aws/load-balancers.ts';
-import { findServerErrors } from '../../model/aws/server-errors.ts';
-import { type AwsView, findAwsView, getLatest, isViewOf } from '../../model/aws/view.ts';
+import { findServerErrors } from '../../evidence/aws/server-errors.ts';
+import { type AwsView, findAwsView, getLatest, isViewOf } from '../../evidence/aws/view.ts';
+import { loadBalancerCauses } from '../causes/aws/load-balancers.ts';
 import { toAwsResource } from './links.ts';
 
 type TargetGroup = AwsView<AwsStateOf<'targetGroup'>>;

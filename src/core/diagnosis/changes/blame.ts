@@ -6,16 +6,23 @@ import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
-import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../../causes/derive.ts';
-import { getCause, isSymptom } from '../../causes/registry.ts';
-import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
-import { findDependencyPath, type Hop } from '../../model/dependencies/dependency-path.ts';
-import { type Evidence, formatObjectRef, toTarget } from '../../model/finding.ts';
-import { toTargetKey } from '../../model/format.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets, unconfirmedFactor } from '../hypothesis.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { type Evidence, formatObjectRef, toTarget } from '../../evidence/finding.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-path.ts';
+import { memoizeByState } from '../../evidence/state/list-cache.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { suspectChange } from '../causes/changes/suspect-change.ts';
+import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../causes/derive.ts';
+import { getCause, isSymptom } from '../causes/registry.ts';
+import {
+  addEvidence,
+  type Hypothesis,
+  isCircumstantial,
+  isWeak,
+  listOtherTargets,
+  unconfirmedFactor,
+} from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
 import { type Difference, listDifferences } from './differences.ts';

@@ -1,8 +1,8 @@
 // Some fields must be reverted together, or the object would be invalid or inconsistent.
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
-import { toTargetKey } from '../../model/format.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 import type { Difference } from './differences.ts';
 
 /** Returns those of a change's fields that are among the chosen ones, or belong with one of them. */

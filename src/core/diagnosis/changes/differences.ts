@@ -4,17 +4,17 @@ import { type Instant, parseInstant, secondsBetween } from '../../../contracts/c
 import { Kind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getRevisions, getTemplatePath } from '../../actions/workloads/workload.ts';
-import { isJsonEqual } from '../../common/json.ts';
-import { diffObjects } from '../../model/changes/diff.ts';
-import { isInEffect } from '../../model/changes/revert.ts';
-import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
-import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
-import { toTarget } from '../../model/finding.ts';
-import { toTargetKey } from '../../model/format.ts';
-import { listWorkloadSummaries } from '../../model/network/services.ts';
-import { ageSeconds } from '../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { normalizeWorkload } from '../../model/workloads/normalize.ts';
+import { diffObjects } from '../../evidence/changes/diff.ts';
+import { isInEffect } from '../../evidence/changes/revert.ts';
+import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
+import { ageSeconds } from '../../evidence/cluster/pods/pod-state.ts';
+import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
+import { memoizeByState } from '../../evidence/state/list-cache.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 
 /** A change that is still in effect. For an update, `fields` has the parts that were not overwritten since. */
 export interface Difference extends Pick<Change, 'at' | 'notBefore' | 'by' | 'revision' | 'wasHealthy' | 'manifest'> {

@@ -1,20 +1,20 @@
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
-import { listKnownEvents } from '../../model/cluster-state/events.ts';
-import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
-import { type Evidence, formatPodRef } from '../../model/finding.ts';
-import { findNovelLogs } from '../../model/logs/novelty.ts';
-import { findPodProblem, type PodProblem, type Symptom } from '../../model/pods/health.ts';
+import { findPodProblem, type PodProblem, type Symptom } from '../../evidence/cluster/pods/health.ts';
 import {
   ageSeconds,
   buildLogQueries,
   findCondition,
   isSuspectContainer,
   listContainers,
-} from '../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+} from '../../evidence/cluster/pods/pod-state.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { type Evidence, formatPodRef } from '../../evidence/finding.ts';
+import { findNovelLogs } from '../../evidence/logs/novelty.ts';
+import { listKnownEvents } from '../../evidence/state/events.ts';
+import { memoizeByState } from '../../evidence/state/list-cache.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 
 /** How far the pods of a workload get. `requests` means that they are ready, so that only their work can fail. */
 export type Stage = 'creation' | 'scheduling' | Symptom | 'requests';

@@ -3,7 +3,7 @@
 
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 import { runningStages as running, type Stage } from './failures.ts';
 
 const placement: Stage[] = ['creation', 'scheduling'];

@@ -1,11 +1,11 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
-import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
-import type { Hop } from '../../model/dependencies/dependency-path.ts';
-import { toTargetKey } from '../../model/format.ts';
-import { getServiceSelector, listServicePods } from '../../model/network/services.ts';
-import { isReady } from '../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { getServiceSelector, listServicePods } from '../../evidence/cluster/network/services.ts';
+import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import type { Hop } from '../../evidence/graph/dependency-path.ts';
+import { asRecord, parseServices } from '../../evidence/state/parse.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import { addCoupledFields, listSameRelease } from './coupled-fields.ts';
 import { type Difference, listDifferences } from './differences.ts';
 import { usesField, weighLink } from './exposure.ts';

@@ -1,9 +1,9 @@
 import { Kind } from '../../../contracts/kubernetes/core.ts';
 import type { Precondition, Target } from '../../../contracts/remediation/plan.ts';
 import { describeTarget, findTarget } from '../../actions/edit.ts';
-import { ChangeFacts } from '../../causes/changes/suspect-change.ts';
-import { isInEffect } from '../../model/changes/revert.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { isInEffect } from '../../evidence/changes/revert.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { ChangeFacts } from '../causes/changes/suspect-change.ts';
 import { describeFailure } from './failures.ts';
 
 /** Checks that a change is still in effect, and that the workloads that it broke have not recovered without a fix. */

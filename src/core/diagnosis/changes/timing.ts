@@ -1,7 +1,7 @@
 // How well the time of a change fits the time of a failure.
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
-import { toTargetKey } from '../../model/format.ts';
-import { isReady, listContainers } from '../../model/pods/pod-state.ts';
+import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
+import { toTargetKey } from '../../evidence/format.ts';
 import type { Difference } from './differences.ts';
 import { listUses } from './exposure.ts';
 import type { Failure } from './failures.ts';

@@ -1,12 +1,12 @@
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { getCause, isSymptom } from '../../causes/registry.ts';
-import { findDependencyPath } from '../../model/dependencies/dependency-path.ts';
-import { toObjectKey } from '../../model/format.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { toObjectKey } from '../../evidence/format.ts';
+import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import { analyzeCandidate } from '../analyze-candidate.ts';
 import { attributeFailures } from '../attribution/attribute.ts';
 import { findCandidates } from '../candidates.ts';
+import { getCause, isSymptom } from '../causes/registry.ts';
 import { blameChanges } from '../changes/blame.ts';
 import { mergeHypotheses } from '../merge.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';

@@ -1,10 +1,10 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { NamespaceName } from '../../../contracts/tenancy/project.ts';
-import { clusterDns, failsToResolveNames } from '../../model/dependencies/dependency-path.ts';
-import { getDependencyEdges } from '../../model/dependencies/edges.ts';
-import { isKnownNamespace } from '../../model/network/resolve.ts';
-import { listWorkloadSummaries } from '../../model/network/services.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { isKnownNamespace } from '../../evidence/cluster/network/resolve.ts';
+import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
+import { clusterDns, failsToResolveNames } from '../../evidence/graph/dependency-path.ts';
+import { getDependencyEdges } from '../../evidence/graph/edges.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 
 /** Lists the other namespaces that the workloads of one call, including that of the cluster DNS if it does not answer. */
 export function listCalledNamespaces(cluster: ClusterState, namespace: string): string[] {

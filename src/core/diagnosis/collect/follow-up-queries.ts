@@ -1,20 +1,20 @@
 import { type EvidenceQuery, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { Kind, type KubeObject, type Pod } from '../../../contracts/kubernetes/core.ts';
-import { analyzedKinds, getCausesForKind } from '../../causes/registry.ts';
-import { hasClientImpact } from '../../model/dependencies/client-errors.ts';
-import { sampleDataStoreClients } from '../../model/dependencies/data-stores.ts';
-import { getDependencyEdges } from '../../model/dependencies/edges.ts';
-import { toObjectKey, toTargetKey } from '../../model/format.ts';
-import { extractLogSignals } from '../../model/logs/extract.ts';
-import { listBackendWorkloads } from '../../model/network/services.ts';
-import { listPodsOnNode } from '../../model/nodes/node-pods.ts';
-import { ageSeconds, buildLogQueries } from '../../model/pods/pod-state.ts';
-import { listPvcReferences } from '../../model/storage/pvcs.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { listBackendWorkloads } from '../../evidence/cluster/network/services.ts';
+import { listPodsOnNode } from '../../evidence/cluster/nodes/node-pods.ts';
+import { ageSeconds, buildLogQueries } from '../../evidence/cluster/pods/pod-state.ts';
+import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { hasClientImpact } from '../../evidence/graph/client-errors.ts';
+import { sampleDataStoreClients } from '../../evidence/graph/data-stores.ts';
+import { getDependencyEdges } from '../../evidence/graph/edges.ts';
+import { extractLogSignals } from '../../evidence/logs/extract.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import { getAnalyzerQueries } from '../analyze-candidate.ts';
 import { findCandidates } from '../candidates.ts';
+import { analyzedKinds, getCausesForKind } from '../causes/registry.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 
 /** The number of unhealthy pods per workload whose logs are read. Replicas usually fail in the same way. */

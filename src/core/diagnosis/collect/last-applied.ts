@@ -3,9 +3,9 @@ import { isRecord } from '../../../contracts/common/json.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
-import { diffObjects } from '../../model/changes/diff.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
-import { toTarget } from '../../model/finding.ts';
+import { diffObjects } from '../../evidence/changes/diff.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration';
 const comparedKinds = /^(?:Deployment|StatefulSet|DaemonSet|CronJob|Service|ConfigMap|Ingress|NetworkPolicy)$/;

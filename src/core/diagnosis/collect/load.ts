@@ -1,6 +1,6 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { ObjectStore } from '../../ports.ts';
+import type { ObjectStore } from '../../platform/ports/storage.ts';
 
 /**
  * Loads a collected cluster state from the object store by its hash.

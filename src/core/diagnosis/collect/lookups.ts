@@ -1,11 +1,11 @@
 import type { EvidenceQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { memoizeByState } from '../../model/cluster-state/list-cache.ts';
-import { toObjectKey, toTargetKey } from '../../model/format.ts';
-import type { ClusterState, LogQuery } from '../../model/types.ts';
-import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { getWorkloadView, listHealthyPods } from '../../model/workloads/workload-view.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView, listHealthyPods } from '../../evidence/cluster/workloads/workload-view.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { memoizeByState } from '../../evidence/state/list-cache.ts';
+import type { ClusterState, LogQuery } from '../../evidence/types.ts';
 import { findSubject } from '../revalidate.ts';
 import { listRelatedWorkloads } from './related-workloads.ts';
 

@@ -1,7 +1,7 @@
 import { type ChildMapper, mapChildren, omitField } from '../../../contracts/common/json.ts';
 import { type Instant, isClockSet, parseMillis, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { asRecord } from '../../model/cluster-state/parse.ts';
+import { asRecord } from '../../evidence/state/parse.ts';
 
 /** Allows for a small clock correction on the node. */
 const earlyToleranceMs = 60_000;

@@ -1,14 +1,14 @@
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { findDependencyPath } from '../../model/dependencies/dependency-path.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
 import {
   listCallersOfMissingService,
   listConfigMapCallers,
   listConfiguredCallers,
-} from '../../model/dependencies/edges.ts';
-import { listServiceNames } from '../../model/metrics/lookup.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { isWorkloadKind } from '../../model/workloads/kinds.ts';
-import { getWorkloadView } from '../../model/workloads/workload-view.ts';
+} from '../../evidence/graph/edges.ts';
+import { listServiceNames } from '../../evidence/metrics/lookup.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 
 /** A database can have hundreds of clients. A few show whether it fails for all of them. */
 const maxCallersPerObject = 10;

@@ -2,8 +2,8 @@ import { type ChildMapper, mapChildren, omitField } from '../../../contracts/com
 import type { QueryResult } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
-import type { EvidenceRedactor } from '../../ports.ts';
+import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
+import type { EvidenceRedactor } from '../../platform/ports/evidence-sources.ts';
 
 const maxLineLength = 2000;
 /** Limits storage per log. The end is kept because it is the most relevant part. */

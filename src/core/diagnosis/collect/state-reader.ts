@@ -9,11 +9,11 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { kinds } from '../../../contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
-import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
-import type { ClusterState, LogQuery } from '../../model/types.ts';
-import { workloadKinds } from '../../model/workloads/kinds.ts';
-import type { Cluster, LogPeriod } from '../../ports.ts';
+import { workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
+import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import type { ClusterState, LogQuery } from '../../evidence/types.ts';
+import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
+import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listUnreadLogs } from '../stored-logs/requests.ts';
 import { mergeChanges } from './changes.ts';

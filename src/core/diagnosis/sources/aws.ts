@@ -3,15 +3,15 @@ import { alarmKind, awsKinds, formatAwsRef } from '../../../contracts/aws/resour
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { AwsCause, AwsDetection } from '../../causes/aws/define.ts';
-import { awsCauses, awsCausesVersion } from '../../causes/aws/registry.ts';
-import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { yieldsToChange } from '../../causes/derive.ts';
-import { isSymptom } from '../../causes/registry.ts';
-import { formatHistory } from '../../model/aws/metrics.ts';
-import { type AwsView, findAwsView, formatEvent, listAlarmResources } from '../../model/aws/view.ts';
-import { toTargetKey } from '../../model/format.ts';
+import { formatHistory } from '../../evidence/aws/metrics.ts';
+import { type AwsView, findAwsView, formatEvent, listAlarmResources } from '../../evidence/aws/view.ts';
+import { toTargetKey } from '../../evidence/format.ts';
 import { listEntries, listLinksTo, toAwsResource } from '../aws/links.ts';
+import type { AwsCause, AwsDetection } from '../causes/aws/define.ts';
+import { awsCauses, awsCausesVersion } from '../causes/aws/registry.ts';
+import { suspectChange } from '../causes/changes/suspect-change.ts';
+import { yieldsToChange } from '../causes/derive.ts';
+import { isSymptom } from '../causes/registry.ts';
 import { type Hypothesis, listOtherTargets, type SourceResult } from '../hypothesis.ts';
 
 /** The confidence in a fault of a dependency that no error of its clients points to. */

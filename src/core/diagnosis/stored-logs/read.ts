@@ -7,9 +7,10 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import { Kind } from '../../../contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../common/evidence-redactor.ts';
-import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
-import type { Cluster, EvidenceClient, LogSearchResult } from '../../ports.ts';
+import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
+import type { Cluster } from '../../platform/ports/cluster.ts';
+import type { EvidenceClient, LogSearchResult } from '../../platform/ports/evidence-sources.ts';
 import { type QueryContext, runQueries, signalBudget, toGapReason } from '../collect/run-queries.ts';
 import { sanitizeLog } from '../collect/sanitize.ts';
 import { type AlertingPod, type LogRequest, listAlertingPodLogs } from './requests.ts';

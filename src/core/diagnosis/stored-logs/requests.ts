@@ -5,15 +5,20 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findPodName } from '../../alerts/labels.ts';
 import { inferWorkloadName } from '../../alerts/workload-names.ts';
-import { findFailedRun } from '../../model/batch/runs.ts';
-import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
-import { listEventsByReason, listKnownEvents } from '../../model/cluster-state/events.ts';
-import { parseEvents } from '../../model/cluster-state/parse.ts';
-import { toTarget } from '../../model/finding.ts';
-import { ageSeconds, buildLogQueries, listContainers, type PodContainer } from '../../model/pods/pod-state.ts';
-import type { ClusterState, LogQuery } from '../../model/types.ts';
-import { findTrueCondition } from '../../model/workloads/jobs.ts';
-import { getWorkloadView, type WorkloadView } from '../../model/workloads/workload-view.ts';
+import { findFailedRun } from '../../evidence/cluster/batch/runs.ts';
+import {
+  ageSeconds,
+  buildLogQueries,
+  listContainers,
+  type PodContainer,
+} from '../../evidence/cluster/pods/pod-state.ts';
+import { findTrueCondition } from '../../evidence/cluster/workloads/jobs.ts';
+import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
+import { listEventsByReason, listKnownEvents } from '../../evidence/state/events.ts';
+import { parseEvents } from '../../evidence/state/parse.ts';
+import type { ClusterState, LogQuery } from '../../evidence/types.ts';
 import { findCandidates } from '../candidates.ts';
 import type { Scope } from '../scope.ts';
 

@@ -2,7 +2,7 @@ import type { AwsChange } from '../../../contracts/aws/changes.ts';
 import { AwsRef, type AwsState, awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
-import { isJsonEqual } from '../../common/json.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepResult } from './executor.ts';
 
 /**

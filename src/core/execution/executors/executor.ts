@@ -3,7 +3,8 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { executorPorts } from '../../../contracts/deployment/wiring.ts';
 import type { Confirmation, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep, StepOutput } from '../../../contracts/remediation/step.ts';
-import type { Attribution, Ports } from '../../ports.ts';
+import type { Attribution } from '../../platform/ports/cluster.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
 
 /** The ports that executors may use. */
 export type ExecutorPorts = Pick<Ports, (typeof executorPorts)[number]>;

@@ -3,18 +3,18 @@ import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import type { GitStep } from '../../../contracts/remediation/step.ts';
 import { hasOutage } from '../../alerts/incoming.ts';
-import { isJsonEqual } from '../../common/json.ts';
 import {
   findPullRequest,
   openPullRequest,
   type PullRequestJob,
   withdrawPullRequest,
-} from '../../gitops/pull-requests.ts';
-import { openRepository } from '../../gitops/repositories.ts';
+} from '../../planning/gitops/pull-requests.ts';
+import { openRepository } from '../../planning/gitops/repositories.ts';
 import { readField } from '../../planning/source-changes.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepDryRun, StepResult } from './executor.ts';
 import { formatName, openForExecution } from './kubernetes/client.ts';
 import { patchExecutor } from './kubernetes/patch.ts';

@@ -3,10 +3,10 @@ import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { type Confirmation, stopChoices } from '../../../contracts/remediation/remediation.ts';
 import type { RunbookPlanStep } from '../../../contracts/remediation/step.ts';
 import { findSkippers } from '../../approvals/confirmations.ts';
-import { redactText } from '../../common/redaction.ts';
-import { type BoundCommand, loadVariables, prepareCommand } from '../../runbooks/commands/prepare.ts';
-import { assessResponse, createLiveLog } from '../../runbooks/commands/response.ts';
-import { createResolver, isTrue, renderText, type Variables } from '../../runbooks/template.ts';
+import { type BoundCommand, loadVariables, prepareCommand } from '../../planning/runbooks/commands/prepare.ts';
+import { assessResponse, createLiveLog } from '../../planning/runbooks/commands/response.ts';
+import { createResolver, isTrue, renderText, type Variables } from '../../planning/runbooks/template.ts';
+import { redactText } from '../../platform/common/redaction.ts';
 import type { ExecutionContext, Executor, StepResult } from './executor.ts';
 
 /** Identifies the checkpoint of a plan's step among its confirmations. */

@@ -2,13 +2,13 @@ import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import { type AwsVerification, getOrigin } from '../../../contracts/remediation/plan.ts';
 import { findAction } from '../../actions/registry.ts';
-import { isSteady } from '../../causes/aws/ecs.ts';
-import { isAliasFailing } from '../../causes/aws/lambda.ts';
-import { awsCausesVersion, getAwsCause } from '../../causes/aws/registry.ts';
-import { isJsonEqual } from '../../common/json.ts';
+import { isSteady } from '../../diagnosis/causes/aws/ecs.ts';
+import { isAliasFailing } from '../../diagnosis/causes/aws/lambda.ts';
+import { awsCausesVersion, getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
-import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../model/aws/view.ts';
-import { createClusterState } from '../../model/cluster-state/cluster-state.ts';
+import { type AwsView, findAwsView, findRecent, isViewOf, listRelated } from '../../evidence/aws/view.ts';
+import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import type { CheckContext, PreconditionChecker, Verifier } from './verifier.ts';
 
 /** Instances must start and then report two datapoints, which basic monitoring publishes every five minutes. */

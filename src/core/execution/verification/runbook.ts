@@ -1,9 +1,9 @@
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import type { RunbookVerification } from '../../../contracts/remediation/plan.ts';
-import { redactText } from '../../common/redaction.ts';
-import { loadVariables, prepareCommand } from '../../runbooks/commands/prepare.ts';
-import { assessResponse } from '../../runbooks/commands/response.ts';
-import type { Variables } from '../../runbooks/template.ts';
+import { loadVariables, prepareCommand } from '../../planning/runbooks/commands/prepare.ts';
+import { assessResponse } from '../../planning/runbooks/commands/response.ts';
+import type { Variables } from '../../planning/runbooks/template.ts';
+import { redactText } from '../../platform/common/redaction.ts';
 import { combineChecks, kubernetesVerifier } from './kubernetes/verifier.ts';
 import type { CheckContext, RecoveryCheck, Verifier } from './verifier.ts';
 

@@ -7,7 +7,7 @@ import type { Precondition, VerificationSpec } from '../../../contracts/remediat
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { StateReader } from '../../diagnosis/collect/state-reader.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
-import type { Ports } from '../../ports.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
 
 /** Read-only access to the state of a plan's targets. */
 export interface CheckContext {

@@ -4,7 +4,7 @@ import type { Json } from '../../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
-import { hashJson } from '../../store/hash.ts';
+import { hashJson } from '../../platform/store/hash.ts';
 import type { SymptomCheck, SymptomStatus } from './symptoms/status.ts';
 import type { RecoveryCheck } from './verifier.ts';
 

@@ -1,8 +1,8 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import { suspectChange } from '../../causes/changes/suspect-change.ts';
-import { getCause } from '../../causes/registry.ts';
+import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
+import { getCause } from '../../diagnosis/causes/registry.ts';
 import { failsAgain } from '../../diagnosis/changes/revalidate-change.ts';
 import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
 import { loadPlanScope } from './kubernetes/plan-scope.ts';

@@ -9,7 +9,7 @@ import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts'
 import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
-import { ChangeFacts, suspectChange } from '../../causes/changes/suspect-change.ts';
+import { ChangeFacts, suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { earlierFixes } from '../../learning/revise-diagnosis.ts';
 import { describeAttempts } from './attempts.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';

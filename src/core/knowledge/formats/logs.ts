@@ -1,5 +1,5 @@
 import { sanitizeText } from '../../../contracts/common/text.ts';
-import { maskVariableWords } from '../../common/variable-words.ts';
+import { maskVariableWords } from '../../platform/common/variable-words.ts';
 import { getFileName, type ParseResult, type Section, toParseError } from './document.ts';
 
 // These limits bound memory use for a log of any size.

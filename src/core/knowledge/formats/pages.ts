@@ -2,7 +2,7 @@ import { Parser } from 'htmlparser2';
 import { getDefaults, Lexer } from 'marked';
 import * as z from 'zod';
 import { DocumentType } from '../../../contracts/knowledge/document.ts';
-import { parseYamlDocument } from '../../common/parse-yaml.ts';
+import { parseYamlDocument } from '../../platform/common/parse-yaml.ts';
 import { getFileName, invalidFile, type ParsedDocument, type Section } from './document.ts';
 
 const typePatterns: readonly [DocumentType, RegExp][] = [

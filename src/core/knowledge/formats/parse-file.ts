@@ -1,6 +1,6 @@
 import { normalizeLine, sanitizeText } from '../../../contracts/common/text.ts';
 import type { FileFormat } from '../../../contracts/knowledge/format.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
 import { type ArchiveEntry, type Expansion, gunzip, listZipEntries } from './archives.ts';
 import { type Bytes, decodeHead, decodeText, mib, readAll, withHead } from './bytes.ts';
 import { invalidFile, type ParseResult, toParseError } from './document.ts';

@@ -1,6 +1,6 @@
 import { CsvError, parse } from 'csv-parse/sync';
 import * as z from 'zod';
-import { redactJson } from '../../common/redaction.ts';
+import { redactJson } from '../../platform/common/redaction.ts';
 import { mib } from './bytes.ts';
 import { invalidFile, type ParsedDocument, type ParseResult } from './document.ts';
 

@@ -1,9 +1,9 @@
 import { errorCodes, toMendgateError } from '../../../contracts/common/errors.ts';
 import { isJobFinished, type KnowledgeJobRecord } from '../../../contracts/knowledge/ingestion.ts';
-import type { Ports } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { requestEmbedding } from './embedding.ts';
 import { indexBatch } from './indexing.ts';
 import { enqueueJob, getFileStatus, getPartKey, pruneJobs, recordFileError } from './jobs.ts';

@@ -1,10 +1,12 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { EmbeddingRun, EmbeddingStatus, KnowledgeMessage } from '../../../contracts/knowledge/ingestion.ts';
 import { getPassageText } from '../../../contracts/knowledge/text.ts';
-import type { IndexedChunk, Ports, Store } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import type { IndexedChunk } from '../../platform/ports/knowledge.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { hasDocuments, loadDocument, toDocumentRef } from '../documents.ts';
 import { mayQuoteLogs, maySendLogs } from '../log-documents.ts';
 

@@ -1,7 +1,7 @@
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import type { DocumentRef } from '../../../contracts/knowledge/document.ts';
 import { type DocumentChunk, ExportedDocument } from '../../../contracts/knowledge/ingestion.ts';
-import type { IndexedChunk } from '../../ports.ts';
+import type { IndexedChunk } from '../../platform/ports/knowledge.ts';
 
 /** Fits the longest document with vectors of 3,072 dimensions. */
 const maxLineLength = 64 * 1024 * 1024;

@@ -8,10 +8,12 @@ import type {
   FileResult,
   KnowledgeJobRecord,
 } from '../../../contracts/knowledge/ingestion.ts';
-import type { IndexedChunk, KnowledgeIndex, Ports, Store, Write } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { type Stored, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import type { IndexedChunk, KnowledgeIndex } from '../../platform/ports/knowledge.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store, Write } from '../../platform/ports/storage.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { loadDocument, releaseContentHash, removeDocument, toDocumentRef, writeOrThrow } from '../documents.ts';
 import { getFileName } from '../formats/document.ts';
 import { decodeChunk } from './export-format.ts';

@@ -8,12 +8,12 @@ import {
   type KnowledgeMessage,
   type UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
-import type { Ports } from '../../ports.ts';
-import { deriveId } from '../../store/hash.ts';
-import { indexes, keys } from '../../store/keys.ts';
-import { parseList } from '../../store/read.ts';
-import { createItem, deleteItem, schemas } from '../../store/schemas.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { deriveId } from '../../platform/store/hash.ts';
+import { indexes, keys } from '../../platform/store/keys.ts';
+import { parseList } from '../../platform/store/read.ts';
+import { createItem, deleteItem, schemas } from '../../platform/store/schemas.ts';
 
 type JobPorts = Pick<Ports, 'clock' | 'store' | 'uploads' | 'knowledgeJobs'>;
 type JobOrigin = Pick<KnowledgeJob, 'id' | 'createdBy'>;

@@ -1,9 +1,10 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type { FileResult, KnowledgeJobRecord, UploadedFile } from '../../../contracts/knowledge/ingestion.ts';
-import type { Ports, UploadStore } from '../../ports.ts';
-import { documentPartition } from '../../store/keys.ts';
-import { loadItems } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { UploadStore } from '../../platform/ports/storage.ts';
+import { documentPartition } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 import { getFileKey, getFilePrefix } from './identity.ts';
 import { getPartKey, recordFileError } from './jobs.ts';
 import { readDocumentsTask } from './read-documents.ts';

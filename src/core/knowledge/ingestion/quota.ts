@@ -1,10 +1,11 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import type { UploadCharge } from '../../../contracts/knowledge/ingestion.ts';
-import type { Ports, Store, Write } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store, Write } from '../../platform/ports/storage.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
 
 const gib = 1024 ** 3;
 /** A user can upload the largest job again after an interrupted attempt. Service tokens count as their user. */

@@ -7,8 +7,8 @@ import {
   maxChunksPerDocument,
   type UploadedFile,
 } from '../../../contracts/knowledge/ingestion.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
-import type { ParserTask } from '../../ports.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
+import type { ParserTask } from '../../platform/ports/parser.ts';
 import { type ChunkingOptions, chunkSections } from '../chunking.ts';
 import { parseExport } from './export-format.ts';
 import { deriveDocumentId, getFileKey, hashContent, identifyChunks } from './identity.ts';

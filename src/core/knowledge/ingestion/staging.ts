@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { ExportedDocument, type KnowledgeJobRecord } from '../../../contracts/knowledge/ingestion.ts';
-import type { UploadStore } from '../../ports.ts';
-import { deriveId } from '../../store/hash.ts';
+import type { UploadStore } from '../../platform/ports/storage.ts';
+import { deriveId } from '../../platform/store/hash.ts';
 
 /** A redacted, chunked document to store, or one to remove. `file` is an index into the job's files. */
 const StagedChange = z.union([

@@ -2,7 +2,14 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { DocumentType, isDemoDocument } from '../../../contracts/knowledge/document.ts';
 import type { SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
 import { getPassageText, getQueryTerms, splitCamelCase } from '../../../contracts/knowledge/text.ts';
-import type { Embedder, IndexedChunk, KnowledgeIndex, Ports, Reranker, SearchCandidates } from '../../ports.ts';
+import type {
+  Embedder,
+  IndexedChunk,
+  KnowledgeIndex,
+  Reranker,
+  SearchCandidates,
+} from '../../platform/ports/knowledge.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
 import { hasDocuments, hasOwnDocuments } from '../documents.ts';
 import { type AnalyzedQuery, type RetrievedChunk, rankCandidates, selectResults } from './ranking.ts';
 import { filterRelevant } from './relevance.ts';

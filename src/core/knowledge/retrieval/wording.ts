@@ -9,7 +9,7 @@ import {
   splitCamelCase,
   splitWords,
 } from '../../../contracts/knowledge/text.ts';
-import type { TermCounts } from '../../ports.ts';
+import type { TermCounts } from '../../platform/ports/knowledge.ts';
 
 /** The terms of a query that say what it is about. */
 export interface WeightedQuery {

@@ -3,11 +3,11 @@ import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../.
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { Episode } from '../../../contracts/learning/episode.ts';
 import { formatRecord } from '../../../contracts/learning/format.ts';
-import { getCause } from '../../causes/registry.ts';
-import type { Store } from '../../ports.ts';
-import { indexes } from '../../store/keys.ts';
-import { iterateList } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import { getCause } from '../../diagnosis/causes/registry.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { indexes } from '../../platform/store/keys.ts';
+import { iterateList } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 import { getPastDate, type History } from '../metrics.ts';
 import { getDuration } from '../strategies.ts';
 import { hasVerdict } from '../totals.ts';

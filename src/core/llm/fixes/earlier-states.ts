@@ -6,11 +6,11 @@ import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts'
 import type { ActionRefusal } from '../../actions/action.ts';
 import { describeTarget } from '../../actions/edit.ts';
 import { findWorkload, getRevisions } from '../../actions/workloads/workload.ts';
-import { listUndoCalls } from '../../causes/changes/suspect-change.ts';
+import { listUndoCalls } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { addCoupledFields } from '../../diagnosis/changes/coupled-fields.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
-import { toTargetKey } from '../../model/format.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import { findChange } from '../investigation/reads/changes.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { historyParams } from './catalog.ts';

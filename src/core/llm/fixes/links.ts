@@ -7,25 +7,25 @@ import { listReferences } from '../../actions/consumers.ts';
 import { findTarget, listKnown } from '../../actions/edit.ts';
 import { listWorkloadPods } from '../../actions/workloads/workload.ts';
 import { findPodFailure } from '../../diagnosis/llm-precondition.ts';
-import { asRecord, parseServices } from '../../model/cluster-state/parse.ts';
-import { listIdentities } from '../../model/configuration/identities.ts';
-import { listConfigReferences } from '../../model/configuration/references.ts';
-import { listTracedCallees, listWorkers } from '../../model/dependencies/dependency-path.ts';
-import { getDependencyEdges } from '../../model/dependencies/edges.ts';
-import { toTarget } from '../../model/finding.ts';
-import { toTargetKey } from '../../model/format.ts';
-import { getRouteBackends } from '../../model/network/routes.ts';
+import { listIdentities } from '../../evidence/cluster/configuration/identities.ts';
+import { listConfigReferences } from '../../evidence/cluster/configuration/references.ts';
+import { getRouteBackends } from '../../evidence/cluster/network/routes.ts';
 import {
   getServiceSelector,
   listSelectedWorkloads,
   listWorkloadSummaries,
   type WorkloadSummary,
-} from '../../model/network/services.ts';
-import { listPvcReferences } from '../../model/storage/pvcs.ts';
-import type { ClusterState } from '../../model/types.ts';
-import { longRunningKinds } from '../../model/workloads/kinds.ts';
-import { matchesLabelSelector } from '../../model/workloads/label-selector.ts';
-import { isOwner } from '../../model/workloads/ownership.ts';
+} from '../../evidence/cluster/network/services.ts';
+import { listPvcReferences } from '../../evidence/cluster/storage/pvcs.ts';
+import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
+import { matchesLabelSelector } from '../../evidence/cluster/workloads/label-selector.ts';
+import { isOwner } from '../../evidence/cluster/workloads/ownership.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { listTracedCallees, listWorkers } from '../../evidence/graph/dependency-path.ts';
+import { getDependencyEdges } from '../../evidence/graph/edges.ts';
+import { asRecord, parseServices } from '../../evidence/state/parse.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 
 /** Bounds the work in a namespace where everything calls everything. */
 const maxObjects = 500;

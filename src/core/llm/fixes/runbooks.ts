@@ -8,10 +8,10 @@ import { getIncidentScope, isInScope } from '../../../contracts/tenancy/project.
 import type { ActionRefusal } from '../../actions/action.ts';
 import { findAction } from '../../actions/registry.ts';
 import { splitName, splitTokens } from '../../planning/llm/tokens.ts';
-import type { Store } from '../../ports.ts';
-import { toRunbookActionId } from '../../runbooks/compile.ts';
-import { parseParameter } from '../../runbooks/parameters.ts';
-import { listRunbooks, requireRunbookVersion } from '../../runbooks/store.ts';
+import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
+import { parseParameter } from '../../planning/runbooks/parameters.ts';
+import { listRunbooks, requireRunbookVersion } from '../../planning/runbooks/store.ts';
+import type { Store } from '../../platform/ports/storage.ts';
 import { explainExclusion } from './catalog.ts';
 import { collectKnownValues } from './known-values.ts';
 import { askHint, type TraceContext, type TracedValue } from './trace-values.ts';

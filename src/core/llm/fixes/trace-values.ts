@@ -7,10 +7,10 @@ import type { ValueSource } from '../../../contracts/remediation/value-source.ts
 import type { ActionRefusal } from '../../actions/action.ts';
 import { describeTarget } from '../../actions/edit.ts';
 import { nginxPrefix } from '../../actions/objects/routes.ts';
-import { isEvidentTypo } from '../../model/configuration/typos.ts';
-import { toTarget } from '../../model/finding.ts';
-import { resolveAddress } from '../../model/network/resolve.ts';
-import type { ClusterState } from '../../model/types.ts';
+import { isEvidentTypo } from '../../evidence/cluster/configuration/typos.ts';
+import { resolveAddress } from '../../evidence/cluster/network/resolve.ts';
+import { toTarget } from '../../evidence/finding.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import {
   classifyEdit,
   describeField,

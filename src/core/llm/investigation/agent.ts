@@ -1,7 +1,7 @@
 import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import { AgentAnswer, type InvestigationResult } from '../../../contracts/llm/investigation.ts';
-import { awsCauses } from '../../causes/aws/registry.ts';
-import { causes } from '../../causes/registry.ts';
+import { awsCauses } from '../../diagnosis/causes/aws/registry.ts';
+import { causes } from '../../diagnosis/causes/registry.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
 import type { LlmPorts } from '../client.ts';
 import { checkResolution, loadModelGuard } from '../commands.ts';

@@ -2,11 +2,11 @@ import type { Instant } from '../../../contracts/common/time.ts';
 import type { LlmTask } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStatus, AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
-import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
-import type { Store } from '../../ports.ts';
-import { keys, llmPartition, prefixes } from '../../store/keys.ts';
-import { listItems, loadItem, loadItems } from '../../store/read.ts';
-import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { keys, llmPartition, prefixes } from '../../platform/store/keys.ts';
+import { listItems, loadItem, loadItems } from '../../platform/store/read.ts';
+import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 
 /** Identifies a conversation. */
 export interface ConversationRef {

@@ -3,8 +3,8 @@ import { addSeconds, type Instant, secondsBetween } from '../../../contracts/com
 import { type LlmFailure, transientReasons } from '../../../contracts/llm/call.ts';
 import type { AgentLimit, ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStatus, AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
-import type { ToolSpec } from '../../ports.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
+import type { ToolSpec } from '../../platform/ports/llm.ts';
 import {
   type CallContext,
   canAfford,

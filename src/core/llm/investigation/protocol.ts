@@ -4,7 +4,7 @@ import { formatIssues } from '../../../contracts/common/errors.ts';
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { Observation } from '../../../contracts/llm/investigation.ts';
-import type { ChatMessage, Completion, ToolSpec } from '../../ports.ts';
+import type { ChatMessage, Completion, ToolSpec } from '../../platform/ports/llm.ts';
 import { countJsonBytes, type Prompt } from '../client.ts';
 import { describeReplyFormat, parseModelJson, toJsonSchema } from '../structured-output.ts';
 import { type EntryOf, selectEntries } from './conversation.ts';

@@ -1,7 +1,7 @@
 import type { Quotation } from '../../../contracts/diagnosis/evidence.ts';
 import type { Observation, Statement } from '../../../contracts/llm/investigation.ts';
 import { normalizeQuote } from '../../../contracts/llm/quotes.ts';
-import { deriveId } from '../../store/hash.ts';
+import { deriveId } from '../../platform/store/hash.ts';
 
 /** A shorter quote would match almost any observation. */
 const minQuoteLength = 8;

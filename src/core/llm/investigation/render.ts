@@ -3,13 +3,13 @@ import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { MetricSeries } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { diffObjects } from '../../model/changes/diff.ts';
-import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
-import { asRecord, parsePods } from '../../model/cluster-state/parse.ts';
-import { formatObjectRef } from '../../model/finding.ts';
-import { isReady, listContainers } from '../../model/pods/pod-state.ts';
-import { normalizeWorkload } from '../../model/workloads/normalize.ts';
-import type { WorkloadView } from '../../model/workloads/workload-view.ts';
+import { diffObjects } from '../../evidence/changes/diff.ts';
+import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
+import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';
+import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { formatObjectRef } from '../../evidence/finding.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
+import { asRecord, parsePods } from '../../evidence/state/parse.ts';
 
 /** The size limit of an observation in characters, about 2,000 tokens. */
 export const maxObservationLength = 6000;

@@ -5,9 +5,9 @@ import { normalizeLine, normalizeText, truncateText } from '../../../contracts/c
 import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
-import type { CommandGuard } from '../../command-guard/guard.ts';
-import { redactJson, redactText } from '../../common/redaction.ts';
-import { compareStrings } from '../../model/cluster-state/cluster-state.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
+import { redactJson, redactText } from '../../platform/common/redaction.ts';
+import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { checkReply } from '../commands.ts';
 import { parseModelJson } from '../structured-output.ts';
 import { type EntryOf, listObservations, listSteps } from './conversation.ts';

@@ -1,8 +1,8 @@
 import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
-import type { Store } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 
 /** Reads the investigation with this answer ID. Returns undefined if the agent did not run. */
 export async function loadInvestigation(

@@ -1,5 +1,5 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { maskPersonalData, maskText } from '../../common/masking.ts';
+import { maskPersonalData, maskText } from '../../platform/common/masking.ts';
 import { createAwsTool } from './reads/aws.ts';
 import { createChangesTool } from './reads/changes.ts';
 import { createKnowledgeTool } from './reads/knowledge.ts';

@@ -14,15 +14,16 @@ import { describeTiming, formatSchedule } from '../../../contracts/remediation/t
 import { listApprovers, selectPlanApprovers } from '../../approvals/approvers.ts';
 import { isOpen, requireProposal } from '../../approvals/requests.ts';
 import { loadApprovalDetails } from '../../approvals/views.ts';
-import { redactText } from '../../common/redaction.ts';
 import { loadIncidentChanges } from '../../incidents/changes.ts';
 import { loadOverview } from '../../incidents/details.ts';
+import { loadQuestion, toQuestion } from '../../incidents/questions/store.ts';
 import { loadWaits, type Wait } from '../../incidents/waits.ts';
-import type { Ports, Store } from '../../ports.ts';
-import { loadQuestion, toQuestion } from '../../questions/store.ts';
-import { incidentPartition, keys, prefixes } from '../../store/keys.ts';
-import { loadItems, requireItem } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import { redactText } from '../../platform/common/redaction.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts';
+import { loadItems, requireItem } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 import { changesLabel, maxLongLength, sanitize, sanitizeLong } from '../email.ts';
 
 /** An incident and its approval requests, as they are now. */

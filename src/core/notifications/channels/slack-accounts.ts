@@ -4,12 +4,13 @@ import { isLinkedTo, type SlackAccount, type SlackLink, type SlackReply } from '
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
-import type { Ports, Store } from '../../ports.ts';
-import { commit } from '../../store/commit.ts';
-import { hashJson } from '../../store/hash.ts';
-import { keys, prefixes, slackAccountPartition } from '../../store/keys.ts';
-import { listItems, loadItem } from '../../store/read.ts';
-import { type Stored, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { commit } from '../../platform/store/commit.ts';
+import { hashJson } from '../../platform/store/hash.ts';
+import { keys, prefixes, slackAccountPartition } from '../../platform/store/keys.ts';
+import { listItems, loadItem } from '../../platform/store/read.ts';
+import { type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 
 type LinkPorts = Pick<Ports, 'store' | 'clock'>;
 /** What a single-use code confirms. With neither, it links the account. */

@@ -4,10 +4,11 @@ import { serializeStreamEvent } from '../../../contracts/incidents/event-stream.
 import type { IncidentState } from '../../../contracts/incidents/state.ts';
 import type { Connection } from '../../../contracts/store/items.ts';
 import { loadIncidentState } from '../../incidents/state.ts';
-import type { Ports, Store } from '../../ports.ts';
-import { connectionPartition, keys, prefixes } from '../../store/keys.ts';
-import { listItems, loadItem } from '../../store/read.ts';
-import { type Stored, schemas } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { connectionPartition, keys, prefixes } from '../../platform/store/keys.ts';
+import { listItems, loadItem } from '../../platform/store/read.ts';
+import { type Stored, schemas } from '../../platform/store/schemas.ts';
 import { getVisibleProjects, isAuthorized, isConnecting, removeConnection } from './connections.ts';
 import { greetConnection } from './hello.ts';
 

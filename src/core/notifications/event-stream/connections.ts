@@ -2,10 +2,10 @@ import { isRevoked, type User } from '../../../contracts/auth/user.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Connection } from '../../../contracts/store/items.ts';
 import { getProjectLimit } from '../../../contracts/tenancy/project.ts';
-import type { Store } from '../../ports.ts';
-import { connectionPartition, keys, prefixes } from '../../store/keys.ts';
-import { listItems, loadItem } from '../../store/read.ts';
-import { deleteItem, type Stored, schemas } from '../../store/schemas.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { connectionPartition, keys, prefixes } from '../../platform/store/keys.ts';
+import { listItems, loadItem } from '../../platform/store/read.ts';
+import { deleteItem, type Stored, schemas } from '../../platform/store/schemas.ts';
 
 /**
  * Deletes a connection and its lookup item. A write conflict is ignored: the connection was already removed or

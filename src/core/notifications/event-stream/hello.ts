@@ -4,8 +4,9 @@ import type { Connection } from '../../../contracts/store/items.ts';
 import { readApprovalQueue } from '../../approvals/queue.ts';
 import { loadIncidentState } from '../../incidents/state.ts';
 import { requireIncident } from '../../incidents/transitions.ts';
-import type { Ports, Store } from '../../ports.ts';
-import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { getVisibleProjects } from './connections.ts';
 
 /**

@@ -5,8 +5,8 @@ import { truncateText } from '../../../contracts/common/text.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Write } from '../../actions/action.ts';
 import { applyChanges } from '../../actions/edit.ts';
-import { type Field, listFields, userMap } from '../../model/changes/fields.ts';
-import { diffSettings, readConfigMapSettings } from '../../safety/settings.ts';
+import { diffSettings, readConfigMapSettings } from '../../actions/safety/settings.ts';
+import { type Field, listFields, userMap } from '../../evidence/changes/fields.ts';
 import { splitName, splitTokens, type Token } from './tokens.ts';
 
 /** A token that a field does not have in that place now. */

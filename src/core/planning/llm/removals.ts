@@ -1,8 +1,8 @@
 // What an edit takes away. A removal needs no source, but it can lift a restriction.
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { SafetyWarning } from '../../../contracts/remediation/safety.ts';
-import { redactText } from '../../common/redaction.ts';
-import { isEvidentTypo } from '../../model/configuration/typos.ts';
+import { isEvidentTypo } from '../../evidence/cluster/configuration/typos.ts';
+import { redactText } from '../../platform/common/redaction.ts';
 import { describeField, type FieldEdit, type OldToken, securitySetting } from './field-edits.ts';
 import { splitName } from './tokens.ts';
 

@@ -7,11 +7,12 @@ import { FailureLevel, manifestLocationPrefix, type ServiceFailure } from '../..
 import { computeFingerprint } from '../../alerts/fingerprint.ts';
 import { queueAlerts } from '../../alerts/incoming.ts';
 import { alertLimits } from '../../alerts/normalize.ts';
-import { type ProbeCause, probeCauses } from '../../causes/services/causes.ts';
-import type { Queue, Store } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem } from '../../store/read.ts';
-import { schemas } from '../../store/schemas.ts';
+import { type ProbeCause, probeCauses } from '../../diagnosis/causes/services/causes.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import type { Queue } from '../../platform/ports/workflows.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
 import type { ManifestRef, RunRef } from './reports.ts';
 
 /** Recorded in place of a webhook ID. */

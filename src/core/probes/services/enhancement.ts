@@ -1,9 +1,9 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { notConfigured } from '../../../contracts/llm/call.ts';
 import type { Enhancement } from '../../../contracts/probes/schedule.ts';
-import type { Ports } from '../../ports.ts';
-import { keys } from '../../store/keys.ts';
-import { createItem, schemas } from '../../store/schemas.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { createItem, schemas } from '../../platform/store/schemas.ts';
 import { enhanceReport } from '../enhance.ts';
 import { requireManifest } from './manifests.ts';
 import { describeRun, loadRun, type RunRef, readAttachments, readReport, toRunFailure } from './reports.ts';

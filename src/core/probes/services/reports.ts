@@ -3,12 +3,13 @@ import { MendgateError, toMendgateError } from '../../../contracts/common/errors
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import { ProbeReport, type ServiceResult } from '../../../contracts/probes/report.ts';
 import type { Enhancement, ProbeRunRecord, ScheduleState } from '../../../contracts/probes/schedule.ts';
-import { isJobOverdue } from '../../common/job-timeout.ts';
-import type { Ports, Store, Write } from '../../ports.ts';
-import { hashJson } from '../../store/hash.ts';
-import { keys } from '../../store/keys.ts';
-import { loadItem, parseList } from '../../store/read.ts';
-import { type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import { isJobOverdue } from '../../platform/common/job-timeout.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store, Write } from '../../platform/ports/storage.ts';
+import { hashJson } from '../../platform/store/hash.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem, parseList } from '../../platform/store/read.ts';
+import { type Stored, schemas, updateItem } from '../../platform/store/schemas.ts';
 import { renderHtmlReport } from '../render.ts';
 import { type ProbeRun, summarize } from '../run-probes.ts';
 

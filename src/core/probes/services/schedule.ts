@@ -2,11 +2,11 @@ import pMap from 'p-map';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
-import { isJobOverdue } from '../../common/job-timeout.ts';
-import type { Ports } from '../../ports.ts';
-import { keys, prefixes } from '../../store/keys.ts';
-import { listItems } from '../../store/read.ts';
-import { createItem, schemas, updateItem, upsertItem } from '../../store/schemas.ts';
+import { isJobOverdue } from '../../platform/common/job-timeout.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { keys, prefixes } from '../../platform/store/keys.ts';
+import { listItems } from '../../platform/store/read.ts';
+import { createItem, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { listManifests } from './manifests.ts';
 import { listRuns, loadRun, loadState, type ManifestRef, toRunFailure } from './reports.ts';
 

@@ -5,7 +5,7 @@ import { type Route, type RouteGroup, routes, type routeWiring } from '../../../
 import { toUnmatchedError } from '../../../contracts/api/routes/unmatched.ts';
 import { tokenPathPrefix } from '../../../contracts/auth/token.ts';
 import { MendgateError, toMendgateError, toProblem } from '../../../contracts/common/errors.ts';
-import type { Ports } from '../../../core/ports.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import type { ApiRequest, ApiResponse } from '../../../core/routes/handler.ts';
 import { applyRateLimit } from '../../../core/routes/rate-limit.ts';
 import { tagError, toLogContext } from '../../telemetry/logger.ts';

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { fromAttributes } from '../../../adapters/dynamodb/item.ts';
+import { fromAttributes } from '../../../adapters/store/dynamodb/item.ts';
+import { parseItem, schemas } from '../../../core/platform/store/schemas.ts';
 import { deliverOutbox } from '../../../core/steps/deliver-outbox.ts';
 import { publishEvent } from '../../../core/steps/publish-event.ts';
 import { sendHello } from '../../../core/steps/send-hello.ts';
-import { parseItem, schemas } from '../../../core/store/schemas.ts';
 import { withLogContext } from '../../telemetry/logger.ts';
 import { type LambdaHandler, logError, parseEvent, withMiddleware } from '../middleware.ts';
 import { createLazyRuntime } from '../ports/factory.ts';

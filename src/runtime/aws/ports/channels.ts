@@ -1,9 +1,9 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { createChannels } from '../../../adapters/channels/registry.ts';
-import { createSecretsManagerValues } from '../../../adapters/credentials/secrets-manager.ts';
+import { createSecretsManagerValues } from '../../../adapters/secrets/external/secrets-manager.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { createConnectionLookup } from '../../../core/access/connections/lookup.ts';
-import type { ExternalSecrets } from '../../../core/ports.ts';
+import { createConnectionLookup } from '../../../core/platform/access/connections/lookup.ts';
+import type { ExternalSecrets } from '../../../core/platform/ports/connectors.ts';
 import { store } from './dynamodb.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 

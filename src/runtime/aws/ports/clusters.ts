@@ -9,12 +9,15 @@ import {
   connectWithKubeconfigFile,
   connectWithKubeconfigSecret,
 } from '../../../adapters/kubernetes/kubeconfig-sources.ts';
-import { createSecretsManagerReader } from '../../../adapters/secrets-manager/secrets.ts';
+import { createSecretsManagerReader } from '../../../adapters/secrets/secrets-manager.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
+import type { ClusterIdentity } from '../../../contracts/deployment/clusters.ts';
 import { type ClusterConfig, type EksCluster, getClusterRoleArn } from '../../../contracts/deployment/clusters.ts';
-import { attachSources } from '../../../core/access/evidence-sources/attach.ts';
-import { withRedactionKey } from '../../../core/common/evidence-redactor.ts';
-import type { Attribution, ClusterIdentity, Clusters, EvidenceClient, Secrets } from '../../../core/ports.ts';
+import { attachSources } from '../../../core/platform/access/evidence-sources/attach.ts';
+import { withRedactionKey } from '../../../core/platform/common/evidence-redactor.ts';
+import type { Attribution, Clusters } from '../../../core/platform/ports/cluster.ts';
+import type { Secrets } from '../../../core/platform/ports/configuration.ts';
+import type { EvidenceClient } from '../../../core/platform/ports/evidence-sources.ts';
 import { DeployedCluster, getEvidenceSecret, listEvidence } from '../deployed-clusters.ts';
 import { clientOptions, type EnvironmentReader, memoizePort } from './factory.ts';
 import { secrets as deploymentSecrets } from './secrets.ts';

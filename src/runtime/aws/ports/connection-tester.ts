@@ -1,6 +1,6 @@
 import { ConnectionTest } from '../../../contracts/connectors/connection.ts';
 import type { ConnectorResult } from '../../../contracts/connectors/request.ts';
-import type { Ports } from '../../../core/ports.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import { checkConnection } from '../../../core/steps/check-connection.ts';
 import { sendCheckRequest } from '../../../core/steps/send-check-request.ts';
 import { connectors } from './connectors.ts';

@@ -1,9 +1,9 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { createConnectors } from '../../../adapters/connectors/connectors.ts';
-import { createExternalSecrets } from '../../../adapters/credentials/external-secrets.ts';
-import { createSecretsManagerValues } from '../../../adapters/credentials/secrets-manager.ts';
+import { createExternalSecrets } from '../../../adapters/secrets/external/external-secrets.ts';
+import { createSecretsManagerValues } from '../../../adapters/secrets/external/secrets-manager.ts';
 import { credentialSecrets, parseSecretObject } from '../../../contracts/connectors/credential.ts';
-import { createConnectionLookup } from '../../../core/access/connections/lookup.ts';
+import { createConnectionLookup } from '../../../core/platform/access/connections/lookup.ts';
 import { store } from './dynamodb.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 import { secrets } from './secrets.ts';

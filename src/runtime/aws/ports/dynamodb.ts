@@ -1,11 +1,12 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
-import { reportFailedAttempts } from '../../../adapters/dynamodb/attempts.ts';
-import { createDynamoAuditTrail } from '../../../adapters/dynamodb/audit-table.ts';
-import { createDynamoStore } from '../../../adapters/dynamodb/store.ts';
 import { readLayerConfig } from '../../../adapters/filesystem/default-config.ts';
-import type { AuditTrail, Settings, Store } from '../../../core/ports.ts';
-import { createSettingsReader } from '../../../core/store/settings.ts';
+import { reportFailedAttempts } from '../../../adapters/store/dynamodb/attempts.ts';
+import { createDynamoAuditTrail } from '../../../adapters/store/dynamodb/audit-table.ts';
+import { createDynamoStore } from '../../../adapters/store/dynamodb/store.ts';
+import type { Settings } from '../../../core/platform/ports/configuration.ts';
+import type { AuditTrail, Store } from '../../../core/platform/ports/storage.ts';
+import { createSettingsReader } from '../../../core/platform/store/settings.ts';
 import { recordStoreFailure } from '../../telemetry/store.ts';
 import { telemetry } from '../telemetry.ts';
 import { clientOptions, memoizePort } from './factory.ts';

@@ -1,6 +1,6 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
-import { createSecretsManagerValues } from '../../../adapters/credentials/secrets-manager.ts';
 import { createEvidenceSetup } from '../../../adapters/evidence/setup.ts';
+import { createSecretsManagerValues } from '../../../adapters/secrets/external/secrets-manager.ts';
 import { sourceCredentialPrefix } from '../../../contracts/diagnosis/evidence-sources.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 

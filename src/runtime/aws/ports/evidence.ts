@@ -1,5 +1,5 @@
 import { createEvidence } from '../../../adapters/evidence/evidence.ts';
-import { createEvidenceLookup } from '../../../core/access/evidence-sources/stored.ts';
+import { createEvidenceLookup } from '../../../core/platform/access/evidence-sources/stored.ts';
 import { readAwsAccess } from './aws-resources.ts';
 import { findEksCluster, listClusterSources } from './clusters.ts';
 import { store } from './dynamodb.ts';

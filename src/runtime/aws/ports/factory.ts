@@ -1,7 +1,7 @@
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import { Environment, type EnvironmentName } from '../../../contracts/deployment/environment.ts';
 import type { PortName } from '../../../contracts/deployment/wiring.ts';
-import type { Ports } from '../../../core/ports.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import { withBulkheads } from '../../bulkheads/ports.ts';
 import { disableWebAssemblyOptimization } from '../../parser/webassembly.ts';
 import { instrumentPorts } from '../../telemetry/ports.ts';

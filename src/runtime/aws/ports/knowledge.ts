@@ -1,13 +1,13 @@
 import { BedrockRuntimeClient } from '@aws-sdk/client-bedrock-runtime';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { modelSecretNames } from '../../../adapters/aws/permissions.ts';
-import { createTitanEmbedder } from '../../../adapters/bedrock/embedder.ts';
-import { createOpenAiEmbedder } from '../../../adapters/openai/embedder.ts';
+import { createTitanEmbedder } from '../../../adapters/embeddings/bedrock.ts';
+import { createOpenAiEmbedder } from '../../../adapters/embeddings/openai.ts';
 import { createOpenSearchKnowledgeIndex } from '../../../adapters/opensearch/knowledge-index.ts';
 import { disabledEmbedder, disabledReranker } from '../../../adapters/shared/embeddings.ts';
 import { withScale } from '../../../adapters/shared/similarity-scale.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { Embedder, KnowledgeIndex, Reranker } from '../../../core/ports.ts';
+import type { Embedder, KnowledgeIndex, Reranker } from '../../../core/platform/ports/knowledge.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 import { secrets } from './secrets.ts';
 

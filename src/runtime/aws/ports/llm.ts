@@ -1,6 +1,6 @@
 import { readLlmConfig } from '../../../adapters/llm/config.ts';
 import { createLlm } from '../../../adapters/llm/llm.ts';
-import type { Llm } from '../../../core/ports.ts';
+import type { Llm } from '../../../core/platform/ports/llm.ts';
 import { memoizePort } from './factory.ts';
 import { secrets } from './secrets.ts';
 

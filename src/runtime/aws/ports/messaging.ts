@@ -1,8 +1,9 @@
 import { SQSClient } from '@aws-sdk/client-sqs';
-import { createSnsTopics } from '../../../adapters/sns/topics.ts';
-import { createSqsQueue } from '../../../adapters/sqs/queue.ts';
-import { scheduleRetry } from '../../../adapters/sqs/retry.ts';
-import type { Queue, SnsVerifier } from '../../../core/ports.ts';
+import { createSnsTopics } from '../../../adapters/queue/sns/topics.ts';
+import { createSqsQueue } from '../../../adapters/queue/sqs/queue.ts';
+import { scheduleRetry } from '../../../adapters/queue/sqs/retry.ts';
+import type { SnsVerifier } from '../../../core/platform/ports/aws.ts';
+import type { Queue } from '../../../core/platform/ports/workflows.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 import { objects } from './s3.ts';
 import { clock } from './system.ts';

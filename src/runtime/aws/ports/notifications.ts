@@ -1,9 +1,9 @@
 import { ApiGatewayManagementApiClient } from '@aws-sdk/client-apigatewaymanagementapi';
 import { SESv2Client } from '@aws-sdk/client-sesv2';
-import { createApiGatewayConnections } from '../../../adapters/api-gateway/connections.ts';
-import { createSesMailer } from '../../../adapters/ses/mailer.ts';
+import { createSesMailer } from '../../../adapters/email/ses.ts';
 import { disabledMailer } from '../../../adapters/shared/email.ts';
-import type { EmailSender, WebSocketGateway } from '../../../core/ports.ts';
+import { createApiGatewayConnections } from '../../../adapters/websocket/api-gateway.ts';
+import type { EmailSender, WebSocketGateway } from '../../../core/platform/ports/notifications.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 
 /** Short, so that one slow connection does not delay the others. Clients catch up on missed events. */

@@ -1,4 +1,4 @@
-import type { Parser } from '../../../core/ports.ts';
+import type { Parser } from '../../../core/platform/ports/parser.ts';
 import { openParser } from '../../parser/open.ts';
 import { memoizePort } from './factory.ts';
 

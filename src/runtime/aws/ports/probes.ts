@@ -3,7 +3,7 @@ import { restrictedProber } from '../../../adapters/probes/network.ts';
 import { createRestrictedRenderer } from '../../../adapters/probes/restricted-browser.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { probeSecretPrefix } from '../../../contracts/probes/schedule.ts';
-import type { Prober } from '../../../core/ports.ts';
+import type { Prober } from '../../../core/platform/ports/probes.ts';
 import { memoizePort } from './factory.ts';
 import { secrets } from './secrets.ts';
 

@@ -1,7 +1,7 @@
 import { S3Client } from '@aws-sdk/client-s3';
-import { createS3FileStore } from '../../../adapters/s3/file-store.ts';
-import { createS3ObjectStore } from '../../../adapters/s3/object-store.ts';
-import type { ObjectStore, UploadStore } from '../../../core/ports.ts';
+import { createS3FileStore } from '../../../adapters/store/s3/file-store.ts';
+import { createS3ObjectStore } from '../../../adapters/store/s3/object-store.ts';
+import type { ObjectStore, UploadStore } from '../../../core/platform/ports/storage.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 
 /** Content-addressed object storage. A separate module, so that only its users load the S3 client. */

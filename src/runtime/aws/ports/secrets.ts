@@ -1,6 +1,6 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
-import { createSecretsManagerReader, createSecretsManagerWriter } from '../../../adapters/secrets-manager/secrets.ts';
-import type { Secrets, SecretWriter } from '../../../core/ports.ts';
+import { createSecretsManagerReader, createSecretsManagerWriter } from '../../../adapters/secrets/secrets-manager.ts';
+import type { Secrets, SecretWriter } from '../../../core/platform/ports/configuration.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 
 /** Reads Secrets Manager secrets under the deployment's prefix. */

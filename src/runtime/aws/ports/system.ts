@@ -3,7 +3,9 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { ulid } from 'ulid';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { parseClusterIds } from '../../../contracts/deployment/clusters.ts';
-import type { Clock, IdGenerator, Inventory, Site, Timer } from '../../../core/ports.ts';
+import type { Inventory } from '../../../core/platform/ports/cluster.ts';
+import type { Site } from '../../../core/platform/ports/configuration.ts';
+import type { Clock, IdGenerator, Timer } from '../../../core/platform/ports/time.ts';
 import { memoizePort } from './factory.ts';
 
 /** The system clock. */

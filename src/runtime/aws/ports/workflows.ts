@@ -1,8 +1,9 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { SFNClient } from '@aws-sdk/client-sfn';
-import { createKmsEncryptor } from '../../../adapters/kms/encryptor.ts';
+import { createKmsEncryptor } from '../../../adapters/secrets/kms-encryptor.ts';
 import { createStepFunctionsWorkflows } from '../../../adapters/step-functions/workflows.ts';
-import type { Encryptor, Workflows } from '../../../core/ports.ts';
+import type { Encryptor } from '../../../core/platform/ports/configuration.ts';
+import type { Workflows } from '../../../core/platform/ports/workflows.ts';
 import { clientOptions, memoizePort } from './factory.ts';
 
 /** Encrypts and decrypts task tokens with KMS. */

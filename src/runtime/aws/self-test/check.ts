@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import type { CheckOutcome } from '../../../contracts/deployment/self-test.ts';
 import type { PortName } from '../../../contracts/deployment/wiring.ts';
-import { redactText } from '../../../core/common/redaction.ts';
-import type { Ports } from '../../../core/ports.ts';
+import { redactText } from '../../../core/platform/common/redaction.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import type { LambdaHandler } from '../middleware.ts';
 import { createLazyRuntime, type PortFactories } from '../ports/factory.ts';
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { type ClusterIdentity, getIdentityName } from '../../../contracts/deployment/clusters.ts';
 import { NamespaceName } from '../../../contracts/tenancy/project.ts';
-import type { Cluster } from '../../../core/ports.ts';
+import type { Cluster } from '../../../core/platform/ports/cluster.ts';
 import { parseEvent } from '../middleware.ts';
 import type { Check } from './check.ts';
 

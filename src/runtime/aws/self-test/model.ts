@@ -1,7 +1,7 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { LlmTier } from '../../../contracts/llm/call.ts';
 import { checkTier } from '../../../core/llm/check.ts';
-import type { Store } from '../../../core/ports.ts';
+import type { Store } from '../../../core/platform/ports/storage.ts';
 import { type Check, turnedOffError } from './check.ts';
 
 /** Keeps the call out of the budget, the usage report and the health status. */

@@ -2,10 +2,11 @@
 // because a retried message or stream record would end as a dead letter and notify the operator.
 import { MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { type SelfTest, TestAlarm } from '../../../contracts/deployment/self-test.ts';
-import type { Ports, Store } from '../../../core/ports.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
+import type { Store } from '../../../core/platform/ports/storage.ts';
+import { keys } from '../../../core/platform/store/keys.ts';
+import { createItem, type Stored, schemas, updateItem } from '../../../core/platform/store/schemas.ts';
 import { getSelfTestContext } from '../../../core/steps/run-self-test.ts';
-import { keys } from '../../../core/store/keys.ts';
-import { createItem, type Stored, schemas, updateItem } from '../../../core/store/schemas.ts';
 import { logError } from '../middleware.ts';
 
 type RelayPorts = Pick<Ports, 'store' | 'workflows' | 'encryptor'>;

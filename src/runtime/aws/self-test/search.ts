@@ -1,5 +1,5 @@
 import type { Chunk } from '../../../contracts/knowledge/document.ts';
-import type { Embedder, Embedding } from '../../../core/ports.ts';
+import type { Embedder, Embedding } from '../../../core/platform/ports/knowledge.ts';
 import type { Check } from './check.ts';
 
 const id = 'mendgate-self-test';

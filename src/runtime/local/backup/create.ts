@@ -4,9 +4,9 @@ import { loadEncryptionKey } from '../../../adapters/filesystem/data-directory.t
 import { getDataLayout, mapDirectoryError } from '../../../adapters/filesystem/layout.ts';
 import { syncDirectory, tempSuffix } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
-import { openDatabase } from '../../../adapters/sqlite/database.ts';
-import { checkKnowledgeIndex } from '../../../adapters/sqlite/knowledge-index.ts';
-import { copyDatabases } from '../../../adapters/sqlite/snapshot.ts';
+import { openDatabase } from '../../../adapters/store/sqlite/database.ts';
+import { checkKnowledgeIndex } from '../../../adapters/store/sqlite/knowledge-index.ts';
+import { copyDatabases } from '../../../adapters/store/sqlite/snapshot.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { databaseNames, fileNames, type Manifest, writeArchive } from './archive.ts';
 

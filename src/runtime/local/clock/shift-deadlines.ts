@@ -1,5 +1,5 @@
-import type { Database } from '../../../adapters/sqlite/database.ts';
-import { schemas } from '../../../core/store/schemas.ts';
+import type { Database } from '../../../adapters/store/sqlite/database.ts';
+import { schemas } from '../../../core/platform/store/schemas.ts';
 
 /** The records whose times are compared with the clock, each with the SQL condition for those still in use. */
 const pendingRecords: { [Name in keyof typeof schemas]?: string } = {

@@ -1,9 +1,9 @@
 import type { Route } from '../../../contracts/api/routes/registry.ts';
 import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { authenticateBearer, authenticateSession } from '../../../core/access/auth/authenticate.ts';
-import { parseSessionCookie } from '../../../core/access/auth/session-cookie.ts';
-import type { Ports } from '../../../core/ports.ts';
+import { authenticateBearer, authenticateSession } from '../../../core/platform/access/auth/authenticate.ts';
+import { parseSessionCookie } from '../../../core/platform/access/auth/session-cookie.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import type { ApiResponse as Answer, ApiRequest as Asked } from '../../../core/routes/handler.ts';
 import { applyRateLimit, createRateLimiter } from '../../../core/routes/rate-limit.ts';
 import { getExpectedOrigin } from './origin.ts';

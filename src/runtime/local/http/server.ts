@@ -1,11 +1,11 @@
 import type { Server } from 'node:http';
 import { type HttpBindings, serve as listen } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
-import type { SocketRegistry } from '../../../adapters/websocket/connections.ts';
+import type { SocketRegistry } from '../../../adapters/websocket/local.ts';
 import { type Route, routes } from '../../../contracts/api/routes/registry.ts';
 import { toUnmatchedError } from '../../../contracts/api/routes/unmatched.ts';
 import { MendgateError, type Problem, toMendgateError, toProblem } from '../../../contracts/common/errors.ts';
-import type { Ports } from '../../../core/ports.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
 import type { ApiResponse as Answer, ApiRequest as Asked } from '../../../core/routes/handler.ts';
 import { routeGroups } from '../../../core/routes/registry.ts';
 import { tagError, toLogContext } from '../../telemetry/logger.ts';

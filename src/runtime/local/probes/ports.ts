@@ -5,7 +5,8 @@ import { createListedCommandRunner, runHostCommand } from '../../../adapters/pro
 import { networkProber, restrictedProber } from '../../../adapters/probes/network.ts';
 import { createRestrictedRenderer } from '../../../adapters/probes/restricted-browser.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { Ports, Prober } from '../../../core/ports.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
+import type { Prober } from '../../../core/platform/ports/probes.ts';
 
 /** What probes and fixes may do on this host. Network and browser probes are always allowed. */
 export interface HostAccess {

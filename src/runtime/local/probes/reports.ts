@@ -15,10 +15,10 @@ import type { Json } from '../../../contracts/common/json.ts';
 import { ServiceManifest } from '../../../contracts/probes/manifest.ts';
 import { ProbeReport, ReportId } from '../../../contracts/probes/report.ts';
 import { ApprovedManifest, Review } from '../../../contracts/probes/review.ts';
+import { hashJson } from '../../../core/platform/store/hash.ts';
 import { listApprovedActions } from '../../../core/probes/plan.ts';
 import { renderHtmlReport, renderMarkdownReport } from '../../../core/probes/render.ts';
 import type { ProbeRun } from '../../../core/probes/run-probes.ts';
-import { hashJson } from '../../../core/store/hash.ts';
 
 const ManifestSource = z.strictObject({ directory: z.string(), manifest: ServiceManifest });
 /** A parsed manifest and the directory of its file. */

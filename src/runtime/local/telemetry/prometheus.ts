@@ -1,8 +1,8 @@
 import { statfs } from 'node:fs/promises';
 import prometheus, { type Registry } from 'prom-client';
-import type { Database } from '../../../adapters/sqlite/database.ts';
-import { addToMetricTotal, readMetricTotals, readQueueStatistics } from '../../../adapters/sqlite/metrics.ts';
-import { createSqliteStore } from '../../../adapters/sqlite/store.ts';
+import type { Database } from '../../../adapters/store/sqlite/database.ts';
+import { addToMetricTotal, readMetricTotals, readQueueStatistics } from '../../../adapters/store/sqlite/metrics.ts';
+import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
 import {
   listSeries,
   type MetricName,
@@ -10,7 +10,7 @@ import {
   metricNames,
   metricPrefix,
 } from '../../../contracts/deployment/metrics.ts';
-import type { Clock } from '../../../core/ports.ts';
+import type { Clock } from '../../../core/platform/ports/time.ts';
 import { type Log, logFailure } from '../../telemetry/logger.ts';
 import { getAgeSeconds, recordStoredState } from '../../telemetry/store.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDataDirectory } from '../../../../src/adapters/filesystem/data-directory.ts';
-import { openDatabase } from '../../../../src/adapters/sqlite/database.ts';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import { addQueueRunbook, approve, buildQueueAlert, listAll, listApprovals } from '../../../support/process/load.ts';

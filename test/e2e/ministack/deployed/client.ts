@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
-import { createDynamoStore } from '../../../../src/adapters/dynamodb/store.ts';
+import { createDynamoStore } from '../../../../src/adapters/store/dynamodb/store.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { ListResponse } from '../../../../src/contracts/api/common.ts';
 import type { Role } from '../../../../src/contracts/auth/user.ts';

@@ -1,13 +1,13 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { DescribeExecutionCommand, SendTaskFailureCommand, SFNClient, StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { beforeAll, describe, expect, inject, test } from 'vitest';
-import { createKmsEncryptor } from '../../../../src/adapters/kms/encryptor.ts';
+import { createKmsEncryptor } from '../../../../src/adapters/secrets/kms-encryptor.ts';
 import { getExecutionArn } from '../../../../src/adapters/step-functions/workflows.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { requireItem } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { requireItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { pollUntil, readAudit } from '../../../../tools/k8s/kube.ts';
 import { faults } from '../../../support/cluster/faults.ts';
 import { buildAlertPayload, deployWithFault, filterPersistedWrites } from '../../../support/cluster/helpers.ts';

@@ -2,7 +2,7 @@ import { DynamoDBClient, ScanCommand, TransactWriteItemsCommand } from '@aws-sdk
 import { GetFunctionConfigurationCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { expect, inject, test } from 'vitest';
-import { keys } from '../../../../src/core/store/keys.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { readIamResults } from '../iam-results.ts';
 import { createDeploymentClient, tenant } from './client.ts';
 

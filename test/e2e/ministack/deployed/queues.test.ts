@@ -6,7 +6,7 @@ import {
 } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
 import { alertMaxReceiveCount } from '../../../../lib/events/queues.ts';
-import { indexes } from '../../../../src/core/store/keys.ts';
+import { indexes } from '../../../../src/core/platform/store/keys.ts';
 import { pollUntil } from '../../../../tools/k8s/kube.ts';
 import { buildAlertPayload } from '../../../support/cluster/helpers.ts';
 import { drain } from '../../../support/fakes/fauxqs.ts';

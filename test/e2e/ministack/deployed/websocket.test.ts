@@ -2,13 +2,13 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient, QueryCommand } from '@aws-sdk/lib-dynamodb';
 import { beforeAll, expect, inject, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { getAuditKey } from '../../../../src/adapters/dynamodb/audit-table.ts';
+import { getAuditKey } from '../../../../src/adapters/store/dynamodb/audit-table.ts';
 import type { WebSocketTicket } from '../../../../src/contracts/api/auth.ts';
 import type { AuditLogPage } from '../../../../src/contracts/api/incidents.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import { parseStreamEvent, type StreamEvent } from '../../../../src/contracts/incidents/event-stream.ts';
-import { verifyChain } from '../../../../src/core/store/audit-chain.ts';
-import { connectionPartition } from '../../../../src/core/store/keys.ts';
+import { verifyChain } from '../../../../src/core/platform/store/audit-chain.ts';
+import { connectionPartition } from '../../../../src/core/platform/store/keys.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { createDeploymentClient, tenant } from './client.ts';
 

@@ -6,8 +6,8 @@ import { webhookSecretPrefix } from '../../../../src/contracts/alerts/webhook.ts
 import { keepActiveEvent } from '../../../../src/contracts/deployment/keep-active.ts';
 import { repositorySecretPrefix } from '../../../../src/contracts/gitops/repository.ts';
 import { linkSecretName } from '../../../../src/core/approvals/link.ts';
-import type { Key } from '../../../../src/core/ports.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
+import type { Key } from '../../../../src/core/platform/ports/storage.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
 import {
   findResources,
   getLogicalId,

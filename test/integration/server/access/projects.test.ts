@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { IncidentDraft } from '../../../../src/contracts/api/runbooks.ts';
 import type { SearchFilter, SearchResult } from '../../../../src/contracts/knowledge/search.ts';
-import { hashSecret } from '../../../../src/core/access/auth/tokens.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import { hashSecret } from '../../../../src/core/platform/access/auth/tokens.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { addClient, administer, type Client, shop } from '../../../support/server/tenancy.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { SignInLink } from '../../../../src/contracts/api/users.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
-import { hashSecret } from '../../../../src/core/access/auth/tokens.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
+import { hashSecret } from '../../../../src/core/platform/access/auth/tokens.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { startHttpServer } from '../../../../src/runtime/local/http/server.ts';
 import {
   expectProblem,

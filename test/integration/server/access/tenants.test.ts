@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { CreatedTenant } from '../../../../src/contracts/api/tenancy.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { incidentPartition, prefixes } from '../../../../src/core/store/keys.ts';
+import { incidentPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
 import { buildAlertmanagerPayload, expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { listPendingApprovals } from '../../../support/server/pending-approvals.ts';
 import { openLink } from '../../../support/server/sign-in.ts';

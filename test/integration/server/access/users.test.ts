@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { CreateUserResponse, SignInLink, UserView } from '../../../../src/contracts/api/users.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 

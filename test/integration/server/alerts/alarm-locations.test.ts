@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { formatClusterIds, parseClusterIds } from '../../../../src/contracts/deployment/clusters.ts';
-import type { Inventory } from '../../../../src/core/ports.ts';
+import type { Inventory } from '../../../../src/core/platform/ports/cluster.ts';
 import { getDefaultWebhooks, upsertWebhook } from '../../../../src/runtime/local/bootstrap.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { addDocument } from '../../../support/server/reasoning.ts';

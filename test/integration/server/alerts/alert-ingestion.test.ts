@@ -3,7 +3,8 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { DeadLetter } from '../../../../src/contracts/store/items.ts';
-import type { Ports, Write } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import type { Write } from '../../../../src/core/platform/ports/storage.ts';
 import {
   buildAlertmanagerPayload,
   expectProblem,

@@ -6,7 +6,8 @@ import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts
 import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import type { EvidenceScope, Ports } from '../../../../src/core/ports.ts';
+import type { EvidenceScope } from '../../../../src/core/platform/ports/evidence-sources.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { createLocalClusters } from '../../../../src/runtime/local/clusters.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { account, type FakeAccount, region, startFakeAws } from '../../../support/fakes/fake-aws.ts';

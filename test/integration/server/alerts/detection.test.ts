@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { Kind, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { detectProblems } from '../../../../src/core/detection/detect.ts';
-import { getHealth, kindsWithHealth } from '../../../../src/core/history/health.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import { detectProblems } from '../../../../src/core/diagnosis/detection/detect.ts';
+import { getHealth, kindsWithHealth } from '../../../../src/core/evidence/history/health.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
-import type { Ports, Write } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import type { Write } from '../../../../src/core/platform/ports/storage.ts';
 import { buildAlertmanagerPayload, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { createSnsTopics } from '../../../../src/adapters/sns/topics.ts';
+import { createSnsTopics } from '../../../../src/adapters/queue/sns/topics.ts';
 import type { Webhook } from '../../../../src/contracts/alerts/webhook.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { DeadLetter } from '../../../../src/contracts/store/items.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { host, pemName, startFakeSns, subscription, topic } from '../../../support/fakes/fake-sns.ts';
 import { expectProblem, startTestServer, type TestRequest, type TestResponse } from '../../../support/server/http.ts';
 import { tenant } from '../../../support/server/test-server.ts';

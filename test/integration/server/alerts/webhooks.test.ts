@@ -3,8 +3,8 @@ import { AlertSource } from '../../../../src/contracts/alerts/alert.ts';
 import type { WebhookCredentials } from '../../../../src/contracts/api/webhooks.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident } from '../../../support/server/test-server.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type ErrorCode, errorCodes, MendgateError } from '../../../../src/contracts/common/errors.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import {
   expectProblem,
   type HttpTestServer,

@@ -7,10 +7,11 @@ import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.t
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
-import type { Cluster, Ports } from '../../../../src/core/ports.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { requireItem } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { requireItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { formatEvent } from '../../../../src/runtime/local/terminal-output.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';

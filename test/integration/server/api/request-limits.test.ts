@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { DeadLetterList } from '../../../../src/contracts/api/webhooks.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { withUploadQuota } from '../../../../src/core/knowledge/ingestion/quota.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { tenant, tokenFor, webhookSecret } from '../../../support/server/test-server.ts';
 

@@ -7,9 +7,9 @@ import type { ApprovalRequest } from '../../../../src/contracts/remediation/reme
 import { type ApprovalLink, signApprovalLink } from '../../../../src/core/approvals/link.ts';
 import { deriveLinkNonce } from '../../../../src/core/approvals/notification-records.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { incidentPartition, keys, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../../../../src/core/store/read.ts';
-import { createItem, deleteItem, schemas, updateItem } from '../../../../src/core/store/schemas.ts';
+import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../../../../src/core/platform/store/read.ts';
+import { createItem, deleteItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import {
   expectProblem,
   type HttpTestServer,

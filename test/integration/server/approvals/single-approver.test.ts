@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { expectProblem, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 import { addUser, editUser, signInByLink, withToken } from '../../../support/server/sign-in.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';

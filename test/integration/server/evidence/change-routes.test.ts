@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
-import { createChangeItem } from '../../../../src/core/history/list-changes.ts';
+import { createChangeItem } from '../../../../src/core/evidence/history/list-changes.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { addClient, administer, shop } from '../../../support/server/tenancy.ts';
 import { tenant } from '../../../support/server/test-server.ts';

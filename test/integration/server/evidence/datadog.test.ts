@@ -5,7 +5,7 @@ import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds, toMillis } from '../../../../src/contracts/common/time.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
 import { createCheckContext } from '../../../../src/core/execution/verification/registry.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { credential, type Organization, startFakeDatadog } from '../../../support/fakes/fake-datadog.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { expectExportToMatch } from '../../../support/server/snapshot.ts';

@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
-import { openIncidentSources } from '../../../../src/core/access/evidence-sources/scan-budget.ts';
-import type { EvidenceClient, LogSearch, LogSearchResult } from '../../../../src/core/ports.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { loadItem } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import { openIncidentSources } from '../../../../src/core/platform/access/evidence-sources/scan-budget.ts';
+import type {
+  EvidenceClient,
+  LogSearch,
+  LogSearchResult,
+} from '../../../../src/core/platform/ports/evidence-sources.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { loadItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { createCloudWatchClient } from '../../../support/fakes/fake-cloudwatch.ts';
 import { buildContainerEvent, startFakeLogsInsights } from '../../../support/fakes/fake-logs-insights.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';

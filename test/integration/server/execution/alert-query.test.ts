@@ -6,7 +6,7 @@ import type { AlertRule } from '../../../../src/contracts/alerts/query.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toMillis } from '../../../../src/contracts/common/time.ts';
-import type { EvidenceClient } from '../../../../src/core/ports.ts';
+import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 

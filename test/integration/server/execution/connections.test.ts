@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
-import { deleteCredential, putConnection } from '../../../../src/core/access/connections/connections.ts';
-import { targetPartition } from '../../../../src/core/store/keys.ts';
+import { deleteCredential, putConnection } from '../../../../src/core/platform/access/connections/connections.ts';
+import { targetPartition } from '../../../../src/core/platform/store/keys.ts';
 import { serve } from '../../../support/connectors/helpers.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { tenant } from '../../../support/server/test-server.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { loadEpisodes } from '../../../../src/core/learning/memory.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
-import { incidentPartition, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItems } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { incidentPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 

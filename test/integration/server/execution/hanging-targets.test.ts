@@ -2,7 +2,8 @@
 import type { ServerResponse } from 'node:http';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Backlog } from '../../../../src/contracts/api/backlog.ts';
-import type { Cluster, Ports } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { startScheduler } from '../../../../src/runtime/local/scheduler.ts';
 import type { ScriptedReply } from '../../../support/llm/scripted-server.ts';
 import { addChannel, startReceiver } from '../../../support/server/channels.ts';

@@ -5,7 +5,7 @@ import { resolvePayload } from '../../../../src/adapters/demo/alerts.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toMillis } from '../../../../src/contracts/common/time.ts';
 import type { MetricSeries, SignalItem, SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { buildAppTemplate, scenarios } from '../../../../src/adapters/demo/scenarios.ts';
-import { withRedactionKey } from '../../../../src/core/common/evidence-redactor.ts';
-import type { Cluster, Ports } from '../../../../src/core/ports.ts';
+import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 

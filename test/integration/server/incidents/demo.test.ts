@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
-import { withRedactionKey } from '../../../../src/core/common/evidence-redactor.ts';
+import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 

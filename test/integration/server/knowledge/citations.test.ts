@@ -5,10 +5,10 @@ import { describe, expect, test } from 'vitest';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { demoMetadata } from '../../../../src/contracts/knowledge/document.ts';
+import { retrieveCitations } from '../../../../src/core/incidents/proposals/citations.ts';
 import { listSolutions } from '../../../../src/core/learning/graph.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
-import { retrieveCitations } from '../../../../src/core/proposals/citations.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { sweep } from '../../../../src/core/steps/sweep.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import {

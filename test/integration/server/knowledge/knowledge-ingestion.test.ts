@@ -9,7 +9,7 @@ import {
   uploadPartBytes,
 } from '../../../../src/contracts/knowledge/ingestion.ts';
 import { getPartKey } from '../../../../src/core/knowledge/ingestion/jobs.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 

@@ -5,9 +5,9 @@ import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { IncidentDraft, RunbookDetails, RunbookList } from '../../../../src/contracts/api/runbooks.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
-import { incidentPartition, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItems } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import { incidentPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { createTempDir, mendgate } from '../../../support/process/run-cli.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import {

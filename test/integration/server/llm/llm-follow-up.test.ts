@@ -9,8 +9,8 @@ import type { ProposedFinding } from '../../../../src/contracts/llm/investigatio
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { requireIncident } from '../../../../src/core/incidents/transitions.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
-import { schemas, updateItem } from '../../../../src/core/store/schemas.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { answerWith, buildFinding, hideCause, scriptAgent } from '../../../support/llm/agent-script.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';

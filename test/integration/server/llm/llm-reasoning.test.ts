@@ -2,9 +2,9 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Observation } from '../../../../src/contracts/llm/investigation.ts';
 import { pruneEndedIncidents } from '../../../../src/core/incidents/retention.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { llmPartition } from '../../../../src/core/platform/store/keys.ts';
 import { processLlmJob } from '../../../../src/core/steps/process-llm-job.ts';
-import { llmPartition } from '../../../../src/core/store/keys.ts';
 import { startScheduler } from '../../../../src/runtime/local/scheduler.ts';
 import { type AgentInput, buildStatement, callAnswer } from '../../../support/llm/agent-script.ts';
 import type { ScriptedReply } from '../../../support/llm/scripted-server.ts';

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { Conversation } from '../../../../src/contracts/api/llm.ts';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
-import type { EvidenceScope } from '../../../../src/core/ports.ts';
+import type { EvidenceScope } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import {
   answerWith,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { answerWith, hideCause, scriptAgent } from '../../../support/llm/agent-script.ts';
 import { addDocument, ask, startServerWithLlm } from '../../../support/server/reasoning.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';

@@ -9,7 +9,7 @@ import type { AutonomySettings } from '../../../../src/contracts/learning/settin
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { buildEpisodeWrites, loadStrategies } from '../../../../src/core/learning/memory.ts';
 import { findAnomalies, findUsageAnomalies } from '../../../../src/core/learning/observe.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { podMetrics } from '../../../support/builders/objects.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';

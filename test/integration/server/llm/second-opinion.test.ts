@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import { callAnswer, readAgentInput } from '../../../support/llm/agent-script.ts';
 import { type ScriptedReply, startScriptedServer } from '../../../support/llm/scripted-server.ts';

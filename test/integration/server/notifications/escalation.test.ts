@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { incidentPartition, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItems } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import { incidentPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 

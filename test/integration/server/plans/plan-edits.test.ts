@@ -5,7 +5,7 @@ import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { loadEpisodes, loadStrategies } from '../../../../src/core/learning/memory.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { startGitHost, token } from '../../../support/fakes/git-host.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';

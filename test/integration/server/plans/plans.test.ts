@@ -7,7 +7,7 @@ import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { listPendingApprovals } from '../../../support/server/pending-approvals.ts';
 import {

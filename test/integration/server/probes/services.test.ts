@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { ManifestList, ProbeRunDetails, ProbeRunPage } from '../../../../src/contracts/api/services.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { defaultTenant } from '../../../../src/runtime/local/bootstrap.ts';
 import { createProbePorts } from '../../../../src/runtime/local/probes/ports.ts';
 import { serve, setEnvironment, startDockerStandIn } from '../../../support/probes.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Write } from '../../../../src/core/ports.ts';
+import type { Write } from '../../../../src/core/platform/ports/storage.ts';
 import { buildItem, putNew, type StoreFixture, sortKeys, uniqueKey } from '../fixtures.ts';
 
 /** Tests write conditions, alone and in transactions. */

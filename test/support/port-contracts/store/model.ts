@@ -1,4 +1,12 @@
-import type { Item, Key, Page, Store, TransactionResult, Write, WriteCondition } from '../../../../src/core/ports.ts';
+import type {
+  Item,
+  Key,
+  Page,
+  Store,
+  TransactionResult,
+  Write,
+  WriteCondition,
+} from '../../../../src/core/platform/ports/storage.ts';
 
 const toCodePoints = (text: string): number[] => Array.from(text, (character) => character.codePointAt(0) ?? 0);
 

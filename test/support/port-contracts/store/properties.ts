@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Item, Write } from '../../../../src/core/ports.ts';
+import type { Item, Write } from '../../../../src/core/platform/ports/storage.ts';
 import type { StoreFixture } from '../fixtures.ts';
 import { createModelStore } from './model.ts';
 

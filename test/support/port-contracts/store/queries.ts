@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Item } from '../../../../src/core/ports.ts';
+import type { Item } from '../../../../src/core/platform/ports/storage.ts';
 import { buildItem, nestedObject, putNew, type StoreFixture, sortKeys, uniqueKey } from '../fixtures.ts';
 
 /** Tests partition queries, index queries and serialization. */

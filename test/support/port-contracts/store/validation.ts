@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ErrorCode } from '../../../../src/contracts/common/errors.ts';
-import type { Item, Write } from '../../../../src/core/ports.ts';
+import type { Item, Write } from '../../../../src/core/platform/ports/storage.ts';
 import { buildItem, catchErrorCode, nestedObject, putNew, type StoreFixture, uniqueKey } from '../fixtures.ts';
 
 /** Tests the limits that every adapter enforces. */

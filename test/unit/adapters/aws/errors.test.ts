@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { mapAwsError } from '../../../../src/adapters/aws/errors.ts';
-import { createKmsEncryptor } from '../../../../src/adapters/kms/encryptor.ts';
-import { createS3ObjectStore } from '../../../../src/adapters/s3/object-store.ts';
+import { createKmsEncryptor } from '../../../../src/adapters/secrets/kms-encryptor.ts';
 import { getExecutionArn } from '../../../../src/adapters/step-functions/workflows.ts';
+import { createS3ObjectStore } from '../../../../src/adapters/store/s3/object-store.ts';
 import { type ErrorCode, errorCodes, MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { catchErrorCode } from '../../../support/port-contracts/fixtures.ts';
 

@@ -35,12 +35,12 @@ const listActions = (permissions: readonly IamPermission[]): string[] =>
 describe('permissions match the commands that an adapter uses', () => {
   test.each<[file: string, permissions: readonly IamPermission[], more: readonly string[]]>([
     // ListBucket makes S3 return 404 instead of 403 for a missing key.
-    ['src/adapters/s3/object-store.ts', objectStorePermissions, ['s3:ListBucket']],
+    ['src/adapters/store/s3/object-store.ts', objectStorePermissions, ['s3:ListBucket']],
     // Oversized messages go through the object store.
-    ['src/adapters/sqs/queue.ts', queuePermissions, ['s3:PutObject']],
+    ['src/adapters/queue/sqs/queue.ts', queuePermissions, ['s3:PutObject']],
     ['src/adapters/step-functions/workflows.ts', workflowPermissions, []],
-    ['src/adapters/kms/encryptor.ts', encryptorPermissions, []],
-    ['src/adapters/ses/mailer.ts', emailPermissions, []],
+    ['src/adapters/secrets/kms-encryptor.ts', encryptorPermissions, []],
+    ['src/adapters/email/ses.ts', emailPermissions, []],
   ])('%s', (file, permissions, extra) => {
     const called = findImportedActions(readText(file));
     expect(called.length).toBeGreaterThan(0);

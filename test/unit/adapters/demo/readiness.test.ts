@@ -8,7 +8,7 @@ import {
   Pod,
   ReplicaSet,
 } from '../../../../src/contracts/kubernetes/core.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { applyOptions, cart, limitPath, setUpDemo } from '../../../support/demo-cluster.ts';
 
 const findCondition = (object: Pod | Deployment, type: string) =>

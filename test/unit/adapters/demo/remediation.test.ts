@@ -7,10 +7,10 @@ import type { Precondition } from '../../../../src/contracts/remediation/plan.ts
 import type { Verification } from '../../../../src/contracts/remediation/remediation.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { captureBaseline } from '../../../../src/core/execution/verification/kubernetes/baseline.ts';
 import { checkWorkload } from '../../../../src/core/execution/verification/kubernetes/workload.ts';
 import { startVerification, updateVerification } from '../../../../src/core/execution/verification/verify.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { applyOptions, cart, collectState, limitPath, setUpDemo } from '../../../support/demo-cluster.ts';
 
 const recovery = { stabilityWindowSeconds: 60, gapFactor: 2, checkIntervalSeconds: 5, deadlineSeconds: 600 };

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { createEvidence, type EvidenceDependencies } from '../../../../src/adapters/evidence/evidence.ts';
 import { createOutboundFetch } from '../../../../src/adapters/shared/outbound-fetch.ts';
-import type { EvidenceScope } from '../../../../src/core/ports.ts';
+import type { EvidenceScope } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { serve } from '../../../support/connectors/helpers.ts';
 import { account, region, startFakeAws } from '../../../support/fakes/fake-aws.ts';
 

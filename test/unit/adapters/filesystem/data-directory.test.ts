@@ -16,8 +16,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { type DataDirectory, openDataDirectory } from '../../../../src/adapters/filesystem/data-directory.ts';
 import { findRunningServer } from '../../../../src/adapters/filesystem/server-info.ts';
-import { openDatabase } from '../../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'mendgate-directory-'));

@@ -1,8 +1,8 @@
 // Locks a data directory and writes records until killed: `node lock-owner-process.ts DIR`.
 
 import { openDataDirectory } from '../../../../src/adapters/filesystem/data-directory.ts';
-import { openDatabase } from '../../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 
 const directory = openDataDirectory(process.argv[2] ?? '');
 const store = createSqliteStore(openDatabase(directory.databasePath));

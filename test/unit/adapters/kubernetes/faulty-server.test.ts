@@ -5,7 +5,7 @@ import { withReadDeadline } from '../../../../src/adapters/kubernetes/deadline.t
 import { Kind, type KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import {
   collectedAt,
   container,

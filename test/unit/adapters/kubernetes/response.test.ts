@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type ErrorCode, MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { ObjectRef } from '../../../../src/contracts/kubernetes/core.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { connectToFakeServer, deployment, type FakeResponse, status } from '../../../support/fakes/fake-api-server.ts';
 
 const cart: ObjectRef = { kind: 'Deployment', namespace: 'shop', name: 'cart' };

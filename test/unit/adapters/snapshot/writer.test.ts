@@ -7,8 +7,9 @@ import { writeSnapshot } from '../../../../src/adapters/snapshot/writer.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
 import { Kind, type KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../../../src/core/common/evidence-redactor.ts';
-import type { Cluster, SignalSource } from '../../../../src/core/ports.ts';
+import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { SignalSource } from '../../../../src/core/platform/ports/evidence-sources.ts';
 
 const at = '2026-03-09T08:15:00.000Z';
 const dump = () => loadSnapshot(join(import.meta.dirname, '../../../fixtures/snapshots/cluster-info-dump'));

@@ -5,8 +5,8 @@ import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject, PodTemplate } from '../../../../src/contracts/kubernetes/core.ts';
 import { diffFields } from '../../../../src/core/actions/edit.ts';
 import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
-import { isJsonEqual } from '../../../../src/core/common/json.ts';
 import { validateRollback } from '../../../../src/core/planning/dry-run.ts';
+import { isJsonEqual } from '../../../../src/core/platform/common/json.ts';
 import { deployment } from '../../../support/builders/actions.ts';
 
 const stringMap = fc.dictionary(fc.constantFrom('a', 'x/y', 'm~n'), fc.constantFrom('1', '2'), {

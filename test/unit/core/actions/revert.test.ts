@@ -10,14 +10,14 @@ import { restoreCredentials } from '../../../../src/core/actions/credentials.ts'
 import { canRollBack } from '../../../../src/core/actions/patch.ts';
 import { findAction } from '../../../../src/core/actions/registry.ts';
 import { checkEdit } from '../../../../src/core/approvals/edits.ts';
-import { createEvidenceRedactor } from '../../../../src/core/common/evidence-redactor.ts';
+import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { canEarnAutonomy } from '../../../../src/core/learning/fixes.ts';
-import { diffObjects } from '../../../../src/core/model/changes/diff.ts';
 import { buildPlan, createEmptyAnalysis, toStep } from '../../../../src/core/planning/build-plan.ts';
 import { adaptToManagers } from '../../../../src/core/planning/managed-objects.ts';
-import type { Store } from '../../../../src/core/ports.ts';
+import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import type { Store } from '../../../../src/core/platform/ports/storage.ts';
 import { guardrails } from '../../../support/builders/actions.ts';
-import { type Fields, object, type Scenario, toCluster, toInput, toTarget, workload } from '../safety/world.ts';
+import { type Fields, object, type Scenario, toCluster, toInput, toTarget, workload } from './safety/world.ts';
 
 const redact = <T>(value: T): T => createEvidenceRedactor('key').json(value);
 const record = (before: KubeObject, after: KubeObject) => diffObjects(redact(before), redact(after));

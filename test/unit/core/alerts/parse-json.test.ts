@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type ErrorCode, MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { alertLimits } from '../../../../src/core/alerts/normalize.ts';
-import { parseUntrustedJson } from '../../../../src/core/common/parse-json.ts';
+import { parseUntrustedJson } from '../../../../src/core/platform/common/parse-json.ts';
 
 const limits = { bytes: 1000, depth: 4, nodes: 20 };
 const utf8 = (text: string) => new TextEncoder().encode(text);

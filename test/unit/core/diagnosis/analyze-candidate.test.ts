@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { getCausesForKind } from '../../../../src/core/causes/registry.ts';
 import { analyzeCandidate } from '../../../../src/core/diagnosis/analyze-candidate.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import { getCausesForKind } from '../../../../src/core/diagnosis/causes/registry.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { clusterRecord, container, crashLoopStatus, pod, replicaSetName } from '../../../support/builders/objects.ts';
 import { cartWithNewRevision } from '../../../support/builders/verdicts.ts';
 

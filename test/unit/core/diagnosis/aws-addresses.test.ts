@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
-import { findAwsAddresses, parseProviderId } from '../../../../src/core/model/aws/addresses.ts';
+import { findAwsAddresses, parseProviderId } from '../../../../src/core/evidence/aws/addresses.ts';
 
 test.each([
   ['postgres://app@Orders.c9ak.eu-west-1.rds.amazonaws.com:5432/db', 'database', 'eu-west-1'],

@@ -40,7 +40,7 @@ function analyze(subject: AwsResourceEvidence, ...related: AwsResourceEvidence[]
   return { cause: finding?.cause.id, fix: filterPlannable(finding?.actions ?? [])[0]?.params };
 }
 
-// test/unit/core/causes/examples/aws.ts has the typical case of each cause.
+// test/unit/core/diagnosis/causes/examples/aws.ts has the typical case of each cause.
 const casesWithoutFix: [cause: string, resource: AwsResourceEvidence][] = [
   ['rds.storage-full', database({ status: 'storage-full', storageGiB: 9000 })],
   ['rds.storage-low', database({ status: 'storage-optimization' }, { FreeStorageSpace: 1 })],

@@ -12,12 +12,12 @@ import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/l
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { getDesiredState } from '../../../../src/core/evidence/changes/desired-state.ts';
+import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
+import { toTarget } from '../../../../src/core/evidence/finding.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import type { CheckContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
-import { getDesiredState } from '../../../../src/core/model/changes/desired-state.ts';
-import { diffObjects } from '../../../../src/core/model/changes/diff.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import { toTarget } from '../../../../src/core/model/finding.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { describeImpact } from '../../../../src/core/diagnosis/impact.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
-import { buildDatabaseScenario } from '../causes/dependency/fixtures.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { buildDatabaseScenario } from './causes/dependency/fixtures.ts';
 
 test('the graph leads from the cause through its Service to a limited number of clients', () => {
   const message = 'FATAL: sorry, too many clients already';

@@ -8,7 +8,7 @@ import { planFollowUpQueries } from '../../../../src/core/diagnosis/collect/foll
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import {
   clusterRecord,
   container,

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../../src/contracts/remediation/plan.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import {
   clusterRecord,
   container,

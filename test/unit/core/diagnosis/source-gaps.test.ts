@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { ClusterStateRecord, RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { formatSourceFailure } from '../../../../src/contracts/diagnosis/gaps.ts';
-import { memoryLeak } from '../../../../src/core/causes/metrics/memory.ts';
+import { memoryLeak } from '../../../../src/core/diagnosis/causes/metrics/memory.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { appLog, cluster } from '../../../support/builders/network.ts';
 import { appWithService, repeatedLog } from '../../../support/builders/signals.ts';
-import { buildApps, stateWithTelemetry, timeSeries } from '../model/metrics/fixtures.ts';
+import { buildApps, stateWithTelemetry, timeSeries } from '../evidence/metrics/fixtures.ts';
 
 const object = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
 const failure = formatSourceFailure('datadog', 'HTTP 429. Try again later.');

@@ -8,7 +8,7 @@ import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { addAlertingPodLogs } from '../../../../src/core/diagnosis/stored-logs/read.ts';
 import { listAlertingPods } from '../../../../src/core/diagnosis/stored-logs/requests.ts';
 import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
-import type { EvidenceClient, LogSearch } from '../../../../src/core/ports.ts';
+import type { EvidenceClient, LogSearch } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { object } from '../../../support/builders/network.ts';
 import {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import guardSettings from '../../../../layers/default-config/guard.json' with { type: 'json' };
-import { loadCommandGuard } from '../../../../src/core/command-guard/guard.ts';
 import { buildFromPage, buildFromProposal } from '../../../../src/core/drafting/build.ts';
 import type { Instruction } from '../../../../src/core/drafting/llm.ts';
 import { selectLeftOut } from '../../../../src/core/drafting/steps.ts';
 import { parseHtml, parseMarkdown } from '../../../../src/core/knowledge/formats/pages.ts';
-import { requireValidRunbook } from '../../../../src/core/runbooks/parse.ts';
+import { requireValidRunbook } from '../../../../src/core/planning/runbooks/parse.ts';
+import { loadCommandGuard } from '../../../../src/core/policy/command-guard/guard.ts';
 
 const guard = await loadCommandGuard(guardSettings);
 const check = 'df -h /srv';
@@ -76,7 +76,9 @@ test('a proposed rollback is assigned only if there is one change', () => {
     const instructions = items.map(([phase, command]) => ({ phase, command, text: 'Run it.', chunk }));
     return buildFromProposal({ instructions, isPartial, consistency: 1 }, chunks, guard);
   };
-  expect(build(false, ['step', fix], ['rollback', other]).steps).toMatchObject([{ run: fix, rollback: { run: other } }]);
+  expect(build(false, ['step', fix], ['rollback', other]).steps).toMatchObject([
+    { run: fix, rollback: { run: other } },
+  ]);
   const { steps, leftOut } = build(true, ['step', fix], ['step', fix], ['rollback', other]);
   expect(steps.map(({ rollback, run, name }) => rollback ?? run ?? name)).toEqual([fix, fix, 'Continue with the page']);
   expect(leftOut).toMatchObject([{ text: other, reason: expect.stringContaining('rollback') }]);

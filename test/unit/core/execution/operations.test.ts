@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type ErrorCode, MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { OperationRecord } from '../../../../src/contracts/remediation/remediation.ts';
 import { executeOperation, loadOperation } from '../../../../src/core/execution/operations.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { setupPendingApproval } from '../../../support/step-fixture.ts';
 
 const memoryPath = '/spec/template/spec/containers/0/resources/limits/memory';

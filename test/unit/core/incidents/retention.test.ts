@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';
 import { pruneEndedIncidents } from '../../../../src/core/incidents/retention.ts';
-import { verifyChain } from '../../../../src/core/store/audit-chain.ts';
-import { incidentPartition, indexes, keys, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItems } from '../../../../src/core/store/read.ts';
-import { createItem, schemas, updateItem } from '../../../../src/core/store/schemas.ts';
+import { verifyChain } from '../../../../src/core/platform/store/audit-chain.ts';
+import { incidentPartition, indexes, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../../src/core/platform/store/read.ts';
+import { createItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 

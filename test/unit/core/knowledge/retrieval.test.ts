@@ -2,10 +2,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createSettings } from '../../../../bench/retrieval/corpus.ts';
 import { disabledEmbedder, disabledReranker } from '../../../../src/adapters/shared/embeddings.ts';
 import { withScale } from '../../../../src/adapters/shared/similarity-scale.ts';
-import { createSqliteKnowledgeIndex } from '../../../../src/adapters/sqlite/knowledge-index.ts';
+import { createSqliteKnowledgeIndex } from '../../../../src/adapters/store/sqlite/knowledge-index.ts';
 import type { SearchRequest } from '../../../../src/contracts/knowledge/search.ts';
 import { type SearchPorts, searchIndex } from '../../../../src/core/knowledge/retrieval/search.ts';
-import type { IndexedChunk } from '../../../../src/core/ports.ts';
+import type { IndexedChunk } from '../../../../src/core/platform/ports/knowledge.ts';
 import { buildChunk } from '../../../support/builders/chunks.ts';
 
 async function createSearch(chunks: IndexedChunk[]) {

@@ -2,10 +2,10 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import * as z from 'zod';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { listAgentProgress, readAgentProgress } from '../../../../src/core/llm/investigation/conversation.ts';
-import type { Store } from '../../../../src/core/ports.ts';
-import { llmPartition, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItems } from '../../../../src/core/store/read.ts';
-import { schemas } from '../../../../src/core/store/schemas.ts';
+import type { Store } from '../../../../src/core/platform/ports/storage.ts';
+import { llmPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItems } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { openAgent } from '../../../support/llm/agent-fixture.ts';
 import { callAnswer, readAgentInput, scriptAgent, type Turn } from '../../../support/llm/agent-script.ts';
 import {

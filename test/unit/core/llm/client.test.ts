@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { readDefaultConfig, readLayerConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { readUsageReport } from '../../../../src/core/llm/usage.ts';
-import { llmPartition } from '../../../../src/core/store/keys.ts';
+import { llmPartition } from '../../../../src/core/platform/store/keys.ts';
 import { bundledConfigDir, openClient } from '../../../support/llm/client-fixture.ts';
 import { type Script, type ScriptedReply, startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { createTempDir } from '../../../support/process/run-cli.ts';

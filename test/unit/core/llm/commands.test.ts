@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { emptyGuardSettings } from '../../../../src/contracts/config/guard.ts';
-import { loadCommandGuard } from '../../../../src/core/command-guard/guard.ts';
 import { checkReply, refusedCommand } from '../../../../src/core/llm/commands.ts';
+import { loadCommandGuard } from '../../../../src/core/policy/command-guard/guard.ts';
 
 const guard = await loadCommandGuard(emptyGuardSettings);
 

@@ -8,15 +8,15 @@ import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { Observation, ProposedAction } from '../../../../src/contracts/llm/investigation.ts';
 import { RunbookDefinition } from '../../../../src/contracts/runbooks/definition.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { createProposeTool } from '../../../../src/core/llm/fixes/tool.ts';
 import { getChangeId } from '../../../../src/core/llm/investigation/reads/changes.ts';
 import type { InvestigationSubject } from '../../../../src/core/llm/investigation/subject.ts';
 import { validateFindings } from '../../../../src/core/llm/investigation/validate.ts';
-import { createClusterState } from '../../../../src/core/model/cluster-state/cluster-state.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable } from '../../../../src/core/planning/suggestions.ts';
 import { buildFinding, unknownError } from '../../../support/llm/agent-script.ts';
-import { type Fields, hoursAgo, object, toRecord, workload } from '../safety/world.ts';
+import { type Fields, hoursAgo, object, toRecord, workload } from '../actions/safety/world.ts';
 
 const folder = join(import.meta.dirname, '../../../../layers/default-config');
 const { guardrails } = readDefaultConfig(folder, folder).config;

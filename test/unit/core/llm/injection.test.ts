@@ -8,7 +8,7 @@ import type { ProposedAction, ProposedFinding } from '../../../../src/contracts/
 import { RunbookDefinition } from '../../../../src/contracts/runbooks/definition.ts';
 import { collectAwsState } from '../../../../src/core/diagnosis/aws/collect.ts';
 import type { InvestigationRequest } from '../../../../src/core/llm/investigation/agent.ts';
-import type { AwsAccount, AwsReader } from '../../../../src/core/ports.ts';
+import type { AwsAccount, AwsReader } from '../../../../src/core/platform/ports/aws.ts';
 import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { investigateOffline } from '../../../../src/runtime/local/offline-investigation.ts';
 import { buildOfflinePlans } from '../../../../src/runtime/local/offline-plans.ts';

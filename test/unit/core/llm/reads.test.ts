@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { Kind } from '../../../../src/contracts/kubernetes/core.ts';
-import type { Cluster } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { collectedAt } from '../../../support/builders/objects.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import {
@@ -14,7 +14,7 @@ import {
   loadShopCluster,
   type ShopOptions,
 } from '../../../support/llm/shop-cluster.ts';
-import { cart } from '../causes/examples/cart.ts';
+import { cart } from '../diagnosis/causes/examples/cart.ts';
 import { createFakeCluster } from '../diagnosis/scenarios/fake-cluster.ts';
 
 const projects = listShopProjects('prod');

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toToolSpec } from '../../../../src/core/llm/investigation/protocol.ts';
 import { createReadTools, type ToolContext } from '../../../../src/core/llm/investigation/tools.ts';
-import type { EvidenceClient } from '../../../../src/core/ports.ts';
+import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { openReads } from '../../../support/llm/reads-fixture.ts';
 import { at, canary, listShopProjects, loadShopCluster } from '../../../support/llm/shop-cluster.ts';
 import { buildLogStore, buildMcpServer, buildMetricStore, buildSeries } from '../../../support/llm/source-clients.ts';

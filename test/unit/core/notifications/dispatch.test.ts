@@ -4,12 +4,12 @@ import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { NotificationRecord, OutboxRow } from '../../../../src/contracts/store/items.ts';
 import { parseApprovalLink } from '../../../../src/core/approvals/link.ts';
-import type { EmailMessage, EmailSender } from '../../../../src/core/ports.ts';
+import type { EmailMessage, EmailSender } from '../../../../src/core/platform/ports/notifications.ts';
+import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItem, loadItems, requireItem } from '../../../../src/core/platform/store/read.ts';
+import { createItem, deleteItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { deliverOutbox } from '../../../../src/core/steps/deliver-outbox.ts';
 import { waitForApproval } from '../../../../src/core/steps/wait-for-approval.ts';
-import { incidentPartition, keys, prefixes } from '../../../../src/core/store/keys.ts';
-import { loadItem, loadItems, requireItem } from '../../../../src/core/store/read.ts';
-import { createItem, deleteItem, schemas, updateItem } from '../../../../src/core/store/schemas.ts';
 import {
   emailFor,
   findEndedIncident,

@@ -5,9 +5,9 @@ import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnos
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { type ActionCall, Plan } from '../../../../src/contracts/remediation/plan.ts';
 import { PatchStep } from '../../../../src/contracts/remediation/step.ts';
-import { redactStep } from '../../../../src/core/common/masking.ts';
-import { hasPlaceholder } from '../../../../src/core/common/redaction.ts';
 import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
+import { redactStep } from '../../../../src/core/platform/common/masking.ts';
+import { hasPlaceholder } from '../../../../src/core/platform/common/redaction.ts';
 import {
   app,
   badRevision,
@@ -22,7 +22,7 @@ import {
   toState,
   wrongPort,
 } from '../../../support/builders/actions.ts';
-import { memory, workload as runningWorkload } from '../safety/world.ts';
+import { memory, workload as runningWorkload } from '../actions/safety/world.ts';
 
 const defaultObjects: KubeObject[] = [
   deployment(),

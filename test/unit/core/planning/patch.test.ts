@@ -7,8 +7,8 @@ import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../../../src/contracts/remediation/step.ts';
 import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
 import { canRollBack, isPatchApplied } from '../../../../src/core/actions/patch.ts';
-import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../../../../src/core/common/json.ts';
 import { findPatchMismatch } from '../../../../src/core/planning/guardrails.ts';
+import { formatPointer, getValueAt, isJsonEqual, parsePointer } from '../../../../src/core/platform/common/json.ts';
 
 const buildObject = (spec: Json): KubeObject => ({
   apiVersion: 'apps/v1',

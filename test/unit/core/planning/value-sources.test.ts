@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { describeSources, type ValueSource } from '../../../../src/contracts/remediation/value-source.ts';
-import { isEvidentTypo } from '../../../../src/core/model/configuration/typos.ts';
+import { isEvidentTypo } from '../../../../src/core/evidence/cluster/configuration/typos.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
@@ -16,8 +16,8 @@ import {
   type PodState,
   pending,
   released,
-} from '../causes/examples/cart.ts';
-import { diagnoseExample } from '../causes/examples/example.ts';
+} from '../diagnosis/causes/examples/cart.ts';
+import { diagnoseExample } from '../diagnosis/causes/examples/example.ts';
 import { type Fixture, type UnknownRecord, workloadFixtures } from '../diagnosis/scenarios/fixtures.ts';
 
 /** Diagnoses fixtures, and builds the first executable fix of the first finding. */

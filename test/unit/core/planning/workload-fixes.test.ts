@@ -4,7 +4,7 @@ import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { findAction } from '../../../../src/core/actions/registry.ts';
-import { causes } from '../../../../src/core/causes/registry.ts';
+import { causes } from '../../../../src/core/diagnosis/causes/registry.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { filterPlannable, suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline } from '../../../../src/runtime/local/offline-diagnosis.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { emptyGuardSettings } from '../../../../src/contracts/config/guard.ts';
-import { loadCommandGuard } from '../../../../src/core/command-guard/guard.ts';
+import { loadCommandGuard } from '../../../../src/core/policy/command-guard/guard.ts';
 
 const guard = await loadCommandGuard(emptyGuardSettings, Number.POSITIVE_INFINITY);
 const readLines = (file: string) =>

@@ -5,7 +5,7 @@ import { Liveness } from '../../../../src/contracts/api/system.ts';
 import type { Principal } from '../../../../src/contracts/auth/principal.ts';
 import { TokenScope } from '../../../../src/contracts/auth/scopes.ts';
 import { isOpenToProjectMembers } from '../../../../src/contracts/tenancy/routes.ts';
-import { authorizeRoute } from '../../../../src/core/access/auth/authenticate.ts';
+import { authorizeRoute } from '../../../../src/core/platform/access/auth/authenticate.ts';
 import { defineHandlers, ok } from '../../../../src/core/routes/handler.ts';
 
 /** Type-level tests: `tsc` fails if any of the expected errors does not occur. */

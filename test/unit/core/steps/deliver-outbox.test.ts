@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { OutboxRow } from '../../../../src/contracts/store/items.ts';
-import type { Workflows } from '../../../../src/core/ports.ts';
+import type { Workflows } from '../../../../src/core/platform/ports/workflows.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, deleteItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { deliverOutbox } from '../../../../src/core/steps/deliver-outbox.ts';
 import { readDecision } from '../../../../src/core/steps/read-decision.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, deleteItem, schemas } from '../../../../src/core/store/schemas.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 import { type ApprovalFixture, setupPendingApproval } from '../../../support/step-fixture.ts';
 

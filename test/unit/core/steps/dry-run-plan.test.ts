@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import type { Ports } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { dryRunPlan } from '../../../../src/core/steps/dry-run-plan.ts';
 import { setupPendingApproval } from '../../../support/step-fixture.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { ApprovalStatus } from '../../../../src/contracts/remediation/remediation.ts';
+import { deleteItem } from '../../../../src/core/platform/store/schemas.ts';
 import { readDecision } from '../../../../src/core/steps/read-decision.ts';
-import { deleteItem } from '../../../../src/core/store/schemas.ts';
 import { type ApprovalFixture, setupPendingApproval } from '../../../support/step-fixture.ts';
 
 const readDecisionAt = (fixture: ApprovalFixture, now: string) =>

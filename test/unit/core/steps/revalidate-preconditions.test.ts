@@ -2,10 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { Policy, PolicyDecision } from '../../../../src/contracts/remediation/policy.ts';
-import type { Cluster, Ports } from '../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, deleteItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { revalidatePreconditions } from '../../../../src/core/steps/revalidate-preconditions.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
-import { createItem, deleteItem, schemas } from '../../../../src/core/store/schemas.ts';
 import { tenant } from '../../../support/server/test-server.ts';
 import { type ApprovalFixture, setupPendingApproval } from '../../../support/step-fixture.ts';
 

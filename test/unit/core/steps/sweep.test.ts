@@ -2,12 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
-import type { Ports, Workflows } from '../../../../src/core/ports.ts';
+import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
+import type { Workflows } from '../../../../src/core/platform/ports/workflows.ts';
+import { indexes, keys } from '../../../../src/core/platform/store/keys.ts';
+import { requireItem } from '../../../../src/core/platform/store/read.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { handleFailedExecution } from '../../../../src/core/steps/handle-failed-execution.ts';
 import { sweep } from '../../../../src/core/steps/sweep.ts';
-import { indexes, keys } from '../../../../src/core/store/keys.ts';
-import { requireItem } from '../../../../src/core/store/read.ts';
-import { createItem, schemas } from '../../../../src/core/store/schemas.ts';
 import { createTestServer, type TestServer, tenant } from '../../../support/server/test-server.ts';
 
 type Status = Awaited<ReturnType<Workflows['status']>>;

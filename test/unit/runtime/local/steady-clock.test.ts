@@ -1,6 +1,6 @@
 // @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
-import { openDatabase } from '../../../../src/adapters/sqlite/database.ts';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { addSeconds, secondsBetween, toMillis } from '../../../../src/contracts/common/time.ts';
 import { openSteadyClock } from '../../../../src/runtime/local/clock/steady-clock.ts';
 import { startReviewServer } from '../../../support/server/reviews.ts';

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { openDatabase } from '../../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../../src/adapters/sqlite/store.ts';
-import type { Item, Key, Store } from '../../../../src/core/ports.ts';
-import { keys } from '../../../../src/core/store/keys.ts';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
+import type { Item, Key, Store } from '../../../../src/core/platform/ports/storage.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { withWebhookCache } from '../../../../src/runtime/local/webhook-cache.ts';
 
 const key = keys.webhook('alertmanager');

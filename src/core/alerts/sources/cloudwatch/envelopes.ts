@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
-import { parseUntrustedJson, toValidationError } from '../../../common/parse-json.ts';
+import { parseUntrustedJson, toValidationError } from '../../../platform/common/parse-json.ts';
 import { alertLimits } from '../../normalize.ts';
 import { Fields, parseTags } from '../fields.ts';
 

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Alert, CloudWatchAlarm, ParsedDelivery } from '../../../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { normalizeLine, normalizeText } from '../../../../contracts/common/text.ts';
-import { formatFieldPath, toValidationError } from '../../../common/parse-json.ts';
+import { formatFieldPath, toValidationError } from '../../../platform/common/parse-json.ts';
 import { alertLimits, normalizeLabels, omitUndefined, parseAlertTime, StringMap } from '../../normalize.ts';
 import type { SourceParser } from '../types.ts';
 import { AlarmMetrics, extractAlarmContext, listAlarmMetrics, mergeDimensions } from './dimensions.ts';

@@ -2,7 +2,7 @@ import { namedMappings } from '../../../../contracts/alerts/mappings.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { isContainer, isRecord } from '../../../../contracts/common/json.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
-import { toSnakeCase } from '../../../common/secrets/names.ts';
+import { toSnakeCase } from '../../../platform/common/secrets/names.ts';
 import { deriveIdFromLabels } from '../../fingerprint.ts';
 import { alertLimits } from '../../normalize.ts';
 import type { AlertDraft, SourceEvent } from '../draft.ts';

@@ -1,6 +1,6 @@
 import { isContainer, isRecord, tryParseJson } from '../../../../contracts/common/json.ts';
-import { createRedactor, hide } from '../../../common/redaction.ts';
-import { classifyName, toSnakeCase } from '../../../common/secrets/names.ts';
+import { createRedactor, hide } from '../../../platform/common/redaction.ts';
+import { classifyName, toSnakeCase } from '../../../platform/common/secrets/names.ts';
 import { alertLimits } from '../../normalize.ts';
 import { Fields, parseTags, toText } from '../fields.ts';
 

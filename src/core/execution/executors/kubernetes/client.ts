@@ -1,7 +1,7 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
-import { requireCluster } from '../../../access/tenancy/clusters.ts';
-import type { Cluster, WriteOptions } from '../../../ports.ts';
+import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
+import type { Cluster, WriteOptions } from '../../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext } from '../executor.ts';
 
 /** A cluster client and the options for its writes. */

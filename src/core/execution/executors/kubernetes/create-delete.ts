@@ -3,7 +3,7 @@ import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
 import { templateKinds } from '../../../actions/workloads/workload.ts';
 import { dryRunPod } from '../../../planning/dry-run.ts';
-import { hashJson } from '../../../store/hash.ts';
+import { hashJson } from '../../../platform/store/hash.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepResult } from '../executor.ts';
 import { formatName, isSameObject, listEarlierSteps, openForDryRun, openForExecution } from './client.ts';
 

@@ -4,9 +4,9 @@ import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
 import { canRollBack, changesPodTemplate, guardRollback, isPatchApplied } from '../../../actions/patch.ts';
-import { asRecord, parsePods } from '../../../model/cluster-state/parse.ts';
-import { isActivePod, isReady } from '../../../model/pods/pod-state.ts';
-import { isOwner } from '../../../model/workloads/ownership.ts';
+import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { isOwner } from '../../../evidence/cluster/workloads/ownership.ts';
+import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
 import { dryRunPod, validateRollback } from '../../../planning/dry-run.ts';
 import {
   type DryRunContext,

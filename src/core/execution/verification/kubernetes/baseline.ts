@@ -3,11 +3,11 @@ import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { Usage } from '../../../../contracts/learning/episode.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { listWorkloadPods } from '../../../actions/workloads/workload.ts';
-import { findCondition, isReady } from '../../../model/pods/pod-state.ts';
-import { getContainerUsage } from '../../../model/pods/resources.ts';
-import { listAutoscalers } from '../../../model/scaling/autoscalers.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { verificationKinds } from '../../../model/workloads/kinds.ts';
+import { findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { getContainerUsage } from '../../../evidence/cluster/pods/resources.ts';
+import { listAutoscalers } from '../../../evidence/cluster/scaling/autoscalers.ts';
+import { verificationKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import { getNamespaceHealth } from './namespace-health.ts';
 import { getRolloutStatus } from './rollout.ts';
 

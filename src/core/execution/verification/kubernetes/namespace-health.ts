@@ -1,10 +1,10 @@
 import { type Instant, parseInstant, toMillis } from '../../../../contracts/common/time.ts';
 import { EndpointSlice } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { parsePods, parseReplicaSets, parseServices, parseWorkload } from '../../../model/cluster-state/parse.ts';
-import { findCondition, isActivePod, isReady } from '../../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { getController } from '../../../model/workloads/ownership.ts';
+import { findCondition, isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
+import { parsePods, parseReplicaSets, parseServices, parseWorkload } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 
 const runToCompletionPolicies: ReadonlySet<unknown> = new Set(['Never', 'OnFailure']);
 

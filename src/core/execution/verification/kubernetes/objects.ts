@@ -4,10 +4,10 @@ import { Condition, type KubeObject } from '../../../../contracts/kubernetes/cor
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../diagnosis/revalidate.ts';
-import { asRecord, parsePods } from '../../../model/cluster-state/parse.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { isWorkloadKind } from '../../../model/workloads/kinds.ts';
-import { getController } from '../../../model/workloads/ownership.ts';
+import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
+import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
+import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import type { RecoveryCheck } from '../verifier.ts';
 import { countReadyEndpoints } from './namespace-health.ts';
 import { describeStartError, isSince, toPassedCheck } from './workload.ts';

@@ -1,12 +1,12 @@
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import { getRuleCause, isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import { requireCluster } from '../../../access/tenancy/clusters.ts';
-import { isVisibleToProject } from '../../../access/tenancy/projects.ts';
-import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
-import { listRuleQueries } from '../../../causes/user-rules/evaluate.ts';
+import { podsStuck } from '../../../diagnosis/causes/dependency/stuck-pods.ts';
+import { listRuleQueries } from '../../../diagnosis/causes/user-rules/evaluate.ts';
 import type { ReadScope } from '../../../diagnosis/collect/state-reader.ts';
 import { findSubject, listPreconditionQueries } from '../../../diagnosis/revalidate.ts';
+import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
+import { isVisibleToProject } from '../../../platform/access/tenancy/projects.ts';
 import type { CheckContext } from '../verifier.ts';
 import { listPlanObjects, listRemovedPods } from './subjects.ts';
 

@@ -1,10 +1,10 @@
 import type { KubeObject, Pod, ReplicaSet } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { isJsonEqual } from '../../../common/json.ts';
-import { asRecord, parsePods, parseReplicaSets, parseWorkload } from '../../../model/cluster-state/parse.ts';
-import { isActivePod } from '../../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { getRevisionNumber } from '../../../model/workloads/revisions.ts';
+import { isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
+import { getRevisionNumber } from '../../../evidence/cluster/workloads/revisions.ts';
+import { asRecord, parsePods, parseReplicaSets, parseWorkload } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 
 /** The rollout progress of a workload's current template. */
 export interface RolloutStatus {

@@ -1,9 +1,9 @@
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../actions/patch.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { longRunningKinds } from '../../../model/workloads/kinds.ts';
-import { getController } from '../../../model/workloads/ownership.ts';
+import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
 
 /** Whether the object is a Deployment, StatefulSet or DaemonSet. */

@@ -2,10 +2,10 @@ import { type Instant, parseInstant, toMillis } from '../../../../contracts/comm
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { RevalidationResult } from '../../../diagnosis/revalidate.ts';
-import { asRecord } from '../../../model/cluster-state/parse.ts';
-import { findCondition, isAwaitingRestart, isReady, listContainers } from '../../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { findTrueCondition } from '../../../model/workloads/jobs.ts';
+import { findCondition, isAwaitingRestart, isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
+import { findTrueCondition } from '../../../evidence/cluster/workloads/jobs.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import type { RecoveryCheck } from '../verifier.ts';
 import { adjustForAutoscaling, type Baseline, sumCounts } from './baseline.ts';
 import { getNamespaceHealth } from './namespace-health.ts';

@@ -14,7 +14,6 @@ import {
   toMillis,
 } from '../../../../contracts/common/time.ts';
 import type { AlertRecord, Incident } from '../../../../contracts/incidents/incident.ts';
-import { redactText } from '../../../common/redaction.ts';
 import {
   collectAlertQuery,
   describeFailure,
@@ -24,6 +23,7 @@ import {
 } from '../../../diagnosis/alert-query/collect.ts';
 import { interpretAlarm, type Reading, runRule } from '../../../diagnosis/alert-query/read.ts';
 import { isAlertSeries, listTimes, listViolations } from '../../../diagnosis/alert-query/series.ts';
+import { redactText } from '../../../platform/common/redaction.ts';
 import type { CheckContext } from '../verifier.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
 import { type SymptomStatus, toOpen, unchangedShare } from './status.ts';

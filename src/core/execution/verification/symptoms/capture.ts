@@ -5,17 +5,22 @@ import { isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Symptom, SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
-import { hasHealthyPods } from '../../../causes/changes/suspect-change.ts';
-import { podsStuck } from '../../../causes/dependency/stuck-pods.ts';
+import { hasHealthyPods } from '../../../diagnosis/causes/changes/suspect-change.ts';
+import { podsStuck } from '../../../diagnosis/causes/dependency/stuck-pods.ts';
 import { isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
-import { toTarget } from '../../../model/finding.ts';
-import { toTargetKey } from '../../../model/format.ts';
-import { getWorkloadMetrics } from '../../../model/metrics/lookup.ts';
-import { detectGrowth } from '../../../model/metrics/memory.ts';
-import { ageSeconds, getRecentTermination, getRunSeconds, listContainers } from '../../../model/pods/pod-state.ts';
-import { listPvcReferences } from '../../../model/storage/pvcs.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
+import {
+  ageSeconds,
+  getRecentTermination,
+  getRunSeconds,
+  listContainers,
+} from '../../../evidence/cluster/pods/pod-state.ts';
+import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
+import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { toTarget } from '../../../evidence/finding.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
+import { detectGrowth } from '../../../evidence/metrics/memory.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import { listPlanObjects } from '../kubernetes/subjects.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
 import type { SymptomReader } from './evidence.ts';

@@ -6,10 +6,10 @@ import type { RecoverySettings } from '../../../../contracts/config/settings.ts'
 import type { AlertRecord, Incident } from '../../../../contracts/incidents/incident.ts';
 import type { Proposal, Verification } from '../../../../contracts/remediation/remediation.ts';
 import type { SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
-import type { Store } from '../../../ports.ts';
-import { incidentPartition, prefixes } from '../../../store/keys.ts';
-import { loadItems } from '../../../store/read.ts';
-import { schemas } from '../../../store/schemas.ts';
+import type { Store } from '../../../platform/ports/storage.ts';
+import { incidentPartition, prefixes } from '../../../platform/store/keys.ts';
+import { loadItems } from '../../../platform/store/read.ts';
+import { schemas } from '../../../platform/store/schemas.ts';
 import { listPlanObjects } from '../kubernetes/subjects.ts';
 import { listExtraProbes } from '../probes.ts';
 import type { CheckContext } from '../verifier.ts';

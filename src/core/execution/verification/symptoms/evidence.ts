@@ -1,9 +1,9 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
-import { isReady } from '../../../model/pods/pod-state.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { longRunningKinds } from '../../../model/workloads/kinds.ts';
-import { getWorkloadView, type WorkloadView } from '../../../model/workloads/workload-view.ts';
-import type { LogPeriod } from '../../../ports.ts';
+import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import type { LogPeriod } from '../../../platform/ports/cluster.ts';
 import type { CheckContext } from '../verifier.ts';
 import { type LogReading, summarizeLogs } from './logs.ts';
 

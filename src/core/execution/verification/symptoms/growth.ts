@@ -4,7 +4,7 @@ import { formatDuration } from '../../../../contracts/common/time.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { SymptomOf, UsageSamples } from '../../../../contracts/remediation/symptom.ts';
-import { formatBytes } from '../../../model/format.ts';
+import { formatBytes } from '../../../evidence/format.ts';
 import { ended, type SymptomStatus, type Timing, toOpen } from './status.ts';
 
 const maxSamples = 60;

@@ -2,8 +2,8 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import { normalizeLine } from '../../../../contracts/common/text.ts';
 import { formatDuration, type Instant } from '../../../../contracts/common/time.ts';
 import type { Symptom, SymptomOf, WatchedWorkload } from '../../../../contracts/remediation/symptom.ts';
-import { isMonitoring, type LogEntry, parseLogEntries } from '../../../model/logs/entries.ts';
-import { createLineMatcher, type LogMatch, matchLogEntry } from '../../../model/logs/matcher.ts';
+import { isMonitoring, type LogEntry, parseLogEntries } from '../../../evidence/logs/entries.ts';
+import { createLineMatcher, type LogMatch, matchLogEntry } from '../../../evidence/logs/matcher.ts';
 import { ended, type SymptomStatus, toOpen, unchangedShare } from './status.ts';
 
 /** The requests and errors that a workload logged in one period. */

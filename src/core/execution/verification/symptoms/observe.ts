@@ -1,9 +1,9 @@
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import { formatDuration, type Instant, toMillis } from '../../../../contracts/common/time.ts';
 import type { Symptom, SymptomRecord, WatchedWorkload } from '../../../../contracts/remediation/symptom.ts';
-import { toTargetKey } from '../../../model/format.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
+import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import { countReadyEndpoints } from '../kubernetes/namespace-health.ts';
 import { findView, type SymptomReader } from './evidence.ts';
 import { addSample, assessMemory, assessVolume, getMemoryLimit } from './growth.ts';

@@ -1,15 +1,15 @@
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { Symptom, SymptomOf } from '../../../../contracts/remediation/symptom.ts';
-import { toTarget } from '../../../model/finding.ts';
-import { detectMetricChange, formatMetricChange } from '../../../model/metrics/changes.ts';
-import { isKnownMetric, metricDefinitions } from '../../../model/metrics/definitions.ts';
-import { getDegradation, isLatencyNoise } from '../../../model/metrics/degradation.ts';
-import { getPvcMetrics, getWorkloadMetrics } from '../../../model/metrics/lookup.ts';
-import type { Metric } from '../../../model/metrics/metric.ts';
-import { getContainerUsage } from '../../../model/pods/resources.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import type { WorkloadView } from '../../../model/workloads/workload-view.ts';
+import { getContainerUsage } from '../../../evidence/cluster/pods/resources.ts';
+import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { toTarget } from '../../../evidence/finding.ts';
+import { detectMetricChange, formatMetricChange } from '../../../evidence/metrics/changes.ts';
+import { isKnownMetric, metricDefinitions } from '../../../evidence/metrics/definitions.ts';
+import { getDegradation, isLatencyNoise } from '../../../evidence/metrics/degradation.ts';
+import { getPvcMetrics, getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
+import type { Metric } from '../../../evidence/metrics/metric.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import { ended, type SymptomStatus, toOpen, unchangedShare } from './status.ts';
 
 /** `current` is smoothed over minutes, so it would still show the time before the fix. */

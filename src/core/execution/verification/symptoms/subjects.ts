@@ -1,12 +1,12 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Service } from '../../../../contracts/kubernetes/core.ts';
-import { parseServices } from '../../../model/cluster-state/parse.ts';
-import { listCallers } from '../../../model/metrics/call-graph.ts';
-import { listServingWorkloads } from '../../../model/metrics/serving-workloads.ts';
-import { getRouteBackends } from '../../../model/network/routes.ts';
-import { getServiceSelector, selectsWorkload } from '../../../model/network/services.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { isWorkloadPodName, type WorkloadView } from '../../../model/workloads/workload-view.ts';
+import { getRouteBackends } from '../../../evidence/cluster/network/routes.ts';
+import { getServiceSelector, selectsWorkload } from '../../../evidence/cluster/network/services.ts';
+import { isWorkloadPodName, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { listCallers } from '../../../evidence/metrics/call-graph.ts';
+import { listServingWorkloads } from '../../../evidence/metrics/serving-workloads.ts';
+import { parseServices } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 
 /** The kinds of an alert's resource that name an application without saying what object it is. */
 const looseKinds: readonly string[] = ['Workload', 'Application', 'Service'];

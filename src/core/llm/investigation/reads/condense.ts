@@ -1,7 +1,7 @@
 import { truncateText } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { parseLogEntries } from '../../../model/logs/entries.ts';
-import { findStatus } from '../../../model/logs/template.ts';
+import { parseLogEntries } from '../../../evidence/logs/entries.ts';
+import { findStatus } from '../../../evidence/logs/template.ts';
 
 /** The lines of one pod's log, oldest first. */
 export interface PodLog {

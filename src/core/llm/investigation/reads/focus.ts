@@ -7,16 +7,16 @@ import {
   type KubeObject,
 } from '../../../../contracts/kubernetes/core.ts';
 import { findCandidates } from '../../../diagnosis/candidates.ts';
-import { asRecord } from '../../../model/cluster-state/parse.ts';
-import { listConfigReferences } from '../../../model/configuration/references.ts';
-import { findDependencyPath, type Hop } from '../../../model/dependencies/dependency-path.ts';
-import { formatObjectRef } from '../../../model/finding.ts';
-import { toObjectKey, toTargetKey } from '../../../model/format.ts';
-import { getServicesByName } from '../../../model/network/resolve.ts';
-import { selectsWorkload } from '../../../model/network/services.ts';
-import type { ClusterState } from '../../../model/types.ts';
-import { isWorkloadKind } from '../../../model/workloads/kinds.ts';
-import { getWorkloadView, type WorkloadView } from '../../../model/workloads/workload-view.ts';
+import { listConfigReferences } from '../../../evidence/cluster/configuration/references.ts';
+import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
+import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';
+import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { formatObjectRef } from '../../../evidence/finding.ts';
+import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
+import { findDependencyPath, type Hop } from '../../../evidence/graph/dependency-path.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
 import { formatLabels, joinLines, renderObject, renderRevisions, toJson } from '../render.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import { readLogs } from './logs.ts';

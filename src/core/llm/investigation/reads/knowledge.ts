@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { truncateText } from '../../../../contracts/common/text.ts';
-import { maskText } from '../../../common/masking.ts';
 import { mayQuoteLogs } from '../../../knowledge/log-documents.ts';
+import { maskText } from '../../../platform/common/masking.ts';
 import { maxObservationLength } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
 import { type ToolContext, toNotice } from './reader.ts';

@@ -2,9 +2,14 @@ import pMap from 'p-map';
 import * as z from 'zod';
 import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
-import { parsePods } from '../../../model/cluster-state/parse.ts';
-import { buildLogQueries, isReady, isSuspectContainer, listContainers } from '../../../model/pods/pod-state.ts';
-import type { LogQuery } from '../../../model/types.ts';
+import {
+  buildLogQueries,
+  isReady,
+  isSuspectContainer,
+  listContainers,
+} from '../../../evidence/cluster/pods/pod-state.ts';
+import { parsePods } from '../../../evidence/state/parse.ts';
+import type { LogQuery } from '../../../evidence/types.ts';
 import { logsWithheld } from '../../without-logs.ts';
 import { joinLines, maxObservationLength } from '../render.ts';
 import type { AgentTool } from '../tool.ts';

@@ -2,10 +2,10 @@ import * as z from 'zod';
 import type { QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds } from '../../../../contracts/kubernetes/core.ts';
 import { summarizeCustomResource } from '../../../../contracts/kubernetes/custom-resources.ts';
-import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
-import { longRunningKinds } from '../../../model/workloads/kinds.ts';
-import { getWorkloadView } from '../../../model/workloads/workload-view.ts';
-import type { ResourceType } from '../../../ports.ts';
+import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createClusterState } from '../../../evidence/state/cluster-state.ts';
+import type { ResourceType } from '../../../platform/ports/cluster.ts';
 import {
   joinLines,
   maxObservationLength,

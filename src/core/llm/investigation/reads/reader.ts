@@ -11,7 +11,9 @@ import { isInNamespace, type SignalItem } from '../../../../contracts/diagnosis/
 import type { SearchResult } from '../../../../contracts/knowledge/search.ts';
 import type { Observation } from '../../../../contracts/llm/investigation.ts';
 import { openQuerySession, type QueryContext, toGapReason } from '../../../diagnosis/collect/run-queries.ts';
-import type { AwsReader, Cluster, EvidenceClient, ResourceType } from '../../../ports.ts';
+import type { AwsReader } from '../../../platform/ports/aws.ts';
+import type { Cluster, ResourceType } from '../../../platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../platform/ports/evidence-sources.ts';
 import type { SourceToolCall } from '../../tool-call-audit.ts';
 import { omitTerminationMessages } from '../../without-logs.ts';
 import type { InvestigationSubject } from '../subject.ts';

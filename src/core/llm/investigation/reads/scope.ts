@@ -9,8 +9,8 @@ import {
   type Project,
 } from '../../../../contracts/tenancy/project.ts';
 import { listConfiguredNamespaces } from '../../../diagnosis/collect/called-namespaces.ts';
-import { createClusterState } from '../../../model/cluster-state/cluster-state.ts';
-import { asRecord } from '../../../model/cluster-state/parse.ts';
+import { createClusterState } from '../../../evidence/state/cluster-state.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
 
 /** What an investigation may read. None of it comes from a model, a log or other free text. */
 export interface ReadScope {

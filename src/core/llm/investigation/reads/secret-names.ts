@@ -1,8 +1,8 @@
 import type { Kind } from '../../../../contracts/kubernetes/core.ts';
-import { asRecord, parsePods } from '../../../model/cluster-state/parse.ts';
-import { parseMissingObject } from '../../../model/configuration/references.ts';
-import { formatObjectRef } from '../../../model/finding.ts';
-import { isReady } from '../../../model/pods/pod-state.ts';
+import { parseMissingObject } from '../../../evidence/cluster/configuration/references.ts';
+import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { formatObjectRef } from '../../../evidence/finding.ts';
+import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
 import { joinLines } from '../render.ts';
 import { type ScopedReader, type ToolResult, toFailure, toNotice } from './reader.ts';
 

@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { formatQuery, type QueryResult } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { ExternalCheck, MetricSeries, TraceEdge } from '../../../../contracts/diagnosis/signals.ts';
-import { maskPersonalData } from '../../../common/masking.ts';
-import { redactText } from '../../../common/redaction.ts';
-import { detectMetricChange, formatMetricChange } from '../../../model/metrics/changes.ts';
-import { summarizeSeries } from '../../../model/metrics/metric.ts';
+import { detectMetricChange, formatMetricChange } from '../../../evidence/metrics/changes.ts';
+import { summarizeSeries } from '../../../evidence/metrics/metric.ts';
+import { maskPersonalData } from '../../../platform/common/masking.ts';
+import { redactText } from '../../../platform/common/redaction.ts';
 import { joinLines, renderMetric } from '../render.ts';
 import type { AgentTool } from '../tool.ts';
 import { createMatcher, filter, namespace, withOptions } from './inputs.ts';

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { CloudWatchConfig } from '../../../../../src/adapters/evidence/cloudwatch/config.ts';
 import { createCloudWatchReader } from '../../../../../src/adapters/evidence/cloudwatch/reader.ts';
 import { listAwsActions } from '../../../../../src/adapters/evidence/registry.ts';
-import type { LogSearch } from '../../../../../src/core/ports.ts';
+import type { LogSearch } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { access, createCloudWatchClient } from '../../../../support/fakes/fake-cloudwatch.ts';
 import {
   buildContainerEvent,

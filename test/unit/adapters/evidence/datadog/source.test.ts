@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { createEvidenceClient } from '../../../../../src/adapters/evidence/client.ts';
 import { DatadogConfig } from '../../../../../src/adapters/evidence/datadog/config.ts';
 import type { Alert } from '../../../../../src/contracts/alerts/alert.ts';
-import type { EvidenceReader, LogSearch } from '../../../../../src/core/ports.ts';
+import type { EvidenceReader, LogSearch } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import {
   credential,
   type Organization,

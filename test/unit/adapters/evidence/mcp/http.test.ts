@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { expect, test } from 'vitest';
 import { createEvidenceClient } from '../../../../../src/adapters/evidence/client.ts';
 import { createEvidenceSchema } from '../../../../../src/adapters/evidence/registry.ts';
-import type { EvidenceReader } from '../../../../../src/core/ports.ts';
+import type { EvidenceReader } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { type Respond, sendJson, serveMcp } from './server.ts';
 
 const budget = { calls: 10, bytes: 100_000, seconds: 60 };

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createEvidenceClient } from '../../../../../src/adapters/evidence/client.ts';
-import type { EvidenceReader } from '../../../../../src/core/ports.ts';
+import type { EvidenceReader } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 
 const token = 'glsa-walnut-harbor';
 

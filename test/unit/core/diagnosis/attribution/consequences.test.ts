@@ -4,7 +4,7 @@ import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import type { CandidateReport } from '../../../../../src/core/diagnosis/analyze-candidate.ts';
 import { attributeFailures } from '../../../../../src/core/diagnosis/attribution/attribute.ts';
 import { findConsequences } from '../../../../../src/core/diagnosis/attribution/consequences.ts';
-import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { clusterRecord } from '../../../../support/builders/objects.ts';
 
 const target = (name: string): Target => ({ kind: 'Deployment', namespace: 'shop', name });

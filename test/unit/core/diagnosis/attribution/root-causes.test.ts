@@ -4,8 +4,8 @@ import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import type { CandidateReport } from '../../../../../src/core/diagnosis/analyze-candidate.ts';
 import { findRootCauses } from '../../../../../src/core/diagnosis/attribution/root-causes.ts';
-import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
-import { getWorkloadView } from '../../../../../src/core/model/workloads/workload-view.ts';
+import { getWorkloadView } from '../../../../../src/core/evidence/cluster/workloads/workload-view.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import {
   ago,
   clusterRecord,

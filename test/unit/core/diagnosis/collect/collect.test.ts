@@ -4,11 +4,11 @@ import type { DiagnosisSettings } from '../../../../../src/contracts/config/sett
 import { ClusterStateRecord, formatQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { SignalType } from '../../../../../src/contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds } from '../../../../../src/contracts/kubernetes/core.ts';
-import { causes } from '../../../../../src/core/causes/registry.ts';
+import { causes } from '../../../../../src/core/diagnosis/causes/registry.ts';
 import { collectClusterState, type Scope } from '../../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
-import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
-import type { SignalQuery, SignalSource } from '../../../../../src/core/ports.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
+import type { SignalQuery, SignalSource } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import {
   ago,
   collectedAt,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { planFollowUpQueries } from '../../../../../src/core/diagnosis/collect/follow-up-queries.ts';
-import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import {
   clusterRecord,
   container,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { createEvidenceRedactor } from '../../../../../src/core/common/evidence-redactor.ts';
 import { sanitizeLog, sanitizeObject } from '../../../../../src/core/diagnosis/collect/sanitize.ts';
+import { createEvidenceRedactor } from '../../../../../src/core/platform/common/evidence-redactor.ts';
 
 const esc = String.fromCharCode(27);
 const annotations = {

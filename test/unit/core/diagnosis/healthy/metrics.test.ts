@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MetricSeries } from '../../../../../src/contracts/diagnosis/signals.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
-import { buildApps, metricPair, stateWithTelemetry, stepSeries, tracedCalls } from '../../model/metrics/fixtures.ts';
+import { buildApps, metricPair, stateWithTelemetry, stepSeries, tracedCalls } from '../../evidence/metrics/fixtures.ts';
 
 /** web calls cart, which calls db. */
 const shop = buildApps({ name: 'web', calls: ['cart'] }, { name: 'cart', calls: ['db'] }, { name: 'db' });

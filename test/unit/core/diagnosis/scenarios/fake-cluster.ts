@@ -4,7 +4,7 @@ import { formatQuery } from '../../../../../src/contracts/diagnosis/cluster-stat
 import type { SignalType } from '../../../../../src/contracts/diagnosis/signals.ts';
 import type { Kind, KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import type { collectClusterState } from '../../../../../src/core/diagnosis/collect/collect.ts';
-import type { Cluster } from '../../../../../src/core/ports.ts';
+import type { Cluster } from '../../../../../src/core/platform/ports/cluster.ts';
 import { object } from '../../../../support/builders/network.ts';
 import { node } from '../../../../support/builders/nodes.ts';
 import { collectedAt } from '../../../../support/builders/objects.ts';

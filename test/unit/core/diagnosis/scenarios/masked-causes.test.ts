@@ -16,7 +16,7 @@ import {
 import { webhook } from '../../../../support/builders/platform.ts';
 import { controlPlane, unschedulableCart, workerNode } from '../../../../support/builders/scheduling.ts';
 import { persistentVolumeClaim, storageClass, volume } from '../../../../support/builders/storage.ts';
-import { diagnoseExample } from '../../causes/examples/example.ts';
+import { diagnoseExample } from '../causes/examples/example.ts';
 import { describeScenarios, type Scenario } from './describe-scenarios.ts';
 import {
   type Fixture,

@@ -1,6 +1,6 @@
 import { object } from '../../../../support/builders/network.ts';
 import { ago } from '../../../../support/builders/objects.ts';
-import { metricPair } from '../../model/metrics/fixtures.ts';
+import { metricPair } from '../../evidence/metrics/fixtures.ts';
 import { describeScenarios, type Scenario } from './describe-scenarios.ts';
 import {
   coreDnsFixtures,

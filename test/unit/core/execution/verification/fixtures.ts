@@ -6,12 +6,12 @@ import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import type { Verification } from '../../../../../src/contracts/remediation/remediation.ts';
 import type { RevalidationResult } from '../../../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { captureBaseline } from '../../../../../src/core/execution/verification/kubernetes/baseline.ts';
 import { getNamespaceHealth } from '../../../../../src/core/execution/verification/kubernetes/namespace-health.ts';
 import { checkNeighbors, combineChecks } from '../../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { checkWorkload } from '../../../../../src/core/execution/verification/kubernetes/workload.ts';
 import { startVerification, updateVerification } from '../../../../../src/core/execution/verification/verify.ts';
-import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
 
 type Fields = { [key: string]: Json };
 export const ranAt: Instant = '2026-03-06T12:00:00.000Z';

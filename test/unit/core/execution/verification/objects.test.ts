@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
 import { buildEvictStep } from '../../../../../src/core/actions/kubernetes-steps.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { checkObject } from '../../../../../src/core/execution/verification/kubernetes/objects.ts';
 import { listSubjects } from '../../../../../src/core/execution/verification/kubernetes/subjects.ts';
-import { createClusterState } from '../../../../../src/core/model/cluster-state/cluster-state.ts';
 import { at, pod, ranAt, record, shop } from './fixtures.ts';
 
 const build = (kind: string, fields: object, metadata: object = {}): KubeObject => ({

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { AuditEntry } from '../../../../../src/contracts/incidents/audit-log.ts';
 import { parseStreamEvent, webSocketLimits } from '../../../../../src/contracts/incidents/event-stream.ts';
-import type { AuditTrail } from '../../../../../src/core/ports.ts';
+import type { AuditTrail } from '../../../../../src/core/platform/ports/storage.ts';
+import { indexes, keys } from '../../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../../src/core/platform/store/schemas.ts';
 import { deliverOutbox } from '../../../../../src/core/steps/deliver-outbox.ts';
 import { publishEvent } from '../../../../../src/core/steps/publish-event.ts';
-import { indexes, keys } from '../../../../../src/core/store/keys.ts';
-import { createItem, schemas } from '../../../../../src/core/store/schemas.ts';
 import { catchErrorCode } from '../../../../support/port-contracts/fixtures.ts';
 import { buildEntries, createStreamFixture, type StreamFixture, tenant, unusedPorts } from './fixture.ts';
 

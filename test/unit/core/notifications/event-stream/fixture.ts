@@ -1,16 +1,18 @@
 import { expect } from 'vitest';
-import { openDatabase } from '../../../../../src/adapters/sqlite/database.ts';
-import { createSqliteStore } from '../../../../../src/adapters/sqlite/store.ts';
+import { openDatabase } from '../../../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../../../src/adapters/store/sqlite/store.ts';
 import type { Role } from '../../../../../src/contracts/auth/user.ts';
 import { addSeconds } from '../../../../../src/contracts/common/time.ts';
 import type { AuditEntry, AuditEntryDraft } from '../../../../../src/contracts/incidents/audit-log.ts';
-import type { Ports, Store, WebSocketGateway } from '../../../../../src/core/ports.ts';
+import type { WebSocketGateway } from '../../../../../src/core/platform/ports/notifications.ts';
+import type { Ports } from '../../../../../src/core/platform/ports/ports.ts';
+import type { Store } from '../../../../../src/core/platform/ports/storage.ts';
+import { chainEntry } from '../../../../../src/core/platform/store/audit-chain.ts';
+import { connectionPartition, keys, prefixes } from '../../../../../src/core/platform/store/keys.ts';
+import { loadItem, loadItems } from '../../../../../src/core/platform/store/read.ts';
+import { schemas, updateItem, upsertItem } from '../../../../../src/core/platform/store/schemas.ts';
 import { webSocketTicketHandlers } from '../../../../../src/core/routes/websocket-tickets.ts';
 import { websocketConnect } from '../../../../../src/core/steps/websocket-connect.ts';
-import { chainEntry } from '../../../../../src/core/store/audit-chain.ts';
-import { connectionPartition, keys, prefixes } from '../../../../../src/core/store/keys.ts';
-import { loadItem, loadItems } from '../../../../../src/core/store/read.ts';
-import { schemas, updateItem, upsertItem } from '../../../../../src/core/store/schemas.ts';
 
 export const tenant = 'acme';
 

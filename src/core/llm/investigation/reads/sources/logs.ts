@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { normalizeLine, sanitizeText } from '../../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../../contracts/common/time.ts';
-import { maskText } from '../../../../common/masking.ts';
-import { redactText } from '../../../../common/redaction.ts';
-import type { LogSearchResult } from '../../../../ports.ts';
+import { maskText } from '../../../../platform/common/masking.ts';
+import { redactText } from '../../../../platform/common/redaction.ts';
+import type { LogSearchResult } from '../../../../platform/ports/evidence-sources.ts';
 import { maxObservationLength } from '../../render.ts';
 import type { AgentTool } from '../../tool.ts';
 import { condenseLogs } from '../condense.ts';

@@ -3,11 +3,11 @@
 import * as z from 'zod';
 import { Json } from '../../../../../contracts/common/json.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../../../../contracts/common/text.ts';
-import { maskJson, maskText } from '../../../../common/masking.ts';
-import { parseUntrustedJson } from '../../../../common/parse-json.ts';
-import { redactJson } from '../../../../common/redaction.ts';
-import { asRecord } from '../../../../model/cluster-state/parse.ts';
-import type { ToolSpec } from '../../../../ports.ts';
+import { asRecord } from '../../../../evidence/state/parse.ts';
+import { maskJson, maskText } from '../../../../platform/common/masking.ts';
+import { parseUntrustedJson } from '../../../../platform/common/parse-json.ts';
+import { redactJson } from '../../../../platform/common/redaction.ts';
+import type { ToolSpec } from '../../../../platform/ports/llm.ts';
 import { maxArgumentsLength } from '../../../tool-call-audit.ts';
 import { joinLines, maxObservationLength } from '../../render.ts';
 import type { AgentTool } from '../../tool.ts';

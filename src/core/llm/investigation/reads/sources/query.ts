@@ -4,9 +4,14 @@ import type { TimeRange } from '../../../../../contracts/aws/evidence.ts';
 import { toMendgateError } from '../../../../../contracts/common/errors.ts';
 import { normalizeLine } from '../../../../../contracts/common/text.ts';
 import { addSeconds } from '../../../../../contracts/common/time.ts';
-import { maskText } from '../../../../common/masking.ts';
 import { signalBudget } from '../../../../diagnosis/collect/run-queries.ts';
-import type { EvidenceClient, EvidenceReader, EvidenceResult, SignalBudget } from '../../../../ports.ts';
+import { maskText } from '../../../../platform/common/masking.ts';
+import type {
+  EvidenceClient,
+  EvidenceReader,
+  EvidenceResult,
+  SignalBudget,
+} from '../../../../platform/ports/evidence-sources.ts';
 import { type ToolContext, type ToolResult, toNotice } from '../reader.ts';
 
 /** A source that supports a method. */

@@ -1,0 +1,174 @@
+import type { SQLInputValue } from 'node:sqlite';
+import type {
+  Item,
+  Key,
+  Page,
+  Store,
+  TransactionResult,
+  Write,
+  WriteCondition,
+} from '../../../core/platform/ports/storage.ts';
+import { decodeCursor, encodeCursor, getPrefixUpperBound } from '../../shared/pagination.ts';
+import {
+  getWriteKey,
+  parseItemBody,
+  storeLimits,
+  validateKey,
+  validateKeyPart,
+  validatePageSize,
+  validateWrites,
+} from '../../shared/store-limits.ts';
+import { appendChange } from './change-stream.ts';
+import type { Database } from './database.ts';
+
+/** A row of the `records` table. */
+export interface RecordRow {
+  pk: string;
+  sk: string;
+  type: string;
+  v: number;
+  rev: number;
+  list: string | null;
+  sort_order: string | null;
+  body: string;
+}
+/** Column order of {@link toRow}. */
+const columns = 'pk, sk, type, v, rev, list, sort_order, body';
+
+/** Converts an item to SQL parameters. */
+const toRow = (item: Item): SQLInputValue[] => [
+  item.pk,
+  item.sk,
+  item.type,
+  item.v,
+  item.rev,
+  item.list ?? null,
+  item.order ?? null,
+  JSON.stringify(item.body),
+];
+
+/** Converts a row to an item. */
+const fromRow = (row: RecordRow): Item => ({
+  pk: row.pk,
+  sk: row.sk,
+  type: row.type,
+  v: row.v,
+  rev: row.rev,
+  ...(row.list === null ? {} : { list: row.list }),
+  ...(row.sort_order === null ? {} : { order: row.sort_order }),
+  body: parseItemBody(row.body),
+});
+
+/**
+ * Iterates over all items. With `except`, it skips those that have the given version of their type without reading
+ * their bodies.
+ */
+export function* scanItems(db: Database, except: Readonly<Record<string, number>> = {}): Generator<Item> {
+  for (let after = 0; ; ) {
+    const rows = db.all<RecordRow & { rowid: number }>(
+      `SELECT rowid, ${columns} FROM records WHERE rowid > ? AND v IS NOT (? ->> type) ORDER BY rowid LIMIT 200`,
+      after,
+      JSON.stringify(except),
+    );
+    if (rows.length === 0) return;
+    yield* rows.map(fromRow);
+    after = rows.at(-1)?.rowid ?? after;
+  }
+}
+
+/**
+ * Creates a store backed by SQLite. Items whose sort key starts with a prefix in `options.stream` are also appended to
+ * the change stream, in the same transaction.
+ */
+export function createSqliteStore(db: Database, options: { stream?: readonly string[] } = {}): Store {
+  const stream = options.stream ?? [];
+
+  const read = (key: Key): Item | undefined => {
+    const row = db.first<RecordRow>(`SELECT ${columns} FROM records WHERE pk = ? AND sk = ?`, key.pk, key.sk);
+    return row === undefined ? undefined : fromRow(row);
+  };
+
+  const apply = (write: Write): void => {
+    if ('put' in write) {
+      const item = write.put;
+      db.run(`INSERT OR REPLACE INTO records (${columns}) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`, ...toRow(item));
+      if (stream.some((prefix) => item.sk.startsWith(prefix))) appendChange(db, item);
+    } else if ('remove' in write) {
+      db.run('DELETE FROM records WHERE pk = ? AND sk = ?', write.remove.pk, write.remove.sk);
+    }
+  };
+
+  return {
+    async get(key) {
+      validateKey(key);
+      return read(key);
+    },
+
+    async query({ pk, prefix, after, newestFirst = false, limit }) {
+      validateKeyPart(pk, 'pk', storeLimits.partitionKeyBytes);
+      if (after !== undefined) validateKeyPart(after, 'after', storeLimits.sortKeyBytes);
+      validatePageSize(limit);
+      const where = ['pk = ?'];
+      const values: SQLInputValue[] = [pk];
+      const add = (condition: string, value: string | undefined) => {
+        if (value === undefined) return;
+        where.push(condition);
+        values.push(value);
+      };
+      add('sk >= ?', prefix);
+      add('sk < ?', prefix === undefined ? undefined : getPrefixUpperBound(prefix));
+      add(newestFirst ? 'sk < ?' : 'sk > ?', after);
+      const direction = newestFirst ? 'DESC' : 'ASC';
+      const rows = db.all<RecordRow>(
+        `SELECT ${columns} FROM records WHERE ${where.join(' AND ')} ORDER BY sk ${direction} LIMIT CAST(? AS INTEGER)`,
+        ...values,
+        toSqlLimit(limit),
+      );
+      return toPage(rows, limit, (last) => last.sk);
+    },
+
+    async queryIndex({ list, range, newestFirst = false, limit, cursor }) {
+      validateKeyPart(list, 'list', storeLimits.partitionKeyBytes);
+      validatePageSize(limit);
+      const from = cursor === undefined ? undefined : decodeCursor(cursor);
+      const direction = newestFirst ? 'DESC' : 'ASC';
+      const rangeCondition = range === undefined ? '' : 'AND sort_order BETWEEN ? AND ?';
+      const cursorCondition = from === undefined ? '' : `AND (sort_order, pk, sk) ${newestFirst ? '<' : '>'} (?, ?, ?)`;
+      const rows = db.all<RecordRow>(
+        `SELECT ${columns} FROM records WHERE list = ? ${rangeCondition} ${cursorCondition}
+         ORDER BY sort_order ${direction}, pk ${direction}, sk ${direction} LIMIT CAST(? AS INTEGER)`,
+        list,
+        ...(range === undefined ? [] : [range.from, range.to]),
+        ...(from === undefined ? [] : [from.order, from.pk, from.sk]),
+        toSqlLimit(limit),
+      );
+      return toPage(rows, limit, encodeCursor);
+    },
+
+    async write(writes): Promise<TransactionResult> {
+      validateWrites(writes);
+      if (writes.length === 0) return { ok: true };
+      return db.transaction((): TransactionResult => {
+        const conflicts = writes.flatMap((write, index) => {
+          const found = read(getWriteKey(write));
+          return isConditionMet(write.when, found) ? [] : [{ index, current: found }];
+        });
+        if (conflicts.length > 0) return { ok: false, conflicts };
+        for (const write of writes) apply(write);
+        return { ok: true };
+      });
+    },
+  };
+}
+
+const isConditionMet = (when: WriteCondition, found: Item | undefined): boolean =>
+  when === 'absent' ? found === undefined : found?.rev === when;
+
+/** Fetches one extra row to detect a next page. In SQLite, -1 means no limit. */
+const toSqlLimit = (limit: number | undefined): number => (limit === undefined ? -1 : limit + 1);
+
+function toPage(rows: readonly RecordRow[], limit: number | undefined, getCursor: (last: Item) => string): Page {
+  const items = rows.slice(0, limit ?? rows.length).map(fromRow);
+  const last = items.at(-1);
+  return rows.length > items.length && last !== undefined ? { items, cursor: getCursor(last) } : { items };
+}

@@ -1,0 +1,39 @@
+import type { Kind } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { diffTemplates } from '../../evidence/cluster/workloads/template-diff.ts';
+import type { ClusterState, LogQuery } from '../../evidence/types.ts';
+import { findWorkload, getRevisions, templateKinds } from '../workloads/workload.ts';
+import { listMigrationLogs } from './migrations.ts';
+
+/** What decides whether a new pod can start, and what it finds there. */
+const podKinds: Kind[] = [
+  'Node',
+  'Namespace',
+  'ConfigMap',
+  'ServiceAccount',
+  'PriorityClass',
+  'PersistentVolumeClaim',
+  'PersistentVolume',
+  'PodDisruptionBudget',
+  'StatefulSet',
+];
+const workloadKinds: Kind[] = [...podKinds, 'HorizontalPodAutoscaler', 'LimitRange', 'ResourceQuota', 'Job'];
+
+/** Lists the kinds that the rules read for a change to this kind, besides itself, its revisions, pods and Services. */
+export function listSafetyKinds(changed: string): Kind[] {
+  if (changed === 'Pod') return podKinds;
+  return templateKinds.some((kind) => kind === changed) ? workloadKinds : [];
+}
+
+/**
+ * Lists the logs that the rules read for a change to this object. Only a workload that can go back to an earlier image
+ * needs any. A revert can, even without an earlier revision.
+ */
+export function listSafetyLogs(cluster: ClusterState, target: Target, isRevert: boolean): LogQuery[] {
+  const workload = findWorkload({ cluster, target });
+  if ('refused' in workload) return [];
+  const hasEarlierImage = getRevisions(cluster, workload).earlier.some(({ template }) =>
+    diffTemplates(template, workload.template).some(({ field }) => field === 'image'),
+  );
+  return hasEarlierImage || isRevert ? listMigrationLogs(cluster, workload) : [];
+}

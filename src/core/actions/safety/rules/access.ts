@@ -1,0 +1,197 @@
+// Reverts that undo a restriction. The change may have closed a hole, so the approver is told what opens again.
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { getField } from '../../../evidence/changes/revert.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
+import { hasPlaceholder } from '../../../platform/common/redaction.ts';
+import { getTemplatePath, listItems } from '../../workloads/workload.ts';
+import { listReturningWorkloads, type PlanEffect } from '../effect.ts';
+import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
+import { refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { diffSettings, readConfigMapSettings, type SettingChange } from '../settings.ts';
+
+type Test = (change: ValueChange) => boolean;
+const always: Test = () => true;
+const isSet: Test = ({ after }) => after !== undefined && after !== false && after !== '{}';
+const wasSet: Test = ({ before }) => before !== undefined && before !== false && before !== '{}';
+const isNotFalse: Test = ({ after }) => after !== false;
+
+const secretReference = /\.(?:secretKeyRef\.name|secretRef\.name|secret\.(?:secretName|name))$/;
+
+/** Fields of a pod template, and the changes to them that give its pods more access. The first match decides. */
+const podFields: [field: RegExp, effect: string, widens: Test][] = [
+  [/^spec\.serviceAccountName$/, 'run as another ServiceAccount', always],
+  [/^spec\.automountServiceAccountToken$/, 'get a token for the Kubernetes API', isNotFalse],
+  [/^spec\.host(?:Network|PID|IPC)$|\.hostPath\.path$|\.hostPort$/, 'get access to their node', isSet],
+  [/^spec\.hostUsers$/, 'get access to their node', isNotFalse],
+  [secretReference, 'can read a Secret', isSet],
+  [
+    /securityContext\.(?:privileged|capabilities\.add\.\d+|sysctls\..*|windowsOptions\.hostProcess)$/,
+    'get more privileges',
+    isSet,
+  ],
+  [/securityContext\.(?:runAsNonRoot|readOnlyRootFilesystem|capabilities\.drop\.\d+)$/, 'get more privileges', wasSet],
+  [/securityContext\.allowPrivilegeEscalation$/, 'get more privileges', isNotFalse],
+  [/securityContext\.runAs(?:User|Group)$/, 'may run as root', ({ after }) => !after],
+  [
+    /securityContext\.(?:seccompProfile|appArmorProfile|seLinuxOptions|procMount)/,
+    'get more privileges',
+    ({ after }) => after !== 'RuntimeDefault',
+  ],
+  [/^spec\.runtimeClassName$/, 'leave their container runtime class', wasSet],
+];
+
+/** Annotations with which ingress controllers and cloud load balancers limit who can connect. */
+const exposureAnnotation =
+  /^metadata\.annotations\..*(?:auth|allowlist|whitelist|denylist|source-range|cidr|internal|scheme|load-balancer-type|security|waf|middlewares|ssl|tls)/i;
+
+// The words in the name of a setting that show what it does.
+const permission = /\b(?:allow|anonymous|bypass|insecure|noauth|public|unauthenticated|unsafe)\b/;
+const protection =
+  /\b(?:acl|o?auth[nz]?|authenticat\w+|authori[sz]\w+|csrf|encrypt\w*|mfa|rbac|secure|security|ssl|(?:pg)?sslmode|m?tls|verif\w+)\b/;
+const negation = /\b(?:disabled?|no|skip)\b/;
+const allowList = /\b(?:admins|allow(?:ed|list)?|origins?|permitted|trusted|whitelist)\b/;
+const denyList = /\b(?:banned|blacklist|block(?:ed|list)|den(?:y|ied|ylist)|revoked)\b/;
+
+const isOn = (value = ''): boolean => /^(?:true|yes|on|enabled?|required?|1)$/i.test(value);
+const isOff = (value = ''): boolean => /^(?:false|no|off|disabled?|none)$/i.test(value);
+const listEntries = (value = ''): string[] =>
+  value.split(/[\s,;"'[\]]+/).filter((item) => !/^\d*$/.test(item) && !isOn(item) && !isOff(item));
+
+/** Says how a setting seems to give more access, judging by its name. */
+function describeOpenedSetting({ name, before, after }: SettingChange): string[] {
+  // A plan has placeholders where the live object has credentials.
+  if (hasPlaceholder(after ?? '')) return [];
+  const words = name
+    .replace(/([a-z])([A-Z])/g, '$1 $2')
+    .replaceAll('_', ' ')
+    .toLowerCase();
+  if (permission.test(words) || (protection.test(words) && negation.test(words))) {
+    if (isOn(after) && !isOn(before)) return [`${name} is switched on`];
+  } else if (protection.test(words) && before !== undefined && !isOff(before)) {
+    if (isOff(after) || (isOn(before) && (!after || after === '0'))) return [`${name} is switched off`];
+  }
+  const [old, entries] = [listEntries(before), listEntries(after)];
+  if (denyList.test(words)) return old.some((item) => !entries.includes(item)) ? [`${name} blocks less`] : [];
+  const allowsOthers = entries.some((item) => !old.includes(item)) || (old.length > 0 && !after);
+  return allowList.test(words) && allowsOthers ? [`${name} may allow what it does not allow now`] : [];
+}
+
+const listHosts = ({ spec }: KubeObject): unknown[] =>
+  [...flattenValues(spec)]
+    .filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path))
+    .map(([, value]) => value);
+
+/**
+ * Lists what a change to an object allows that is not allowed now, as clauses.
+ *
+ * @param skipsSecrets - Set if the `identity` rule reports the references to Secrets.
+ */
+function listWidenings(before: KubeObject, after: KubeObject, skipsSecrets: boolean): string[] {
+  const label = `${after.kind} ${after.metadata.name}`;
+  const changes = listValueChanges(before, after);
+  const has = (field: RegExp, test = always) => changes.some((change) => field.test(change.path) && test(change));
+  switch (after.kind) {
+    case 'NetworkPolicy':
+      return allowsMore(asRecord(before.spec), asRecord(after.spec))
+        ? [`${label} may allow traffic that is blocked now`]
+        : [];
+    case 'ConfigMap':
+      return diffSettings(readConfigMapSettings(before), readConfigMapSettings(after)).flatMap(describeOpenedSetting);
+    case 'ServiceAccount':
+      return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
+        ? [`the pods of ${label} may get a token, a cloud identity or a pull secret`]
+        : [];
+    case 'Service': {
+      const isExternal = /^(?:NodePort|LoadBalancer)$/.test(String(asRecord(after.spec).type));
+      const exposes = /^spec\.(?:type|loadBalancerSourceRanges|selector|ports)\b/;
+      return has(/^spec\.externalIPs/, isSet) || (isExternal && (has(exposes) || has(exposureAnnotation)))
+        ? [`${label} changes what can be reached from outside the cluster`]
+        : [];
+    }
+    case 'Ingress':
+    case 'HTTPRoute': {
+      const known = listHosts(before);
+      const hosts = listHosts(after);
+      const isWider =
+        hosts.some((host) => !known.includes(host)) ||
+        has(/^spec\.(?:tls\.|.*\.filters\.|hostnames\.|rules\.\d+\.host$|.*\.matches\.)/, wasSet) ||
+        has(/^spec\.(?:ingressClassName|parentRefs|defaultBackend)/) ||
+        has(exposureAnnotation);
+      return isWider ? [`${label} may accept requests that it does not accept now`] : [];
+    }
+    case 'Node': {
+      const [old, taints] = [before, after].map(({ spec }) => listItems(asRecord(spec).taints));
+      return old?.some(({ key }) => !taints?.some((taint) => taint.key === key))
+        ? [`${label} accepts pods that its taint keeps away now`]
+        : [];
+    }
+    default: {
+      const [old, template] = [before, after].map((object) => getField(object, getTemplatePath(object.kind)));
+      return listValueChanges(old, template).flatMap((change) => {
+        if (skipsSecrets && secretReference.test(change.path)) return [];
+        const [, effect, widens] = podFields.find(([field]) => field.test(change.path)) ?? [];
+        return widens?.(change) ? [`the pods of ${label} ${effect}`] : [];
+      });
+    }
+  }
+}
+
+/** A policy allows nothing new only if it isolates the same pods in the same directions, and gains no rule. */
+function allowsMore(before: Record<string, unknown>, after: Record<string, unknown>): boolean {
+  const gainsRule = ['ingress', 'egress'].some((direction) =>
+    listItems(after[direction]).some((rule) => !listItems(before[direction]).some((old) => isJsonEqual(old, rule))),
+  );
+  if (before.podSelector === undefined) return gainsRule;
+  const losesType = [before.policyTypes ?? []].flat().some((type) => ![after.policyTypes].flat().includes(type));
+  return gainsRule || losesType || !isJsonEqual(before.podSelector, after.podSelector);
+}
+
+/** Whether a plan removes a runtime class with which no pod was admitted, so that it has isolated nothing. */
+const leavesUnusedRuntimeClass = ({ workloads }: PlanEffect, object: KubeObject): boolean =>
+  workloads.some(({ workload, after, pods }) => {
+    const name = workload.template.spec.runtimeClassName;
+    const isRemoved = name !== undefined && after.spec.template.spec.runtimeClassName === undefined;
+    return workload.object === object && isRemoved && !pods.some(({ spec }) => spec.runtimeClassName === name);
+  });
+
+const routeKinds = /^(?:Service|Ingress|HTTPRoute)$/;
+
+/**
+ * Warns if a revert, or a setting that a rollback restores, widens access. Other actions of rules make one kind of
+ * change, which their title names. An LLM may have been told to widen access, so its plan is refused.
+ */
+export const access: SafetyRule = {
+  id: 'access',
+  check(effect) {
+    const isFromLlm = effect.plan.origin === 'llm';
+    const { objects, created } = effect.isRevert || isFromLlm ? effect : { objects: [], created: [] };
+    const toObjections = (clauses: string[], kind = '') => {
+      // Every correction of a public route makes something reachable.
+      const isRefused = isFromLlm && (effect.isRevert || !routeKinds.test(kind));
+      return clauses.flatMap((clause) => (isRefused ? refuseUnlessChosen : warn)(`this widens access: ${clause}`));
+    };
+    const settings = (isFromLlm ? effect.workloads : listReturningWorkloads(effect))
+      .flatMap(({ containers }) => containers.flatMap(({ changedSettings }) => changedSettings))
+      .flatMap(describeOpenedSetting);
+    return [
+      ...toObjections(settings),
+      ...objects.flatMap(({ before, after }) => {
+        const clauses = listWidenings(before, after, isFromLlm);
+        const isHarmless = isFromLlm && leavesUnusedRuntimeClass(effect, before) && clauses.length === 1;
+        return isHarmless ? warn(`this widens access: ${clauses[0]}`) : toObjections(clauses, after.kind);
+      }),
+      ...created.flatMap((after) => {
+        const { apiVersion, kind, metadata } = after;
+        // The pods that still run have the settings of a deleted ConfigMap. A copy of a Job has the access of the original.
+        if (kind === 'ConfigMap' || kind === 'Job') return [];
+        return toObjections(
+          kind === 'ServiceAccount'
+            ? [`every role that is still bound to ServiceAccount ${metadata.name} applies again`]
+            : listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, after, isFromLlm),
+          kind,
+        );
+      }),
+    ];
+  },
+};

@@ -1,0 +1,119 @@
+// Templates whose pods would not be admitted or scheduled. A dry run sees only one pod, and no scheduler.
+import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
+import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
+import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
+import { type FilterFailure, filterNodes } from '../../../evidence/cluster/scheduling/filters.ts';
+import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
+import { diffTemplates } from '../../../evidence/cluster/workloads/template-diff.ts';
+import { toObjectKey } from '../../../evidence/format.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { listKnown } from '../../edit.ts';
+import { listItems } from '../../workloads/workload.ts';
+import type { PlanEffect, WorkloadChange } from '../effect.ts';
+import { listValueChanges } from '../fields.ts';
+import { refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+
+/** Lists the objects of a kind in a workload's namespace, as they are after the plan. */
+const listAfter = (effect: PlanEffect, kind: 'LimitRange' | 'ResourceQuota', { before }: WorkloadChange) =>
+  listKnown(effect.cluster, kind, before.metadata.namespace).map(
+    (object) => effect.objects.find((change) => change.before === object)?.after ?? object,
+  );
+
+const limitRange: SafetyRule = {
+  id: 'limit-range',
+  check: (effect) =>
+    effect.workloads.flatMap((change) => {
+      const values = change.containers.flatMap(({ before, after }) =>
+        listValueChanges(before.resources, after.resources).map((value) => ({ ...value, container: after.name })),
+      );
+      return listAfter(effect, 'LimitRange', change).flatMap(({ metadata, spec }) =>
+        listItems(asRecord(spec).limits)
+          .filter(({ type }) => type === 'Container')
+          .flatMap(({ min, max }) =>
+            values.flatMap(({ path, after, container }) => {
+              const resource = path.replace(/^\w+\./, '');
+              const [amount, low, high] = [after, asRecord(min)[resource], asRecord(max)[resource]].map(parseQuantity);
+              if (amount === undefined || (amount >= (low ?? amount) && amount <= (high ?? amount))) return [];
+              return refuse(
+                `LimitRange ${metadata.name} does not allow ${after} for ${path} of container ${container}`,
+              );
+            }),
+          ),
+      );
+    }),
+};
+
+const quota: SafetyRule = {
+  id: 'quota',
+  check: (effect) =>
+    effect.workloads.flatMap((change) =>
+      listAfter(effect, 'ResourceQuota', change).flatMap((object) => {
+        const { scopes, scopeSelector, hard } = asRecord(object.spec);
+        if (scopes || scopeSelector) return [];
+        return listQuotaUsage(object).flatMap((usage) => {
+          const { resource } = usage;
+          const getTotal = ({ spec }: Deployment) =>
+            getQuotaUsagePerPod(spec.template, resource) * BigInt(spec.replicas ?? Math.max(1, change.pods.length));
+          const own = change.pods.reduce((sum, pod) => sum + getQuotaUsagePerPod(pod, resource), 0n);
+          const room = usage.remaining + own + (parseQuantity(asRecord(hard)[resource]) ?? usage.hard) - usage.hard;
+          const needed = getTotal(change.after);
+          if (needed <= room || needed <= getTotal(change.before)) return [];
+          // Some of the pods are better than none.
+          const fitsOne = getQuotaUsagePerPod(change.after.spec.template, resource) <= room;
+          return (fitsOne && own === 0n ? warn : refuseUnlessChosen)(
+            `ResourceQuota ${object.metadata.name} has too little ${resource} left for the pods of ${change.name} after the change: raise it first`,
+          );
+        });
+      }),
+    ),
+};
+
+const placementFields = ['resources', 'nodeSelector', 'affinity', 'tolerations', 'topologySpreadConstraints'];
+
+/** A node's pods come and go, but its labels, taints and size stay. */
+const isPermanent = (failure: FilterFailure): boolean =>
+  failure.is === 'resources'
+    ? failure.shortages.some(({ requested, allocatable }) => requested > allocatable)
+    : ['node-affinity', 'taint', 'cordon', 'volume'].includes(failure.is);
+
+/** Says whether a node accepts a new pod once the workload's own pods are gone. Unknown nodes count as `now`. */
+function findRoom(cluster: ClusterState, { pods }: WorkloadChange, { metadata, spec }: Deployment) {
+  const { template } = spec;
+  const name = `${metadata.name}-0`;
+  const pod: Pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...template.metadata, namespace: metadata.namespace, name },
+    spec: template.spec,
+  };
+  const own = new Set(pods.map(toObjectKey));
+  const nodes = listNodeInfos(cluster)?.map((info) => ({
+    ...info,
+    pods: info.pods?.filter((other) => !own.has(toObjectKey(other))),
+  }));
+  const constraints = getPodConstraints(pod);
+  if (nodes === undefined || constraints === undefined) return 'now';
+  const results = filterNodes(cluster, pod, constraints, nodes);
+  if (results.some(({ failures }) => failures.length === 0)) return 'now';
+  return results.some(({ failures }) => !failures.some(isPermanent)) ? 'later' : 'never';
+}
+
+const nodeFit: SafetyRule = {
+  id: 'node-fit',
+  check: ({ cluster, workloads }) =>
+    workloads.flatMap((change) => {
+      const { name, before, after, restored } = change;
+      const fields = diffTemplates(before.spec.template, after.spec.template);
+      if (restored?.availability === 'now' || !fields.some(({ field }) => placementFields.includes(field))) return [];
+      const room = findRoom(cluster, change, after);
+      if (room === 'now') return [];
+      if (room === 'later' && restored === undefined)
+        return warn(`no node has room for a pod of ${name} after the change, unless a node is added`);
+      return refuseUnlessChosen(`no node would accept a pod of ${name} after the change`);
+    }),
+};
+
+/** The rules about the pods that the changed template would create. */
+export const feasibilityRules = [limitRange, quota, nodeFit];

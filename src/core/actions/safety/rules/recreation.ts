@@ -1,0 +1,53 @@
+// Deleted workloads that do harm when they are created again, because the cluster has changed since.
+import { type Deployment, LabelSelector } from '../../../../contracts/kubernetes/core.ts';
+import { findOtherOwner, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
+import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
+import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
+import { listItems } from '../../workloads/workload.ts';
+import { listRecreatedWorkloads, type PlanEffect } from '../effect.ts';
+import { getStoreType } from '../images.ts';
+import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { listMissing } from './replacement.ts';
+
+function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment): Objection[] {
+  const { metadata, spec } = workload;
+  const { namespace, name } = metadata;
+  const [missing] = listMissing(getAfter, namespace, spec.template);
+  if (missing !== undefined) return refuse(`${name} needs ${missing}, which no longer exists`);
+  if (asRecord(spec.persistentVolumeClaimRetentionPolicy).whenDeleted === 'Delete')
+    return refuse(`${name} deletes its PVCs when it is deleted, as a rollback would do: recreate it manually`);
+  const firstPod = `${name}-${asRecord(spec.ordinals).start ?? 0}`;
+  for (const template of listItems(spec.volumeClaimTemplates)) {
+    const claim = `${asRecord(template.metadata).name}-${firstPod}`;
+    const found = cluster.get({ kind: 'PersistentVolumeClaim', namespace, name: claim });
+    if (found.is !== 'found' || found.object.metadata.deletionTimestamp)
+      return refuseUnlessChosen(
+        `PVC ${claim} ${found.is === 'unknown' ? 'could not be read' : 'is gone'}, so ${name} may start without its data`,
+      );
+  }
+  const selector = LabelSelector.safeParse(spec.selector).data ?? {};
+  const hasSelector = Object.keys(selector).length > 0;
+  const successor = listWorkloadSummaries(cluster, namespace).find(
+    ({ object, template }) =>
+      hasSelector && object.metadata.name !== name && matchesLabelSelector(selector, template.metadata?.labels),
+  );
+  if (successor !== undefined)
+    return refuseUnlessChosen(
+      `${name} selects the pods of ${successor.object.metadata.name}, which has replaced it or was left running`,
+    );
+  const claims = listIdentities(spec.template).filter(({ kind }) => kind === 'PersistentVolumeClaim');
+  const shared = claims.flatMap((claim) => {
+    const owner = findOtherOwner(cluster, workload, claim);
+    return owner === undefined ? [] : warn(`${name} would mount PVC ${claim.name}, which ${owner} uses`);
+  });
+  const hasVolume = claims.length > 0 || listItems(spec.volumeClaimTemplates).length > 0;
+  const startsEmpty = !hasVolume && spec.template.spec.containers.some((container) => getStoreType(container));
+  return startsEmpty ? warn(`${name} has no PVC, so it may start without its data`) : shared;
+}
+
+/** Objects to recreating a workload that lacks what it had, or that has a successor. */
+export const recreation: SafetyRule = {
+  id: 'recreation',
+  check: (effect) => listRecreatedWorkloads(effect).flatMap((workload) => checkRecreated(effect, workload)),
+};

@@ -1,0 +1,137 @@
+// Returns to an earlier revision, image or schema version that would not help, or would do harm.
+import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import type { Deployment } from '../../../../contracts/kubernetes/core.ts';
+import { getRepository } from '../../../../contracts/kubernetes/image.ts';
+import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
+import { isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
+import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';
+import { findRevisionFailure } from '../../workloads/workload.ts';
+import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type WorkloadChange } from '../effect.ts';
+import { isDowngrade } from '../images.ts';
+import { findMigration, listMigrationJobs } from '../migrations.ts';
+import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
+import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+
+/** A revision that has worked for this long did not cause a failure to start. */
+const provenSeconds = 6 * 3600;
+/** After this long, the images, settings and schemas around a revision have probably moved on. */
+const staleSeconds = 30 * 86_400;
+
+/** Finds the revision that a plan restores, as a whole or by its image. */
+function findOrigin({ restored, earlier, containers }: WorkloadChange): Revision | undefined {
+  const changed = containers.filter(({ before, after }) => before.image !== after.image);
+  const matching = earlier.filter(({ template }) =>
+    changed.some(({ after }) => findContainer(template, after.name)?.image === after.image),
+  );
+  return restored ?? matching[0];
+}
+
+const defineRule = (
+  id: SafetyRule['id'],
+  check: (change: WorkloadChange, origin: Revision, effect: PlanEffect) => Objection[],
+): SafetyRule => ({
+  id,
+  check: (effect) =>
+    effect.workloads.flatMap((change) => {
+      const origin = findOrigin(change);
+      return origin === undefined ? [] : check(change, origin, effect);
+    }),
+});
+
+const revisionHealth = defineRule('revision-health', ({ restored, workload }, _origin, { cluster }) => {
+  if (restored === undefined) return [];
+  const failure = findRevisionFailure(cluster, workload, restored);
+  if (failure !== undefined) return refuse(`revision ${restored.number} fails too (${failure})`);
+  // Other kinds infer that a revision was available from its age. A StatefulSet names the last one that rolled out.
+  const { kind, status } = workload.normalized;
+  const isInferred =
+    kind === 'DaemonSet' || (kind === 'StatefulSet' && status?.currentRevision !== restored.replicaSet);
+  const isProven = restored.availability === 'now' || (restored.availability === 'before' && !isInferred);
+  return isProven ? [] : warn(`nothing shows that revision ${restored.number} was ever healthy`);
+});
+
+const revisionNotAtFault = defineRule('revision-not-at-fault', (change, origin, { cluster }) => {
+  const seconds = getProvenSeconds(cluster, change) ?? 0;
+  if (seconds < provenSeconds || origin.availability === 'now') return [];
+  const failing = listCurrentPods(change).filter((pod) => !isReady(pod));
+  // Code can fail long after its release, as with a leak, but only if it runs.
+  const isOutsideCode =
+    failing.length > 0 &&
+    failing.every(
+      (pod) => pod.status?.phase === 'Pending' && listContainers(pod).every(({ status }) => status.restartCount === 0),
+    );
+  const message = `the current revision of ${change.name} has worked for ${formatAge(seconds)}`;
+  return isOutsideCode
+    ? refuseUnlessChosen(`${message}, so it is not why new pods cannot start, and going back would be a downgrade`)
+    : warn(`${message}, so it may not be the cause`);
+});
+
+const revisionAge = defineRule('revision-age', ({ current, earlier }, origin, { cluster }) => {
+  const next = [current, ...earlier].findLast((revision) => revision && revision.number > origin.number)?.createdAt;
+  // A rollback reuses a ReplicaSet, whose age then does not show when it took over.
+  if (origin.availability === 'now' || !next || !origin.createdAt || secondsBetween(origin.createdAt, next) < 0)
+    return [];
+  const seconds = secondsBetween(next, cluster.at);
+  if (seconds < staleSeconds) return [];
+  return refuseUnlessChosen(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
+});
+
+function checkOlderImage({ cluster, isFromOwnHistory }: PlanEffect, change: WorkloadChange): Objection[] {
+  const origin = findOrigin(change);
+  const isOlder = change.containers.some(
+    ({ before, after }) =>
+      before.image !== after.image && (origin || isFromOwnHistory || isDowngrade(before.image, after.image)),
+  );
+  const found = isOlder ? findMigration(cluster, change.workload) : undefined;
+  if (found === undefined) return [];
+  // Pods of the older version that are ready already work with whatever another workload has migrated.
+  const isTolerated = origin?.availability === 'now' && !found.isOwn;
+  return (found.isLikely && !isTolerated ? refuseUnlessChosen : warn)(
+    `${found.message}, and a rollback does not undo that`,
+  );
+}
+
+const schemaSetting = /(?:schema|migrations?|db|database|flyway|alembic)[-_.]?(?:version|revision|target|level)$/i;
+
+function checkOlderSchema({ cluster, revertedChangeAt }: PlanEffect, change: WorkloadChange): Objection[] {
+  // A version that is not a number may be older too.
+  const setting = change.containers
+    .flatMap(({ changedSettings }) => changedSettings)
+    .find(
+      ({ name, before, after }) => schemaSetting.test(name) && before && after && !(Number(after) > Number(before)),
+    );
+  if (setting === undefined) return [];
+  const message = `${change.name} would go back to an earlier ${setting.name}`;
+  const since = listMigrationJobs(cluster, change.workload).find(({ job }) => {
+    const createdAt = parseInstant(job.metadata.creationTimestamp);
+    return revertedChangeAt && createdAt && createdAt >= revertedChangeAt;
+  });
+  return since === undefined
+    ? warn(`${message}, which does not undo a migration that has run since`)
+    : refuseUnlessChosen(`${message}, but Job ${since.job.metadata.name} has migrated the database since the change`);
+}
+
+function checkRecreatedImage({ cluster }: PlanEffect, workload: Deployment): Objection[] {
+  const { template } = workload.spec;
+  return listMigrationJobs(cluster, { object: workload, normalized: workload, template }).flatMap((run) =>
+    run.template.spec.containers.flatMap(({ image }) => {
+      const own = template.spec.containers.find((container) => getRepository(container.image) === getRepository(image));
+      if (own === undefined || own.image === image || isDowngrade(own.image, image)) return [];
+      return warn(
+        `Job ${run.job.metadata.name} ran the migrations of ${image}, and ${workload.metadata.name} would run ${own.image}`,
+      );
+    }),
+  );
+}
+
+const migration: SafetyRule = {
+  id: 'migration',
+  check: (effect) => [
+    ...effect.workloads.flatMap((change) => checkOlderImage(effect, change)),
+    ...listReturningWorkloads(effect).flatMap((change) => checkOlderSchema(effect, change)),
+    ...listRecreatedWorkloads(effect).flatMap((workload) => checkRecreatedImage(effect, workload)),
+  ],
+};
+
+/** The rules about returning to an earlier state. */
+export const rollbackRules = [revisionHealth, migration, revisionNotAtFault, revisionAge];

@@ -1,0 +1,79 @@
+import type { AwsEvidence } from '../../../contracts/aws/evidence.ts';
+import { formatAwsRef } from '../../../contracts/aws/resources.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { Aws } from '../../platform/ports/aws.ts';
+import type { Scope } from '../scope.ts';
+import { attempt, collectResources, createAwsEvidence } from './collect.ts';
+import { type Lead, listLeads } from './leads.ts';
+
+const formatLead = ({ address }: Lead): string => (address.ref ? formatAwsRef(address.ref) : address.text);
+
+/** Adds to a cluster's record the AWS resources that its workloads and nodes depend on, in one Region. */
+export async function followToAws(
+  aws: Aws,
+  record: ClusterStateRecord,
+  { id, project, workload, resource }: Incident,
+  { namespace }: Scope,
+): Promise<ClusterStateRecord> {
+  const leads = listLeads(record, namespace, workload ?? resource?.name);
+  const first = leads.find(({ address }) => aws.regions.includes(address.region)) ?? leads[0];
+  if (first === undefined) return record;
+  const { region, text, ref = { kind: 'AWS::Endpoint', name: text } } = first.address;
+  const evidence = createAwsEvidence(aws, { ...ref, region });
+  // A member could otherwise read any database's events and logs by putting its address in a pod.
+  if (project !== undefined)
+    evidence.gaps.push({
+      source: formatLead(first),
+      reason: `AWS resources are not read for project ${project}. Ask a user with access to all projects to check it`,
+    });
+  else await readLeads(aws, evidence, leads, { source: formatLead(first), session: id, at: record.at });
+  // The dependencies of a healthy workload are only context, so its diagnosis is complete without them.
+  const objects = leads.filter(({ isFailing }) => isFailing).map(({ object }) => object);
+  if (evidence.resources.length + objects.length === 0) return record;
+  return { ...record, aws: { ...evidence, gaps: [], behind: { objects, gaps: evidence.gaps } } };
+}
+
+async function readLeads(
+  aws: Aws,
+  evidence: AwsEvidence,
+  leads: readonly Lead[],
+  { source, session, at }: { source: string; session: string; at: string },
+): Promise<void> {
+  const { region } = evidence.subject;
+  const account = await attempt(evidence, source, aws.open({ region, isOwnAccount: true }, 'reader', { session }));
+  if (account === undefined) return;
+  const location = { account: account.id, region };
+  evidence.subject = { ...evidence.subject, ...location };
+  const findObstacle = ({ address }: Lead): string | undefined => {
+    if (address.region !== region)
+      return `it is in ${address.region}, and this investigation reads ${region}. Add an alarm on it`;
+    if ((address.account ?? account.id) !== account.id)
+      return `it is in account ${address.account}. Send its alarms to a Mendgate deployment in that account`;
+    return address.ref
+      ? undefined
+      : 'proxy, custom and serverless endpoints are not followed. Add an alarm on its resource';
+  };
+  for (const lead of new Map(leads.map((item) => [item.address.text, item])).values()) {
+    const reason = findObstacle(lead);
+    if (reason !== undefined) evidence.gaps.push({ source: formatLead(lead), reason });
+  }
+  const readable = leads.flatMap((lead) =>
+    lead.address.ref && !findObstacle(lead) ? { ...lead, ref: lead.address.ref } : [],
+  );
+  // Another account can have a database of the same name, but not with the same hostname.
+  const byHostname = readable.filter(({ role, address }) => role === 'dependency' && address.account === undefined);
+  const hosts = new Map(byHostname.toReversed().map(({ ref, address }) => [formatAwsRef(ref), address.text]));
+  const collection = { account, evidence, resource: evidence.subject, at, session, alerts: [], hosts };
+  await collectResources(
+    { ...collection, seen: new Set() },
+    readable.map(({ ref }) => ref),
+  );
+  evidence.links = readable.flatMap(({ ref, address, error, port, ...link }) => {
+    const state = evidence.resources.find((item) => formatAwsRef(item.ref) === formatAwsRef(ref))?.state;
+    const isSame = state !== undefined && (!('endpoints' in state) || state.endpoints?.includes(address.text));
+    // A client that calls another port fails whatever the state of this server.
+    const isOtherPort = state !== undefined && 'port' in state && (port ?? state.port) !== (state.port ?? port);
+    return isSame ? { ...link, ...(error && !isOtherPort && { error }), resource: { ...ref, ...location } } : [];
+  });
+}

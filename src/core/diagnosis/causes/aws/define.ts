@@ -1,0 +1,105 @@
+import * as z from 'zod';
+import type { AwsActionId } from '../../../../contracts/aws/changes.ts';
+import { type AwsKind, type AwsStateOf, awsKinds } from '../../../../contracts/aws/resources.ts';
+import { addSeconds } from '../../../../contracts/common/time.ts';
+import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
+import { type AwsView, findAwsView, findRecent, formatEvent, isViewOf } from '../../../evidence/aws/view.ts';
+import {
+  bindFacts,
+  type Cause,
+  type FactSchemas,
+  type Facts,
+  omitUndefined,
+  parseFacts,
+  type WithFacts,
+} from '../cause.ts';
+import type { Derived, FixContext } from '../fix.ts';
+
+/** What was found on a resource. */
+export interface AwsDetection {
+  confidence: number;
+  evidence: string[];
+  /** What a user should do. */
+  advice: string;
+}
+
+/** One cause on one kind of AWS resource: how to detect it, how to fix it, and how to tell that it is over. */
+interface AwsCauseDefinition<View, S extends FactSchemas> {
+  id: string;
+  title: string;
+  /** Matches the metric names and alert titles that this cause can explain, also on resources that depend on this one. */
+  explains: RegExp;
+  /** Set if it makes the pods that call the resource fail, or the nodes that run on it. */
+  failsClients?: true;
+  /** Values that a plan depends on. They must be stable while the problem persists. */
+  facts?: S;
+  detect(view: View): (AwsDetection & WithFacts<NoInfer<S>>) | undefined;
+  /** With a fix, `detect` must not depend on logs or CloudTrail. */
+  fix?: { action: AwsActionId; derive(view: View, context: FixContext<Facts<NoInfer<S>>>): Derived };
+  /** Whether there is positive evidence that the problem is over. Required with `fix`. */
+  isRecovered?(view: View, facts: Facts<NoInfer<S>>): boolean;
+}
+
+/** An AWS cause as diagnosis, planning and verification use it. */
+export interface AwsCause extends Pick<Cause, 'id' | 'title' | 'fixes'> {
+  kind: AwsKind;
+  explains: RegExp;
+  failsClients?: true;
+  detect(view: AwsView): (AwsDetection & Pick<AnalysisResult, 'facts'>) | undefined;
+  isRecovered(view: AwsView, facts: AnalysisResult['facts']): boolean;
+}
+
+/** Defines a cause that ignores other kinds of resource. */
+export function defineAwsCause<K extends keyof typeof awsKinds, S extends FactSchemas = Record<never, never>>(
+  kind: K,
+  { facts = {} as S, detect, fix, isRecovered, ...cause }: AwsCauseDefinition<AwsView<AwsStateOf<K>>, S>,
+): AwsCause {
+  const derive = (context: FixContext<Facts<S>>) => {
+    const view = findAwsView(context.cluster, context.analysis.object);
+    return view && isViewOf(view, kind) ? fix?.derive(view, context) : undefined;
+  };
+  return {
+    ...cause,
+    kind: awsKinds[kind],
+    fixes: bindFacts(facts, fix && [{ action: fix.action, derive }]),
+    detect(view) {
+      const detection = isViewOf(view, kind) ? detect(view) : undefined;
+      return detection && { ...detection, facts: omitUndefined(detection.facts ?? {}) };
+    },
+    isRecovered(view, stored) {
+      const parsed = parseFacts(facts, stored);
+      return parsed !== undefined && isViewOf(view, kind) && isRecovered?.(view, parsed) === true;
+    },
+  };
+}
+
+/** Clients that keep their connections can fail for long after the server is back. */
+const interruptionSeconds = 1800;
+
+/** Defines the cause for a restart or failover that a data store reports in its events. `facts.at` is when. */
+export const defineInterruption = (
+  kind: 'database' | 'cache' | 'cacheGroup',
+  { id, title, pattern }: { id: string; title: string; pattern: RegExp },
+): AwsCause =>
+  defineAwsCause(kind, {
+    id,
+    title,
+    explains: /connection|lag|uptime/i,
+    failsClients: true,
+    facts: { at: z.string() },
+    detect(view) {
+      const events = findRecent({ ...view, since: addSeconds(view.at, -interruptionSeconds) }, 'events', pattern);
+      if (events[0] === undefined) return undefined;
+      return {
+        confidence: 0.8,
+        evidence: [...events.slice(0, 3).map(formatEvent), `status ${view.state.status}`],
+        advice: 'Once it is available, restart the clients that still fail: they may keep old connections or addresses',
+        facts: { at: events[0].at },
+      };
+    },
+  });
+
+/** For an outage, which can trigger an alarm on any metric. */
+export const anyMetric = /./;
+/** The CPU or memory utilization, in percent, from which a resource counts as saturated. */
+export const saturationPercent = 85;

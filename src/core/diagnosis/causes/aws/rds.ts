@@ -1,0 +1,142 @@
+import * as z from 'zod';
+import type { AwsStateOf } from '../../../../contracts/aws/resources.ts';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
+import { type AwsView, findRecent, formatEvent, getLatest } from '../../../evidence/aws/view.ts';
+import type { FixContext, FixValues } from '../fix.ts';
+import { anyMetric, defineAwsCause, defineInterruption } from './define.ts';
+
+type Database = AwsStateOf<'database'>;
+
+const gibibyte = 2 ** 30;
+/** The threshold of RDS storage autoscaling. */
+const minFreeShare = 0.1;
+
+function getFreeShare(view: AwsView<Database>): number | undefined {
+  const free = getLatest(view, 'FreeStorageSpace');
+  // Aurora has no allocated storage and reports 1 GiB.
+  if (free === undefined || view.state.engine.startsWith('aurora')) return undefined;
+  return free / (view.state.storageGiB * gibibyte);
+}
+
+function describeStorage(view: AwsView<Database>) {
+  const { status, storageGiB } = view.state;
+  const share = getFreeShare(view);
+  const free = share === undefined ? '' : `, ${(share * storageGiB).toFixed(1)} GiB free`;
+  return {
+    evidence: [`status ${status}, ${storageGiB} GiB allocated${free}`],
+    advice: 'Find what uses the space (tables, logs, temporary files, replication slots), then free it or add storage',
+    facts: { storageGiB },
+  };
+}
+
+/** Storage optimization can take hours, during which the instance is fully usable. */
+const hasFreeStorage = (view: AwsView<Database>): boolean =>
+  ['available', 'storage-optimization', 'backing-up'].includes(view.state.status) &&
+  (getFreeShare(view) ?? 0) >= minFreeShare;
+
+const storageFull = defineAwsCause('database', {
+  id: 'rds.storage-full',
+  title: 'RDS storage is full',
+  explains: anyMetric,
+  failsClients: true,
+  facts: { storageGiB: z.number() },
+  fix: { action: 'rds.grow-storage', derive: sizeStorage },
+  detect: (view) => (view.state.status === 'storage-full' ? { confidence: 0.95, ...describeStorage(view) } : undefined),
+  isRecovered: hasFreeStorage,
+});
+
+const storageLow = defineAwsCause('database', {
+  id: 'rds.storage-low',
+  title: 'RDS storage is almost full',
+  explains: /storage|disk.{0,4}(usage|space|full)/i,
+  facts: { storageGiB: z.number() },
+  fix: { action: 'rds.grow-storage', derive: sizeStorage },
+  detect: (view) =>
+    (getFreeShare(view) ?? 1) < minFreeShare ? { confidence: 0.9, ...describeStorage(view) } : undefined,
+  isRecovered: hasFreeStorage,
+});
+
+const unavailable = defineAwsCause('database', {
+  id: 'rds.unavailable',
+  title: 'RDS instance is stopped or cannot start',
+  explains: anyMetric,
+  failsClients: true,
+  detect({ state: { status }, events }) {
+    if (!/^(stopp|failed|inaccessible-|incompatible-|insufficient-capacity|restore-error)/.test(status))
+      return undefined;
+    return {
+      confidence: 0.9,
+      evidence: [`status ${status}`, ...events.slice(0, 2).map(formatEvent)],
+      advice: status.startsWith('stopp')
+        ? 'Start the instance, unless it was stopped on purpose'
+        : `Correct what the RDS events give as the reason for ${status}`,
+    };
+  },
+});
+
+const largeInstanceGiB: Record<string, number> = { t: 8, m: 8, r: 16 };
+const sizeFactors: Record<string, number> = { micro: 1 / 8, small: 1 / 4, medium: 1 / 2, large: 1, xlarge: 2 };
+
+/**
+ * Estimates the default `max_connections`. It depends on the memory that RDS leaves to the engine, which no API reports.
+ *
+ * @see Amazon RDS User Guide, "Maximum number of database connections".
+ */
+function estimateConnectionLimit({ engine, instanceClass }: Database): number | undefined {
+  const [, family = '', multiple, size = ''] = /^db\.([tmr])\w+\.(\d*)([a-z]+)$/.exec(instanceClass) ?? [];
+  const memoryGiB = (largeInstanceGiB[family] ?? 0) * (sizeFactors[size] ?? 0) * Number(multiple || 1);
+  if (memoryGiB === 0) return undefined;
+  const bytes = (memoryGiB * 0.95 - 0.25) * gibibyte;
+  if (engine === 'postgres') return Math.min(5000, Math.round(bytes / 9_531_392));
+  return engine === 'mysql' ? Math.round(bytes / 12_582_880) : undefined;
+}
+
+const connectionsExhausted = defineAwsCause('database', {
+  id: 'rds.connections-exhausted',
+  title: 'RDS connections are exhausted',
+  explains: /Connection|LoginFailures|FreeableMemory/i,
+  failsClients: true,
+  detect(view) {
+    const [refusal] = findRecent(view, 'logs', /too many (connections|clients)|remaining connection slots/i);
+    const isEstimate = view.state.maxConnections === 'default';
+    const limit = isEstimate ? estimateConnectionLimit(view.state) : Number(view.state.maxConnections) || undefined;
+    const connections = getLatest(view, 'DatabaseConnections') ?? 0;
+    const isAtLimit = limit !== undefined && connections >= 0.9 * limit;
+    if (refusal === undefined && !isAtLimit) return undefined;
+    return {
+      confidence: refusal === undefined && isEstimate ? 0.65 : 0.9,
+      evidence: [
+        ...(isAtLimit
+          ? [`${connections} connections; max_connections is ${isEstimate ? 'estimated at ' : ''}${limit}`]
+          : []),
+        ...(refusal ? [formatEvent(refusal)] : []),
+      ],
+      advice: 'Find the clients that hold the connections, then reduce their pool sizes or add RDS Proxy',
+    };
+  },
+});
+
+const restarted = defineInterruption('database', {
+  id: 'rds.restarted',
+  title: 'RDS instance restarted or failed over',
+  pattern: /\b(restart(ed|ing)|shutdown|failover (started|completed)|recovery of the DB instance)/i,
+});
+
+/** The causes for DB instances. */
+export const rdsCauses = [storageFull, unavailable, storageLow, connectionsExhausted, restarted];
+
+/** Leaves a quarter free after another day of growth, because storage cannot be increased again soon. */
+function sizeStorage(view: AwsView<Database>, { guardrails }: FixContext): FixValues | undefined {
+  const current = view.state.storageGiB;
+  const history = view.metrics.FreeStorageSpace ?? [];
+  const [first, last] = [history[0], history.at(-1)];
+  const days = first && last ? secondsBetween(first.at, last.at) / 86_400 : 0;
+  const dailyGiB = first && last && days > 0 ? Math.max(0, first.value - last.value) / gibibyte / days : 0;
+  const storageGiB = Math.ceil(Math.min((current + dailyGiB) / 0.75, current * guardrails.aws.maxGrowthFactor));
+  const hours = Math.round((24 * (storageGiB - current)) / dailyGiB);
+  const reason =
+    dailyGiB < 0.1
+      ? 'No growth was measured in the last hours.'
+      : `Usage grows by ${dailyGiB.toFixed(1)} GiB a day, at which rate the added space lasts ${hours} hours.`;
+  return { params: { storageGiB }, source: 'calculation', reason };
+}

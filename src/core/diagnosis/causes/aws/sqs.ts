@@ -1,0 +1,113 @@
+import * as z from 'zod';
+import { median, sum } from '../../../evidence/aws/metrics.ts';
+import { getAge, getTraffic, hasBacklog, isConsuming, type Queue } from '../../../evidence/aws/queues.ts';
+import { type AwsView, getLatest, getRecent, isSustained, listRelated } from '../../../evidence/aws/view.ts';
+import type { FixValues } from '../fix.ts';
+import { defineAwsCause } from './define.ts';
+
+const explains = /approximate|received|deleted|backlog|depth|oldest|dlq|dead.?letter/i;
+
+const describeBacklog = ({ state }: Queue): string =>
+  `${state.visible} messages are waiting and ${state.inFlight} are in flight`;
+
+const deadLetters = defineAwsCause('queue', {
+  id: 'sqs.dead-letters',
+  title: 'SQS dead-letter queue has messages',
+  explains,
+  facts: { sourceQueues: z.array(z.string()) },
+  fix: { action: 'sqs.redrive', derive: paceRedrive },
+  detect({ state: { visible, sourceQueues = [] } }) {
+    if (sourceQueues.length === 0 || visible === 0) return undefined;
+    return {
+      confidence: 0.85,
+      evidence: [`${visible} messages from ${sourceQueues.join(', ')} could not be processed`],
+      advice: 'Find out why the consumer failed on these messages, and redrive them once it can process them',
+      facts: { sourceQueues: sourceQueues.toSorted() },
+    };
+  },
+  // An empty queue is not enough: redriven messages return only after they have failed several times.
+  isRecovered: (view) =>
+    view.state.visible + view.state.inFlight === 0 &&
+    isSustained(view, 'ApproximateNumberOfMessagesVisible', (count) => count === 0) &&
+    listRelated(view, 'queue').filter(isConsuming).length === view.state.sourceQueues?.length,
+});
+
+const consumerStopped = defineAwsCause('queue', {
+  id: 'sqs.consumer-stopped',
+  title: 'SQS consumer has stopped',
+  explains,
+  detect(view) {
+    const { consumers = [], visible, inFlight } = view.state;
+    const traffic = getTraffic(view);
+    if (visible === 0 || inFlight > 0 || (getLatest(view, 'NumberOfMessagesReceived') ?? 0) > 0) return undefined;
+    const [first] = consumers;
+    if (first !== undefined && consumers.every(({ state }) => state === 'Disabled'))
+      return {
+        confidence: 0.95,
+        evidence: [describeBacklog(view), `the event source mapping of function ${first.function} is disabled`],
+        advice: `Enable event source mapping ${first.mapping}, unless it was disabled on purpose`,
+      };
+    if (!hasBacklog(view) || traffic?.received !== 0 || traffic.emptyPolls > 0) return undefined;
+    // A queue that was never read may be a dead-letter queue of SNS, Lambda or EventBridge.
+    const hadConsumer = first !== undefined || sum(view.metrics.NumberOfMessagesReceived ?? []) > 0;
+    return {
+      confidence: hadConsumer ? 0.85 : 0.5,
+      evidence: [describeBacklog(view), `nothing polls the queue, and the oldest message is ${getAge(view)} s old`],
+      advice: 'Check that the consumer is running and is allowed to receive and decrypt messages',
+    };
+  },
+});
+
+const consumerFailing = defineAwsCause('queue', {
+  id: 'sqs.consumer-failing',
+  title: 'SQS consumer receives messages but does not finish them',
+  explains,
+  detect(view) {
+    const traffic = getTraffic(view);
+    if (!hasBacklog(view) || traffic === undefined || traffic.deleted >= traffic.received / 2) return undefined;
+    return {
+      confidence: 0.75,
+      evidence: [
+        describeBacklog(view),
+        `${traffic.received} were received recently, but only ${traffic.deleted} deleted`,
+      ],
+      advice: "Check the consumer's errors, and that the visibility timeout is longer than the processing time",
+    };
+  },
+});
+
+const consumerSlow = defineAwsCause('queue', {
+  id: 'sqs.consumer-too-slow',
+  title: 'SQS messages arrive faster than they are processed',
+  explains,
+  detect(view) {
+    const traffic = getTraffic(view);
+    if (!hasBacklog(view) || !traffic?.deleted || traffic.sent <= 1.1 * traffic.deleted) return undefined;
+    return {
+      confidence: 0.7,
+      evidence: [describeBacklog(view), `${traffic.sent} were sent recently and ${traffic.deleted} deleted`],
+      advice: 'Add consumers, or slow down the producer',
+    };
+  },
+});
+
+/** The causes for queues. */
+export const sqsCauses = [deadLetters, consumerStopped, consumerFailing, consumerSlow];
+
+/** Requires an outage of the consumer. If only single messages failed, they would fail again. */
+function paceRedrive(view: AwsView): FixValues | undefined {
+  const sources = listRelated(view, 'queue');
+  const outage = sources.flatMap(({ metrics }) => {
+    const deleted = new Map(metrics.NumberOfMessagesDeleted?.map(({ at, value }) => [at, value]));
+    return (metrics.NumberOfMessagesReceived ?? []).filter(
+      ({ at, value }) => value >= 5 && (deleted.get(at) ?? 0) < value / 2,
+    );
+  });
+  if (outage.length < 2) return undefined;
+  const perMinute = Math.min(...sources.map((source) => median(getRecent(source, 'NumberOfMessagesDeleted')) ?? 0));
+  return {
+    params: { messagesPerSecond: Math.min(500, Math.max(1, Math.floor(perMinute / 60 / 2))) },
+    source: 'calculation',
+    reason: `The consumer failed on most messages for ${outage.length} minutes and now finishes ${perMinute} a minute.`,
+  };
+}

@@ -1,0 +1,137 @@
+import * as z from 'zod';
+import type { Json } from '../../../contracts/common/json.ts';
+import type { EvidenceQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
+import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
+import { type Detection, toTarget } from '../../evidence/finding.ts';
+import type { CauseResult, ClusterState } from '../../evidence/types.ts';
+import type { Fix } from './fix.ts';
+
+/** The schema of each fact of a cause, by name. */
+export type FactSchemas = Readonly<Record<string, z.ZodType<Json | undefined>>>;
+/** The facts as a cause reports them. */
+export type ReportedFacts<S extends FactSchemas> = z.output<z.ZodObject<S>>;
+/** The facts as a fix reads them. Every name is required, so that a fix cannot read one that its cause lacks. */
+export type Facts<S extends FactSchemas> = { readonly [K in keyof S]: z.output<S[K]> };
+
+/** For the parts of a finding that a shared detection assembles. Every fact must be named, even if it is undefined. */
+export type WithFacts<S extends FactSchemas> = [keyof S] extends [never]
+  ? { facts?: Record<string, never> }
+  : { facts: Facts<S> };
+/** The result of looking for a cause with these facts. */
+export type Detected<S extends FactSchemas> = Detection<ReportedFacts<S>, keyof ReportedFacts<S>>;
+
+/** The fixes of a cause, in order of preference. */
+export interface WithFixes<S extends FactSchemas> {
+  readonly fixes?: readonly Fix<Facts<NoInfer<S>>>[] | undefined;
+}
+
+/** How findings of a cause rank against others. */
+export interface RankingHints {
+  /**
+   * Omit for a root cause. A `symptom` is superseded by any cause on the same object or on a dependency. `unknown` is a
+   * fallback that is reported only if nothing else explains the failure.
+   */
+  readonly category?: 'symptom' | 'unknown';
+  /** Causes that are consequences of this one, if they are found on the same object or on one that it `affects`. */
+  readonly explains?: readonly string[];
+  /** Set if the problem only blocks new pods and therefore cannot explain failures of running pods. */
+  readonly blocksNewPodsOnly?: true;
+  /**
+   * Omits the finding if its object has another cause: only if its pods are `unhealthy`, or `always`, because it is inferred
+   * from the lack of one. A likely change is such a cause too.
+   */
+  readonly yieldsToOtherCauses?: 'always' | 'unhealthy';
+  /**
+   * Whether a release can have brought a finding about. By default, it can if a rollback is among the fixes.
+   * A category cannot say this, because it differs between the findings of one cause.
+   */
+  readonly canComeFromRelease?: (analysis: AnalysisResult) => boolean;
+  /** Set if it only affects traffic from outside the cluster. Links cannot say this, because callers are often unknown. */
+  readonly isPeripheral?: true;
+}
+
+/**
+ * One cause: how to detect it on a candidate, which is the object that a user would change, and how to fix it.
+ *
+ * Neither does I/O. A cause declares the evidence it needs with `requiredKinds` and `followUpQueries`, and reads only the
+ * collected cluster state.
+ */
+export interface CauseDefinition<S extends FactSchemas> extends RankingHints, WithFixes<S> {
+  /** `<subject>.<problem>`. Stored preconditions refer to it, so its meaning must not change. */
+  readonly id: string;
+  readonly title: string;
+  /** Defaults to 1. Increment it when the same evidence may produce other facts, to invalidate older preconditions. */
+  readonly version?: number;
+  readonly kinds: readonly Kind[];
+  /** Kinds to list in every diagnosis. Each costs a request, so prefer `followUpQueries` for rarely needed kinds. */
+  readonly requiredKinds: readonly Kind[];
+  /** Values that identify the problem. They must be stable while it persists: no counts, ages or pod names. */
+  readonly facts: S;
+  /** Manual actions in order of preference, for findings that recommend none of their own. */
+  readonly recommendations: readonly RecommendedActionId[];
+  followUpQueries?(cluster: ClusterState, candidate: KubeObject): EvidenceQuery[];
+  detect(cluster: ClusterState, candidate: KubeObject): Detected<S>;
+}
+
+/** A cause as diagnosis and planning use it. */
+export interface Cause extends Omit<CauseDefinition<FactSchemas>, 'detect' | 'fixes'> {
+  readonly version: number;
+  readonly fixes: readonly Fix<AnalysisResult['facts']>[];
+  analyze(cluster: ClusterState, candidate: KubeObject): CauseResult;
+}
+
+/** Below 1 to allow for causes that Mendgate does not know. */
+const maxConfidence = 0.98;
+
+/** Defines a cause. The compiler checks the facts that it reports, and those that its fixes read, against `facts`. */
+export function defineCause<S extends FactSchemas>({
+  version = 1,
+  detect,
+  fixes,
+  ...cause
+}: CauseDefinition<S>): Cause {
+  const { id, title } = cause;
+  return {
+    ...cause,
+    version,
+    fixes: bindFacts(cause.facts, fixes),
+    analyze(cluster, candidate) {
+      const detection = detect(cluster, candidate);
+      if (detection.is !== 'finding') return detection;
+      const { view, container, confidence, evidence, facts, recommendations, pods = [], ...links } = detection;
+      const analysis: AnalysisResult = {
+        analyzer: id,
+        version,
+        object: { ...toTarget(view), ...(container === undefined ? {} : { container }) },
+        cause: { id, title },
+        confidence: Math.round(Math.min(maxConfidence, Math.max(0, confidence)) * 100) / 100,
+        evidence: evidence.map(({ from, message }) => ({ from, message })),
+        facts: omitUndefined(facts),
+        failureStats: computeFailureStats(cluster, pods, container),
+        ...(recommendations && { recommendations: recommendations.map((item) => ({ ...item })) }),
+      };
+      return { ...links, analysis };
+    },
+  };
+}
+
+/** Drops the facts that a finding does not have. */
+export const omitUndefined = (facts: object): AnalysisResult['facts'] =>
+  Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== undefined));
+
+/** Parses the facts of a stored finding, which may be older than its cause's schemas. Undefined if they do not match. */
+export const parseFacts = <S extends FactSchemas>(schemas: S, facts: AnalysisResult['facts']): Facts<S> | undefined =>
+  z.object(schemas).safeParse(facts).data as Facts<S> | undefined;
+
+/** Adapts typed fixes to stored findings. */
+export const bindFacts = <S extends FactSchemas>(schemas: S, fixes: WithFixes<S>['fixes'] = []): Cause['fixes'] =>
+  fixes.map(({ action, derive }) => ({
+    action,
+    derive(context) {
+      const facts = parseFacts(schemas, context.facts);
+      return facts && derive({ ...context, facts });
+    },
+  }));

@@ -1,0 +1,59 @@
+import * as z from 'zod';
+import { FieldDiff } from '../../../../contracts/changes/change.ts';
+import { isRevertAction, revertActionIds } from '../../../../contracts/changes/revert.ts';
+import { likelySuspect, type Suspect } from '../../../../contracts/changes/suspect.ts';
+import { Json } from '../../../../contracts/common/json.ts';
+import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
+import { type ActionCall, type Precondition, Target } from '../../../../contracts/remediation/plan.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
+import { defineCause } from '../cause.ts';
+import type { FixValues } from '../fix.ts';
+
+/** What a plan that undoes a change depends on. Without `fields`, the object was deleted. */
+export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), failing: z.array(Target).optional() });
+
+/** Whether a change was blamed for a failure that no pods show. */
+export const hasHealthyPods = ({ analyzer, facts }: Precondition): boolean =>
+  analyzer === suspectChange.id && ChangeFacts.parse(facts).failing?.length === 0;
+
+/** Lists the calls that undo the suspects of a finding, whatever its cause. A created object is left to a human. */
+export const listUndoCalls = ({ suspects = [] }: Pick<AnalysisResult, 'suspects'>): (FixValues & { id: string })[] =>
+  suspects.flatMap(({ object, confidence, at, by, fields, manifest }, index) => {
+    if (fields === undefined && manifest === undefined) return [];
+    const isLikely = index === 0 && confidence >= likelySuspect;
+    return {
+      id: fields ? revertActionIds.revert : revertActionIds.recreate,
+      target: object,
+      params: JSON.parse(JSON.stringify({ fields, manifest, at, by })),
+      source: 'history',
+      reason: isLikely
+        ? 'Of the recent changes, this one fits the failure best.'
+        : 'This change is only a possible cause.',
+      ...(!isLikely && { isLastResort: true }),
+    };
+  });
+
+/** Returns the suspect that a call of a revert action undoes. */
+export const findSuspect = (
+  { suspects = [] }: Pick<AnalysisResult, 'suspects'>,
+  { id, target, params }: ActionCall,
+): Suspect | undefined =>
+  suspects.find(
+    ({ object, fields }) =>
+      isRevertAction(id) &&
+      target !== undefined &&
+      toTargetKey(object) === toTargetKey(target) &&
+      isJsonEqual(fields, params.fields),
+  );
+
+/** A failure that no rule explains, and a change does. It is found from a symptom, not on one object: see `diagnosis/changes`. */
+export const suspectChange = defineCause({
+  id: 'change.preceded-failure',
+  title: 'A recent change probably caused the failure',
+  kinds: [],
+  requiredKinds: [],
+  facts: { failing: z.array(Json) },
+  recommendations: ['escalate'],
+  detect: () => ({ is: 'healthy' }),
+});

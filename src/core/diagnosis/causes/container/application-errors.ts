@@ -1,0 +1,92 @@
+import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
+import { findLoggedFailure, type LoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
+import { getRecentTermination } from '../../../evidence/cluster/pods/pod-state.ts';
+import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
+import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { type Cause, defineCause } from '../cause.ts';
+import {
+  type ApplicationErrorRule,
+  applicationErrorFacts,
+  applicationErrorRules,
+  buildErrorContext,
+} from './application-error-rules.ts';
+import { isHealthyOnOtherNodes } from './failing-on-some-nodes.ts';
+import { findLastLoggedError } from './log-tail.ts';
+import { findReadyPodFailure } from './ready-pod-errors.ts';
+
+/** Causes for errors in application logs. Only the most specific error of a workload is reported. */
+export const applicationErrorCauses: readonly Cause[] = applicationErrorRules.map(defineRuleCause);
+
+function defineRuleCause(rule: ApplicationErrorRule): Cause {
+  return defineCause({
+    id: rule.id,
+    title: rule.title,
+    kinds: workloadKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts: applicationErrorFacts,
+    ...rule.ranking,
+    fixes: rule.fixes,
+    recommendations: rule.recommendations,
+    detect: forWorkload((cluster, view, candidate) => {
+      const isHealthy = view.problems.length === 0;
+      // The same template works on other nodes, so it is not the cause.
+      if (isHealthyOnOtherNodes(view)) return { is: 'healthy' };
+      const { failure: recognized, unknown } = isHealthy
+        ? findReadyPodFailure(cluster, candidate, view)
+        : findLoggedFailure(cluster, view);
+      const failure =
+        recognized ?? (rule.signal === 'crashed' && !isHealthy ? findLastLoggedError(cluster, view) : undefined);
+      if (failure === undefined) return unknown ?? { is: 'healthy' };
+      const lastGood = findLastGoodRevision(view.earlier);
+      // If an earlier revision worked, `badRevision` is more useful than a generic crash finding.
+      const applies =
+        rule.signal === failure.signal.kind || (lastGood === undefined && isUnnamedVariableError(rule, failure));
+      if (!applies || (rule.ranking?.category === 'symptom' && lastGood !== undefined)) return { is: 'healthy' };
+      const { podContainer, signal, exited } = failure;
+      const context = buildErrorContext(
+        failure,
+        view,
+        findContainer(view.template, podContainer.spec.name) ?? podContainer.spec,
+      );
+      const isCorroborated = rule.isCorroborated?.(context) === true;
+      const termination = getRecentTermination(podContainer.status, cluster.at);
+      const state: Evidence = {
+        from: formatPodRef(podContainer.pod),
+        message: `container ${podContainer.spec.name}: ${isHealthy ? 'ready' : termination === undefined ? 'running, not ready' : `exit ${termination.exitCode}`}, ${podContainer.status.restartCount} restarts`,
+      };
+      const rollback = rule.recommendations.includes('workload.roll-back') ? recommendRollback(view.earlier) : [];
+      return createFinding({
+        view,
+        container: podContainer.spec.name,
+        confidence:
+          (rule.ranking?.category === 'symptom' ? 0.55 : exited ? 0.84 : isHealthy ? 0.62 : 0.7) +
+          (isCorroborated ? 0.07 : 0),
+        evidence: [state, { from: signal.from, message: signal.line }],
+        facts: { container: podContainer.spec.name, ...pickStableFacts(signal) },
+        recommendations: [...rule.recommend(context), ...rollback],
+        pods: isHealthy ? [podContainer.pod] : view.problems.map(({ pod }) => pod),
+        ...(rule.findRootCauses !== undefined && { causedBy: rule.findRootCauses(context, cluster) }),
+      });
+    }),
+  });
+}
+
+/** A missing variable that cannot be identified is reported as invalid configuration. */
+const isUnnamedVariableError = (rule: ApplicationErrorRule, { signal }: LoggedFailure): boolean =>
+  rule.signal === 'configuration-invalid' && signal.kind === 'variable-missing' && signal.name === undefined;
+
+/** Omits values that change on every start, such as temporary paths, addresses and process IDs. */
+function pickStableFacts({ kind, path, name, port }: LoggedFailure['signal']) {
+  const isVolatile = (text: string) => /\d{5}|[0-9a-f]{8}|^\/tmp\//i.test(text);
+  let stablePath = path ?? '';
+  // The directory is enough to tell which file system is read-only.
+  while (isVolatile(stablePath))
+    stablePath = kind === 'file-system-read-only' ? stablePath.slice(0, Math.max(0, stablePath.lastIndexOf('/'))) : '';
+  return {
+    ...(stablePath === '' ? {} : { path: stablePath }),
+    ...(name === undefined || isVolatile(name) ? {} : { name }),
+    ...(port === undefined ? {} : { port }),
+  };
+}

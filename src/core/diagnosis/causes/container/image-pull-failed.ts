@@ -1,0 +1,240 @@
+import * as z from 'zod';
+import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
+import { getRegistry } from '../../../../contracts/kubernetes/image.ts';
+import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { findUnhealthyHostBackend } from '../../../evidence/cluster/network/routes.ts';
+import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
+import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import {
+  createFinding,
+  type Evidence,
+  formatPodRef,
+  type Recommendation,
+  toTarget,
+} from '../../../evidence/finding.ts';
+import { getObjectEvents } from '../../../evidence/state/events.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { type Cause, defineCause, type WithFixes } from '../cause.ts';
+import { askForImage, askForPullSecret, restoreImage } from '../fixes/images.ts';
+import { moveFailingPods } from '../fixes/nodes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+import { type FailedPull, findLastGoodImage, listFailedPulls, listPullSecrets } from './image-pulls.ts';
+
+const facts = { container: z.string(), image: z.string() };
+
+interface Rule extends WithFixes<typeof facts> {
+  id: `pod.${string}`;
+  title: string;
+  errorKind: FailedPull['errorKind'];
+  category?: 'symptom';
+  confidence: number;
+  recommendations: readonly RecommendedActionId[];
+  recommend(pull: FailedPull, view: WorkloadView): Recommendation[];
+  /** A finding on the node, if there is one, is the root cause. */
+  isNodeSpecific?: true;
+  /** Affects every workload that pulls from the registry. */
+  isRegistryWide?: true;
+}
+
+/** Pull failures for an image that may exist. Each needs a different remediation. */
+const rules: readonly Rule[] = [
+  {
+    id: 'pod.image-pull-unauthorized',
+    title: 'ImagePullBackOff: registry credentials missing or rejected',
+    errorKind: 'unauthorized',
+    confidence: 0.9,
+    recommendations: ['workload.set-pull-secret', 'secret.rotate', 'workload.roll-back'],
+    recommend({ image }, view) {
+      const secretNames = listPullSecrets(view);
+      const registry = getRegistry(image);
+      if (secretNames.length === 0)
+        return [
+          { id: 'workload.set-pull-secret', message: `Add an image pull secret for ${registry}; none is configured` },
+        ];
+      const secrets = secretNames.join(', ');
+      return [
+        { id: 'secret.rotate', message: `Renew the credentials for ${registry} in the pull secret ${secrets}` },
+        { id: 'workload.set-pull-secret', message: `Replace ${secrets} with a different image pull secret` },
+      ];
+    },
+    fixes: [
+      restoreImage('repository'),
+      rollBack(['image', 'imagePullSecrets', ...templateFields.account]),
+      askForPullSecret,
+      askForImage('repository'),
+    ],
+  },
+  {
+    id: 'pod.image-pull-rate-limited',
+    title: 'ImagePullBackOff: registry rate limit reached',
+    errorKind: 'rate-limited',
+    confidence: 0.93,
+    recommendations: ['workload.set-pull-secret', 'workload.set-image', 'escalate'],
+    isRegistryWide: true,
+    recommend: ({ image }) => [
+      { id: 'workload.set-pull-secret', message: `Authenticate to ${getRegistry(image)} to get a higher rate limit` },
+      { id: 'workload.set-image', message: 'Pull the image from a mirror' },
+      { id: 'escalate', message: 'Or wait: the kubelet retries automatically' },
+    ],
+    fixes: [askForPullSecret],
+  },
+  {
+    id: 'pod.registry-unreachable',
+    title: 'ImagePullBackOff: registry unreachable',
+    errorKind: 'unreachable',
+    confidence: 0.88,
+    recommendations: ['escalate', 'workload.set-image'],
+    isRegistryWide: true,
+    recommend: ({ image, pod }) => [
+      {
+        id: 'escalate',
+        message: `Check DNS, proxy settings, routing and certificates from ${pod.spec.nodeName ?? 'the node'} to ${getRegistry(image)}`,
+      },
+      { id: 'workload.set-image', message: 'Or pull the image from a registry that the nodes can reach' },
+    ],
+    fixes: [
+      restoreImage('registry'),
+      rollBack(['image', 'imagePullPolicy'], {
+        hasSameFault: ({ previous, facts }) => getRegistry(previous?.image ?? '') === getRegistry(facts.image),
+      }),
+      askForImage('registry'),
+    ],
+  },
+  {
+    id: 'pod.image-never-pulled',
+    title: 'ErrImageNeverPull: image is not on the node',
+    errorKind: 'never',
+    confidence: 0.95,
+    recommendations: ['workload.set-image'],
+    recommend: ({ spec, image }) => [
+      {
+        id: 'workload.set-image',
+        message: `Set imagePullPolicy of ${spec.name} to IfNotPresent, or load ${image} onto the nodes`,
+      },
+    ],
+    fixes: [
+      rollBack(['image', 'imagePullPolicy']),
+      {
+        action: 'workload.set-image',
+        derive: onWorkload(({ container: { name, image = '' } }) => ({
+          params: { container: name, image, pullPolicy: 'IfNotPresent' },
+          source: 'state',
+          reason: 'The node does not have the image, and the policy Never forbids pulling it.',
+        })),
+      },
+    ],
+  },
+  {
+    id: 'pod.image-pull-disk-full',
+    title: 'ImagePullBackOff: node disk is full',
+    errorKind: 'disk-full',
+    confidence: 0.9,
+    recommendations: ['escalate', 'node.cordon'],
+    recommend: ({ pod }) => [
+      {
+        id: 'escalate',
+        message: `Free disk space on ${pod.spec.nodeName ?? 'the node'}: unused images, logs, local volumes`,
+      },
+    ],
+    isNodeSpecific: true,
+    fixes: [moveFailingPods],
+  },
+  {
+    id: 'pod.image-pull-failed',
+    title: 'ImagePullBackOff: image cannot be pulled, reason unknown',
+    errorKind: 'unknown',
+    category: 'symptom',
+    // More specific than a bad revision or a stuck rollout, so it must rank higher.
+    confidence: 0.8,
+    recommendations: ['escalate', 'workload.roll-back'],
+    recommend: ({ image, pod: { metadata } }, { earlier }) => [
+      {
+        id: 'escalate',
+        message: `Check the name, tag and pull credentials of ${image}. The registry's error is in the events: kubectl describe pod ${metadata.name} -n ${metadata.namespace ?? 'default'}`,
+      },
+      // Planning replaces this with a warning if that revision is seen to fail.
+      ...(earlier.length > 0 && !findLastGoodRevision(earlier)
+        ? [{ id: 'workload.roll-back', message: 'Or roll back to the previous revision' } as const]
+        : []),
+    ],
+    fixes: [rollBack(['image', 'imagePullSecrets', ...templateFields.account])],
+  },
+];
+
+/** Causes for image pull failures other than a missing image or a platform mismatch. */
+export const imagePullCauses: readonly Cause[] = rules.map(defineRuleCause);
+
+const listNodes = (pulls: readonly FailedPull[]): Target[] =>
+  [...new Set(pulls.flatMap(({ pod }) => pod.spec.nodeName ?? []))].sort().map((name) => ({ kind: 'Node', name }));
+
+/** Finds the unhealthy workload behind the registry, if the registry runs in this cluster. */
+function findInClusterRegistry(cluster: ClusterState, { namespace }: WorkloadView, image: string): Target[] {
+  const backend = findUnhealthyHostBackend(cluster, getRegistry(image).replace(/:\d{1,5}$/, ''), namespace);
+  return backend === undefined ? [] : [toTarget(backend.workload)];
+}
+
+/**
+ * Groups findings by registry. Authorization errors must also share credentials: a Secret or the nodes' cloud identity.
+ */
+function getSharedCauseKey(rule: Rule, { image, inferred }: FailedPull, view: WorkloadView): { groupKey?: string } {
+  const registry = getRegistry(image);
+  if (rule.isRegistryWide === true) return { groupKey: registry };
+  const secrets = listPullSecrets(view).sort().join();
+  const isShared = rule.errorKind === 'unauthorized' && !inferred && (secrets !== '' || cloudRegistry.test(registry));
+  return isShared ? { groupKey: `${registry} ${secrets === '' ? '' : `${view.namespace ?? ''} ${secrets}`}` } : {};
+}
+const cloudRegistry = /\.dkr\.ecr\.|\.azurecr\.|(?:^|\.)gcr\.io$|-docker\.pkg\.dev$/;
+
+function defineRuleCause(rule: Rule): Cause {
+  return defineCause({
+    id: rule.id,
+    title: rule.title,
+    ...(rule.category && { category: rule.category }),
+    kinds: workloadKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts,
+    fixes: rule.fixes,
+    recommendations: rule.recommendations,
+    detect: forWorkload((cluster, view) => {
+      const { pulls, unknown } = listFailedPulls(cluster, view);
+      const matching = pulls.filter((pull) => pull.errorKind === rule.errorKind);
+      const [first] = matching;
+      if (first === undefined) return unknown ?? { is: 'healthy' };
+      const affected = matching.filter((pull) => pull.spec.name === first.spec.name);
+      // If pods get different errors for one image, this error may be secondary (the image may not exist).
+      const isInconsistent = pulls.some((pull) => pull.image === first.image && pull.errorKind !== rule.errorKind);
+      const lastGood = findLastGoodImage(view.earlier, first.spec.name, first.image);
+      const rollback =
+        lastGood && rule.recommendations.includes('workload.roll-back') ? recommendRollback([lastGood.revision]) : [];
+      const evidence: Evidence[] = [...first.evidence];
+      if (rule.errorKind === 'unauthorized') {
+        const podEvents = getObjectEvents(cluster, first.pod);
+        const secretEvent =
+          podEvents.is === 'unknown'
+            ? undefined
+            : podEvents.events.findLast((event) => /PullSecret/.test(event.reason));
+        if (secretEvent !== undefined)
+          evidence.push({ from: secretEvent.from, message: secretEvent.message.slice(0, 300) });
+      }
+      if (affected.length > 1)
+        evidence.push({ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for this image` });
+      return createFinding({
+        view,
+        container: first.spec.name,
+        confidence:
+          rule.confidence - (isInconsistent ? 0.2 : 0) - (first.inferred ? 0.15 : 0) - (first.fromStatus ? 0 : 0.03),
+        evidence,
+        facts: { container: first.spec.name, image: first.image },
+        recommendations: [...rule.recommend(first, view), ...rollback],
+        pods: affected.map((pull) => pull.pod),
+        causedBy: [
+          ...(rule.isNodeSpecific === true ? listNodes(affected) : []),
+          ...findInClusterRegistry(cluster, view, first.image),
+        ],
+        ...getSharedCauseKey(rule, first, view),
+      });
+    }),
+  });
+}

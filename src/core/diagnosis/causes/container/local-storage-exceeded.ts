@@ -1,0 +1,116 @@
+import * as z from 'zod';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
+import { formatMemoryLimit } from '../../../actions/quantities.ts';
+import { getAmount } from '../../../actions/workloads/resources.ts';
+import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
+import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { defineCause } from '../cause.ts';
+import { maxAmount } from '../fixes/sizing.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+
+/** Evicted pods are retained for days. Only recent evictions indicate an ongoing problem. */
+const maxAgeSeconds = 3600;
+
+/** A container that used less than this did not cause the disk pressure. */
+const minUsageBytes = 2 ** 30;
+
+/** Kubelet eviction messages for a container, pod or emptyDir storage limit. */
+const limitExceeded =
+  /Container (?<container>\S{1,253}) exceeded its local ephemeral storage limit "(?<limit>[^"]{1,40})|local storage usage exceeds the total limit of containers (?<total>\S{1,40}?)\.(?:\s|$)|EmptyDir volume "(?<volume>[^"]{1,253})" exceeds the limit "(?<size>[^"]{1,40})/i;
+
+/** The node ran low on storage and this container used more than it requested. */
+const requestExceeded =
+  /low on resource: ephemeral-storage.{0,200}?Container (?<container>\S{1,253}) was using (?<used>\w{1,20}), request is (?<request>\w{1,20})/;
+
+/** Detects pods that were evicted for their own ephemeral storage usage. */
+export const localStorageExceeded = defineCause({
+  id: 'pod.local-storage-exceeded',
+  title: 'Evicted: ephemeral storage exceeded',
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet'],
+  facts: { volume: z.string().optional(), container: z.string().optional(), bound: z.string() },
+  recommendations: ['workload.set-resources', 'workload.set-volumes'],
+  detect: forWorkload((cluster, view) => {
+    const evicted = [...new Set([...view.failedPods, ...view.pods])].flatMap((pod) => {
+      const groups = pod.status?.reason === 'Evicted' ? parseEviction(pod.status.message ?? '') : undefined;
+      return groups === undefined || !isRecentEviction(pod, cluster) ? [] : [{ pod, groups }];
+    });
+    const [first] = evicted;
+    if (first === undefined) return { is: 'healthy' };
+    const { container, limit, total, volume, size, request } = first.groups;
+    const bound = limit ?? total ?? size ?? request ?? '';
+    const summary =
+      evicted.length > 1
+        ? [{ from: formatPodRef(first.pod), message: `${evicted.length} pods were evicted in the last hour` }]
+        : [];
+    return createFinding({
+      view,
+      container,
+      confidence: (evicted.length > 1 ? 0.95 : 0.9) - (request === undefined ? 0 : 0.12),
+      evidence: [
+        { from: formatPodRef(first.pod), message: `Evicted: ${first.pod.status?.message?.slice(0, 300)}` },
+        ...summary,
+      ],
+      facts: { bound, container, volume },
+      recommendations: [
+        volume === undefined
+          ? {
+              id: 'workload.set-resources',
+              message: `Raise the ephemeral-storage ${request === undefined ? 'limit' : 'request'} of ${container ?? 'its containers'} above ${bound}, or write fewer logs and files`,
+            }
+          : {
+              id: 'workload.set-volumes',
+              message: `Raise sizeLimit of the volume ${volume} above ${bound}, or clean it up`,
+            },
+      ],
+      pods: evicted.map((eviction) => eviction.pod),
+    });
+  }),
+  fixes: [
+    {
+      action: 'workload.set-resources',
+      derive: onWorkload((context) => {
+        const field = { side: 'limits', resource: 'ephemeral-storage' } as const;
+        const limit = getAmount(context.container, field);
+        if (limit === undefined || context.facts.volume !== undefined) return undefined;
+        const storageLimit = formatMemoryLimit(maxAmount(2n * limit, getAmount(context.previous, field)), 'up');
+        return {
+          params: { container: context.container.name, storageLimit },
+          source: 'estimate',
+          reason: 'Pods are evicted at the current limit. If usage keeps growing, this only buys time.',
+        };
+      }),
+    },
+    {
+      action: 'workload.set-volumes',
+      derive: onWorkload(({ facts: { volume, bound } }) => {
+        const size = parseQuantity(bound);
+        if (volume === undefined || size === undefined) return undefined;
+        return {
+          params: { volume, sizeLimit: formatMemoryLimit(2n * size, 'up') },
+          source: 'estimate',
+          reason: `Pods are evicted at ${bound}. If usage keeps growing, this only buys time.`,
+        };
+      }),
+    },
+  ],
+});
+
+function parseEviction(message: string): Record<string, string | undefined> | undefined {
+  const groups = limitExceeded.exec(message)?.groups ?? requestExceeded.exec(message)?.groups;
+  const used = parseQuantity(groups?.used);
+  return groups?.used !== undefined && (used === undefined || quantityToNumber(used) < minUsageBytes)
+    ? undefined
+    : groups;
+}
+
+function isRecentEviction(pod: Pod, cluster: ClusterState): boolean {
+  const evictedAt = findCondition(pod.status?.conditions, 'DisruptionTarget')?.lastTransitionTime;
+  const since =
+    evictedAt ?? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? pod.status?.startTime;
+  return (ageSeconds(since ?? pod.metadata.creationTimestamp, cluster.at) ?? 0) <= maxAgeSeconds;
+}

@@ -1,0 +1,103 @@
+import * as z from 'zod';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import {
+  getRecentTermination,
+  listContainers,
+  type PodContainer,
+  type Termination,
+} from '../../../evidence/cluster/pods/pod-state.ts';
+import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { getObjectEvents } from '../../../evidence/state/events.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { defineCause } from '../cause.ts';
+import { restoreResources } from '../fixes/resources.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+
+/** Allowed difference between the node's OOM event and the container's termination time. */
+const clockSkewSeconds = 120;
+
+interface OomKill {
+  podContainer: PodContainer;
+  termination: Termination;
+  evidence: Evidence[];
+  confidence: number;
+}
+
+/** Detects containers that are killed by a node-level OOM instead of their own memory limit. */
+export const nodeOutOfMemory = defineCause({
+  id: 'pod.node-out-of-memory',
+  title: 'OOMKilled: node ran out of memory',
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+  facts: { container: z.string() },
+  recommendations: ['workload.set-resources', 'escalate'],
+  detect: forWorkload((cluster, view) => {
+    const kills = view.problems.flatMap(({ pod }) =>
+      listContainers(pod).flatMap((podContainer) => findOomKill(cluster, podContainer)),
+    );
+    const [first] = kills;
+    if (first === undefined) return { is: 'healthy' };
+    const { spec } = first.podContainer;
+    const limit = spec.resources?.limits?.memory;
+    const request = spec.resources?.requests?.memory;
+    const node = first.podContainer.pod.spec.nodeName;
+    return createFinding({
+      view,
+      container: spec.name,
+      confidence: first.confidence,
+      evidence: [
+        ...first.evidence,
+        {
+          from: formatPodRef(first.podContainer.pod),
+          message: `container ${spec.name} requests ${request ?? 'no'} memory, its limit is ${limit ?? 'none'}`,
+        },
+      ],
+      facts: { container: spec.name },
+      recommendations: [
+        {
+          id: 'workload.set-resources',
+          message: `Set the memory request of ${spec.name} to its actual usage so that nodes are not overcommitted, and add a limit`,
+        },
+        { id: 'escalate', message: `Check what else is using memory on ${node ?? 'the node'}` },
+      ],
+      pods: kills.map((kill) => kill.podContainer.pod),
+      ...(node === undefined ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
+    });
+  }),
+  fixes: [{ action: 'workload.set-resources', derive: onWorkload((context) => restoreResources(context, ['memory'])) }],
+});
+
+function findOomKill(cluster: ClusterState, podContainer: PodContainer): OomKill[] {
+  const termination = getRecentTermination(podContainer.status, cluster.at);
+  if (termination?.exitCode !== 137 && termination?.reason !== 'OOMKilled') return [];
+  const limit = podContainer.spec.resources?.limits?.memory;
+  const exitEvidence = {
+    from: formatPodRef(podContainer.pod),
+    message: `container ${podContainer.spec.name}: ${termination.reason}, exit ${termination.exitCode}`,
+  };
+  // A container without a limit can only be OOM-killed when the node runs out.
+  if (termination.reason === 'OOMKilled')
+    return limit === undefined ? [{ podContainer, termination, evidence: [exitEvidence], confidence: 0.88 }] : [];
+  const nodeEvidence = findNodeOomEvent(cluster, podContainer.pod, termination);
+  return nodeEvidence === undefined
+    ? []
+    : [{ podContainer, termination, evidence: [exitEvidence, nodeEvidence], confidence: 0.8 }];
+}
+
+/** Any SIGKILL produces exit code 137, so require a node OOM event at about the same time. */
+function findNodeOomEvent(cluster: ClusterState, pod: Pod, { finishedAt }: Termination): Evidence | undefined {
+  const { nodeName } = pod.spec;
+  if (nodeName === undefined || finishedAt === undefined) return undefined;
+  const found = getObjectEvents(cluster, { kind: 'Node', metadata: { name: nodeName } });
+  if (found.is === 'unknown') return undefined;
+  const event = found.events.find(
+    ({ reason, first, last }) =>
+      /^(?:SystemOOM|OOMKilling)$/.test(reason) &&
+      secondsBetween(first ?? last ?? finishedAt, finishedAt) >= -clockSkewSeconds &&
+      secondsBetween(finishedAt, last ?? first ?? finishedAt) >= -clockSkewSeconds,
+  );
+  return event && { from: event.from, message: `${event.reason}: ${event.message.slice(0, 300)}` };
+}

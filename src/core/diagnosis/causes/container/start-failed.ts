@@ -1,0 +1,269 @@
+import * as z from 'zod';
+import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
+import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
+import { ageSeconds, listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
+import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
+import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import type { UnknownResult } from '../../../evidence/types.ts';
+import { type Cause, defineCause, type WithFixes } from '../cause.ts';
+import { askFor } from '../fix.ts';
+import { moveFailingPods } from '../fixes/nodes.ts';
+import { rollBack, templateFields } from '../fixes/rollback.ts';
+import { askForCommand } from '../fixes/settings.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+import { findShellError, findStartError } from './start-errors.ts';
+
+const facts = { name: z.string().optional(), container: z.string() };
+
+/** Maps a container start error from the kubelet or runtime to a cause and its recommendations. */
+export interface StartErrorRule extends WithFixes<typeof facts> {
+  id: `pod.${string}`;
+  title: string;
+  category?: 'symptom';
+  /** The `name` capture group becomes a fact, so it must be stable across retries. */
+  pattern: RegExp;
+  confidence: number;
+  /** A finding on the node, if there is one, is the root cause. */
+  mayBeNodeProblem?: true;
+  /** Minimum pod age, for errors that often resolve without intervention. */
+  graceSeconds?: number;
+  /** An entrypoint shell can also report this error. */
+  includesShellErrors?: true;
+  recommendations: readonly RecommendedActionId[];
+  recommend(name: string | undefined, podContainer: PodContainer): Recommendation[];
+}
+
+/** Tried in order. The first match wins. */
+const startErrorRules: readonly StartErrorRule[] = [
+  {
+    id: 'pod.run-as-user-invalid',
+    title: 'Image user conflicts with runAsNonRoot or runAsUser',
+    pattern:
+      /runAsNonRoot|breaks non-root policy|non-numeric user \((?<name>[^)]{1,100})\)|unable to find (?:user|group) (?<name2>[^\s:]{1,100})/i,
+    confidence: 0.95,
+    recommendations: ['workload.set-security-context', 'workload.set-image'],
+    recommend: (_, { spec }) => [
+      {
+        id: 'workload.set-security-context',
+        message: `Set runAsUser of ${spec.name} to a non-zero UID that the image supports`,
+      },
+      { id: 'workload.set-image', message: 'Or use an image with a numeric, non-zero USER; keep runAsNonRoot' },
+    ],
+    fixes: [
+      rollBack(['securityContext', 'image', ...templateFields.volumes]),
+      {
+        action: 'workload.set-security-context',
+        derive: onWorkload(({ container: { name } }) =>
+          askFor(
+            { container: name },
+            {
+              name: 'runAsUser',
+              type: 'integer',
+              description: `A non-root user ID that the image of ${name} supports`,
+            },
+          ),
+        ),
+      },
+    ],
+  },
+  {
+    id: 'pod.profile-missing',
+    title: 'Seccomp or AppArmor profile not found on the node',
+    pattern:
+      /seccomp profile "?(?:[^\s"]{0,200}\/)?(?<name>[^\s"/]{1,200}?)"?(?:[:,\s]|$)|apparmor profile(?: not found)? "?(?<name2>[^\s":]{1,200})/i,
+    confidence: 0.94,
+    recommendations: ['workload.set-security-context', 'escalate'],
+    recommend: (name, { spec, pod }) => [
+      {
+        id: 'workload.set-security-context',
+        message: `Use RuntimeDefault or an installed profile for ${spec.name}; do not use Unconfined`,
+      },
+      {
+        id: 'escalate',
+        message: `Or install ${name ?? 'the profile'} on ${pod.spec.nodeName ?? 'its node'} and all other eligible nodes`,
+      },
+    ],
+    fixes: [rollBack(['securityContext'])],
+  },
+  {
+    id: 'pod.arguments-too-long',
+    title: 'Environment and argument list too long',
+    includesShellErrors: true,
+    pattern: /argument list too long|\bE2BIG\b/i,
+    confidence: 0.93,
+    recommendations: ['workload.set-env', 'workload.set-command'],
+    recommend: (_, { spec }) => [
+      {
+        id: 'workload.set-env',
+        message: `Set enableServiceLinks to false, since each Service in the namespace adds variables to ${spec.name}; mount large values as files`,
+      },
+    ],
+    fixes: [rollBack(templateFields.application)],
+  },
+  {
+    id: 'pod.mount-path-invalid',
+    title: 'Invalid volume mountPath or subPath',
+    pattern:
+      /error mounting "[^"]{1,600}" to rootfs at "(?<name>[^"]{1,300})"|mount a directory onto a file|read-only file system|(?:failed|unable) to (?:prepare|provision|create) subPath.{0,40}"(?<name2>[^"]{1,253})"|SubPath `(?<name3>[^`]{1,253})`/i,
+    confidence: 0.9,
+    recommendations: ['workload.set-volumes', 'configuration.set-value'],
+    recommend: (path) => [
+      {
+        id: 'workload.set-volumes',
+        message: `Check mountPath and subPath of ${path ?? 'the mount'}: subPath must name an existing key, and a file can only be mounted over a file`,
+      },
+    ],
+    fixes: [rollBack(templateFields.volumes)],
+  },
+  {
+    id: 'pod.command-not-found',
+    title: 'Container command not found or not executable',
+    includesShellErrors: true,
+    pattern:
+      /exec: \\?"(?<name>[^"\\]{1,300})\\?": (?:executable file not found|stat |permission denied|is a directory|no such file|not a directory)|executable file `(?<name2>[^`]{1,300})` not found|exec (?<name3>\/\S{1,300}): (?:no such file|permission denied)|no command specified|chdir to cwd \(\\?"(?<name4>[^"\\]{1,300})|open executable/i,
+    confidence: 0.95,
+    recommendations: ['workload.set-command', 'workload.roll-back', 'workload.set-image'],
+    recommend: (name, { spec }) => [
+      {
+        id: 'workload.set-command',
+        message:
+          name === undefined
+            ? `Set a command for ${spec.name} that exists in its image`
+            : `Correct ${name} in the command of ${spec.name}: it is missing from the image or not executable`,
+      },
+    ],
+    fixes: [rollBack(templateFields.application), askForCommand],
+  },
+  {
+    id: 'pod.runtime-stuck',
+    title: 'CreateContainerError: container runtime is unresponsive',
+    pattern:
+      /is reserved for|context deadline exceeded|failed to reserve container name|container runtime is (?:down|not ready)/i,
+    confidence: 0.8,
+    mayBeNodeProblem: true,
+    graceSeconds: 120,
+    recommendations: ['pod.delete', 'node.cordon', 'escalate'],
+    recommend: (_, { pod }) => [
+      {
+        id: 'pod.delete',
+        message: `Delete pod ${pod.metadata.name} so that it is recreated`,
+        params: { pod: pod.metadata.name },
+      },
+      {
+        id: 'node.cordon',
+        message: `If new pods also hang, cordon ${pod.spec.nodeName ?? 'the node'} and restart its container runtime`,
+      },
+    ],
+    fixes: [moveFailingPods],
+  },
+  // Fallback that reports the runtime's error as is.
+  {
+    id: 'pod.start-failed',
+    title: 'Container runtime cannot start the container',
+    category: 'symptom',
+    // Missing references, platform mismatches and low memory limits have their own analyzers.
+    pattern: /^(?![\s\S]*(?:exec format error|OOM-killed|couldn't find key|\b(?:configmaps?|secrets?) "))/i,
+    confidence: 0.6,
+    mayBeNodeProblem: true,
+    graceSeconds: 120,
+    recommendations: ['escalate', 'pod.delete'],
+    recommend: (_, { pod }) => [
+      {
+        id: 'escalate',
+        message: `Fix the runtime error on ${pod.spec.nodeName ?? 'the node'}: check drivers, limits and kernel settings`,
+      },
+      {
+        id: 'pod.delete',
+        message: `If the container starts on other nodes, delete pod ${pod.metadata.name} so that it can be rescheduled`,
+        params: { pod: pod.metadata.name },
+      },
+    ],
+  },
+];
+
+/** Causes for containers whose process never starts, one per rule. */
+export const startErrorCauses: readonly Cause[] = startErrorRules.map(defineRuleCause);
+
+/** A shell may report a missing command by exit code only. That case falls back to the last of these rules. */
+const shellRules = startErrorRules.filter((rule) => rule.includesShellErrors);
+const findShellRule = (text: string) => shellRules.find(({ pattern }) => pattern.test(text)) ?? shellRules.at(-1);
+
+function defineRuleCause(rule: StartErrorRule): Cause {
+  return defineCause({
+    id: rule.id,
+    title: rule.title,
+    ...(rule.category === undefined ? {} : { category: rule.category }),
+    kinds: workloadKinds,
+    requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
+    facts,
+    fixes: rule.fixes,
+    recommendations: rule.recommendations,
+    detect: forWorkload((cluster, view) => {
+      let gap: UnknownResult | undefined;
+      const isPastGracePeriod = ({ pod }: PodContainer) =>
+        (ageSeconds(pod.status?.startTime, cluster.at) ?? Number.POSITIVE_INFINITY) >= (rule.graceSeconds ?? 0);
+      const matching: { podContainer: PodContainer; line: Evidence; name: string | undefined }[] = [];
+      for (const podContainer of view.problems.flatMap(({ pod }) => listContainers(pod))) {
+        const startError = findStartError(cluster, podContainer);
+        const shellError =
+          startError === undefined && rule.includesShellErrors
+            ? findShellError(cluster, view, podContainer)
+            : undefined;
+        if (shellError !== undefined && findShellRule(shellError.text) === rule)
+          matching.push({ podContainer, line: shellError.line, name: shellError.name });
+        if (startError === undefined) continue;
+        if ('is' in startError) gap ??= startError;
+        else if (
+          startErrorRules.find(({ pattern }) => pattern.test(startError.text)) === rule &&
+          isPastGracePeriod(podContainer)
+        )
+          matching.push({
+            podContainer,
+            line: startError.line,
+            name: getCapturedName(rule.pattern.exec(startError.text)),
+          });
+      }
+      const [first] = matching;
+      if (first === undefined) return gap ?? { is: 'healthy' };
+      const { podContainer, line, name } = first;
+      const affected = matching.filter((item) => item.podContainer.spec.name === podContainer.spec.name);
+      const summary =
+        affected.length > 1
+          ? [{ from: formatPodRef(podContainer.pod), message: `${affected.length} pods report the same error` }]
+          : [];
+      return createFinding({
+        view,
+        container: podContainer.spec.name,
+        confidence: rule.confidence,
+        evidence: [line, ...summary],
+        facts: { container: podContainer.spec.name, name },
+        recommendations: [...rule.recommend(name, podContainer), ...recommendRollback(rule, view, podContainer)],
+        pods: affected.map((item) => item.podContainer.pod),
+        ...(rule.mayBeNodeProblem && {
+          causedBy: [...new Set(affected.flatMap((item) => item.podContainer.pod.spec.nodeName ?? []))].map((node) => ({
+            kind: 'Node',
+            name: node,
+          })),
+        }),
+      });
+    }),
+  });
+}
+
+/** Each alternative in a pattern has its own group (`name`, `name2`, ...). Returns the one that matched. */
+const getCapturedName = (match: RegExpExecArray | null): string | undefined =>
+  Object.values(match?.groups ?? {}).find((item) => item !== undefined);
+
+/** Recommends a rollback only if the last working revision has a different image, command or arguments. */
+function recommendRollback(rule: StartErrorRule, view: WorkloadView, { spec }: PodContainer): Recommendation[] {
+  const lastGood = findLastGoodRevision(view.earlier);
+  if (lastGood === undefined || !rule.recommendations.includes('workload.roll-back')) return [];
+  const [previous, current] = [findContainer(lastGood.template, spec.name), findContainer(view.template, spec.name)];
+  const serializeEntrypoint = (item: typeof previous) => JSON.stringify([item?.image, item?.command, item?.args]);
+  if (serializeEntrypoint(previous) === serializeEntrypoint(current)) return [];
+  return [
+    { id: 'workload.roll-back', message: `Or roll back to revision ${lastGood.number}, which started successfully` },
+  ];
+}

@@ -1,0 +1,70 @@
+import { listEgressPolicyTargets } from '../../../evidence/cluster/network-policies/egress.ts';
+import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
+import { isDataStoreCall } from '../../../evidence/graph/data-stores.ts';
+import { defineClientCause } from './define.ts';
+
+/** Detects connection failures and server errors from a dependency outside the cluster. */
+export const externalDependencyDown = defineClientCause({
+  id: 'workload.external-dependency-down',
+  title: 'External dependency is unavailable',
+  recommendations: ['escalate', 'workload.set-env'],
+  kinds: ['connection-refused', 'timed-out', 'connection-lost', 'upstream-error', 'too-many-connections'],
+  diagnose({ cluster, client, view, isHealthy, signal, dependency }) {
+    if (dependency.scope !== 'outside') return undefined;
+    // Healthy applications often log failures for optional endpoints such as telemetry, so require client impact.
+    if (isHealthy && !isDataStoreCall(signal) && !hasClientImpact(cluster, client, view)) return undefined;
+    const symptom = signal.kind === 'connection-refused' ? 'refuses connections' : 'is not responding correctly';
+    const location = dependency.edge === undefined ? 'the configuration' : dependency.edge.location;
+    return {
+      confidence: 0.66,
+      groupKey: dependency.name,
+      causedBy: listEgressPolicyTargets(cluster, view),
+      recommendations: [
+        {
+          id: 'escalate',
+          message: `${dependency.name} ${symptom}. It is outside the cluster: contact its owner and check for firewall changes`,
+        },
+        { id: 'workload.set-env', message: `If its address changed, update ${location}` },
+      ],
+    };
+  },
+});
+
+/** Detects a workload whose requests are throttled by a dependency. */
+export const rateLimited = defineClientCause({
+  id: 'workload.rate-limited',
+  title: 'Workload is rate limited by a dependency',
+  recommendations: ['workload.scale', 'escalate'],
+  kinds: ['rate-limited'],
+  diagnose: ({ dependency }) => ({
+    confidence: 0.7,
+    recommendations: [
+      {
+        id: 'workload.scale',
+        message: `Scale down to send fewer requests to ${dependency.name}. Each restart sends more requests`,
+      },
+      {
+        id: 'escalate',
+        message: `Ask the owner of ${dependency.name} for a higher limit, or increase the retry backoff`,
+      },
+    ],
+  }),
+});
+
+/** Detects license, subscription and billing errors in a workload's logs. */
+export const licenseInvalid = defineClientCause({
+  id: 'workload.license-invalid',
+  title: 'License, subscription or paid quota is expired or exhausted',
+  recommendations: ['escalate', 'secret.rotate'],
+  kinds: ['license-invalid'],
+  diagnose: ({ dependency }) => ({
+    confidence: 0.78,
+    recommendations: [
+      {
+        id: 'escalate',
+        message: `Renew the license or raise the quota for ${dependency.name}. This cannot be fixed in the cluster`,
+      },
+      { id: 'secret.rotate', message: 'If a new key is available, update the Secret and restart the pods' },
+    ],
+  }),
+});

@@ -1,0 +1,96 @@
+import * as z from 'zod';
+import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
+import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
+import { isOwner, workloadSelectsPod } from '../../../evidence/cluster/workloads/ownership.ts';
+import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { getObjectEvents } from '../../../evidence/state/events.ts';
+import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
+import { parsePods } from '../../../evidence/state/parse.ts';
+import { defineCause } from '../cause.ts';
+
+/** Measured from `deletionTimestamp`, which already includes the grace period. */
+const overdueSeconds = 120;
+
+const listTerminatingPods = memoizeByObject((pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter((pod) => pod.metadata.deletionTimestamp),
+);
+
+/** Detects pods that still exist well after their deletion deadline. */
+export const stuckTerminating = defineCause({
+  id: 'pod.stuck-terminating',
+  title: 'Pod is stuck in Terminating',
+  kinds: workloadKinds,
+  requiredKinds: ['Pod', 'Event'],
+  facts: { finalizers: z.array(z.string()) },
+  recommendations: ['escalate', 'pod.delete'],
+  detect(cluster, candidate) {
+    const listed = cluster.list('Pod', candidate.metadata.namespace);
+    if (listed.is === 'unknown') return { is: 'healthy' };
+    const stuck = listTerminatingPods(parsePods(listed.objects).valid).filter(
+      (pod) =>
+        (ageSeconds(pod.metadata.deletionTimestamp, cluster.at) ?? 0) > overdueSeconds && belongsTo(pod, candidate),
+    );
+    const [first] = stuck;
+    if (first === undefined) return { is: 'healthy' };
+    const finalizers = listFinalizers(first);
+    const node = first.spec.nodeName;
+    const events = getObjectEvents(cluster, first);
+    const failureEvent =
+      events.is === 'found'
+        ? events.events.findLast(({ reason }) =>
+            /^(Failed(KillPod|PreStopHook|UnMount|Unmount)|ExceededGracePeriod)/.test(reason),
+          )
+        : undefined;
+    const evidence: Evidence[] = [
+      {
+        from: formatPodRef(first),
+        message: `deletion overdue since ${first.metadata.deletionTimestamp}${finalizers.length > 0 ? `, waiting for finalizers ${finalizers.join(', ')}` : ''}`,
+      },
+      ...(failureEvent === undefined
+        ? []
+        : [{ from: failureEvent.from, message: `${failureEvent.reason}: ${failureEvent.message.slice(0, 300)}` }]),
+    ];
+    return createFinding({
+      view: candidate,
+      confidence: finalizers.length > 0 ? 0.9 : 0.75,
+      evidence,
+      facts: { finalizers },
+      recommendations:
+        finalizers.length > 0
+          ? [
+              {
+                id: 'escalate',
+                message: `Check the controller that owns ${finalizers[0]}; removing the finalizer skips its cleanup`,
+              },
+            ]
+          : [
+              {
+                id: 'escalate',
+                message: `Check the kubelet on node ${node ?? '(none)'} for preStop hook, unmount or runtime errors`,
+              },
+              {
+                id: 'pod.delete',
+                message:
+                  'Force-delete the pod only after confirming that it has stopped: two writers can corrupt a volume',
+              },
+            ],
+      pods: stuck,
+      ...(node === undefined || finalizers.length > 0 ? {} : { causedBy: [{ kind: 'Node', name: node }] }),
+    });
+  },
+});
+
+function belongsTo(pod: Pod, candidate: KubeObject): boolean {
+  if (candidate.kind === 'Pod') return pod.metadata.name === candidate.metadata.name;
+  if (isOwner(candidate, pod.metadata.ownerReferences)) return true;
+  if (candidate.kind !== 'Deployment') return false;
+  const parsed = normalizeWorkload(candidate);
+  return 'value' in parsed && workloadSelectsPod(parsed.value, pod);
+}
+
+function listFinalizers({ metadata }: Pod): string[] {
+  const { finalizers } = metadata as { finalizers?: unknown };
+  return Array.isArray(finalizers) ? finalizers.filter((finalizer) => typeof finalizer === 'string').sort() : [];
+}

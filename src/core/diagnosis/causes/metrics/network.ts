@@ -1,0 +1,177 @@
+import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
+import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { formatMetricChange } from '../../../evidence/metrics/changes.ts';
+import { getDegradation } from '../../../evidence/metrics/degradation.ts';
+import {
+  classifyDegradation,
+  type DegradedWorkload,
+  forDegradedWorkload,
+  toMetricEvidence,
+} from '../../../evidence/metrics/degraded-workload.ts';
+import { listServingWorkloads } from '../../../evidence/metrics/serving-workloads.ts';
+import { toCallEvidence } from '../../../evidence/metrics/traces.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
+import { findSubjectView } from '../fixes/objects.ts';
+import { restartPods } from '../fixes/rollouts.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+import { findDegradedNodes, type NodeDegradation } from './node-degradation.ts';
+
+/** Detects packet loss on a workload, or latency that nothing but the network explains. */
+export const networkDegraded = defineCause({
+  id: 'workload.network-degraded',
+  title: 'Network latency or packet loss on the workload',
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
+  recommendations: ['workload.restart', 'escalate'],
+  detect: forDegradedWorkload((cluster, degraded) => {
+    const cause = classifyDegradation(cluster, degraded);
+    if (cause !== 'network' && cause !== 'latency') return { is: 'healthy' };
+    const { view, degradation, symptoms, degradedCalls, relatedObjects, indirectCauses } = degraded;
+    const cpuObservation =
+      degradation.hasCpuMetrics && degradation.cpu.length === 0 ? 'its CPU usage is unchanged' : undefined;
+    const object = { from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}` };
+    const observations = ['its pods are ready', 'its dependencies are healthy', cpuObservation].filter(
+      (observation) => observation !== undefined,
+    );
+    return createFinding({
+      view,
+      confidence: getNetworkConfidence(degraded),
+      evidence: [
+        ...toMetricEvidence(view, degradation.network),
+        ...degradedCalls.slice(0, 2).map(toCallEvidence),
+        ...toMetricEvidence(view, symptoms),
+        { ...object, message: observations.join(', ') },
+      ],
+      facts: {},
+      causedBy: cause === 'latency' ? [...relatedObjects, ...indirectCauses] : relatedObjects,
+      recommendations: [
+        {
+          id: 'workload.restart',
+          message: `Restart the slow pods of ${view.name}. Their replacements get a new network interface and possibly a different node`,
+        },
+        {
+          id: 'escalate',
+          message: `Check traffic shaping, retransmissions and the network plugin on the nodes that run ${view.name}`,
+        },
+      ],
+    });
+  }),
+  fixes: [
+    {
+      action: 'workload.restart',
+      derive: onWorkload((context) => {
+        const view = findSubjectView(context);
+        // A StatefulSet stops each pod before replacing it, which turns slowness into an outage.
+        if (view === undefined || view.kind === 'StatefulSet') return undefined;
+        // Traces alone do not rule out that the application is busy.
+        const { hasCpuMetrics, network } = getDegradation(context.cluster, view);
+        return hasCpuMetrics || network.length > 0
+          ? restartPods(context, 'New pods get a new network interface, and possibly another node.')
+          : undefined;
+      }),
+    },
+  ],
+});
+
+/** Measured packet loss is direct evidence. Unexplained latency points to the network only by elimination. */
+function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload): number {
+  if (degradation.network.length > 0) return degradation.symptoms.length > 0 ? 0.85 : 0.78;
+  if (degradedCalls.length > 0) return 0.76;
+  return degradation.hasCpuMetrics && degradation.cpu.length === 0 ? 0.65 : 0.52;
+}
+
+/** Fewer degraded workloads on one node may be a coincidence. */
+const minColocatedWorkloads = 3;
+
+/** Detects network problems that are specific to one node. */
+export const nodeNetworkDegraded = defineCause({
+  id: 'node.network-degraded',
+  title: 'Network latency or packet loss on the node',
+  kinds: ['Node'],
+  requiredKinds: ['Node', 'Pod', 'Service'],
+  facts: {},
+  recommendations: ['node.cordon', 'escalate'],
+  detect: forNode((cluster, { candidate, name }) => {
+    const degradation = findDegradedNodes(cluster).get(name);
+    if (
+      degradation === undefined ||
+      (degradation.degradedWorkloads.length === 0 &&
+        (!hasPacketErrors(degradation) || hasMonitoredWorkload(cluster, name)))
+    )
+      return { is: 'healthy' };
+    const localized = findLocalizedPacketLoss(cluster, name, degradation);
+    if (
+      isClusterWide(cluster, degradation) ||
+      (degradation.network.length === 0 && localized.length < minColocatedWorkloads)
+    )
+      return { is: 'healthy' };
+    const from = formatObjectRef(candidate);
+    const names = degradation.degradedWorkloads.map((view) => view.name);
+    return createFinding({
+      view: candidate,
+      confidence: (degradation.network.length > 0 ? 0.8 : 0.6) + Math.min(0.12, 0.03 * localized.length),
+      evidence: [
+        ...degradation.network
+          .slice(0, 2)
+          .map((change) => ({ from: `metrics/${name}`, message: formatMetricChange(change) })),
+        {
+          from,
+          message:
+            names.length === 0
+              ? 'its workloads have no request metrics'
+              : `degraded workloads on this node: ${names.slice(0, 4).join(', ')}${names.length > 4 ? ` and ${names.length - 4} more` : ''}`,
+        },
+        ...(localized.length > 0 ? [{ from, message: 'workloads on other nodes are healthy' }] : []),
+      ],
+      facts: {},
+      affects: degradation.degradedWorkloads.map(toTarget),
+      recommendations: [
+        { id: 'node.cordon', message: `Cordon ${name}, then evict the degraded pods` },
+        {
+          id: 'escalate',
+          message: `Check the network interface, link, traffic shaping and network plugin of ${name}`,
+        },
+      ],
+    });
+  }),
+  fixes: vacateNode,
+});
+
+/** Excludes retransmissions, because retransmitted packets still arrive. */
+const hasPacketErrors = ({ network }: NodeDegradation): boolean =>
+  network.some(({ metric }) => metric.name === 'network_errors_per_second');
+
+/** Packet loss is not reported if request metrics show that it has no impact. */
+const hasMonitoredWorkload = (cluster: ClusterState, node: string): boolean =>
+  listServingWorkloads(cluster, undefined).some(
+    ({ view }) =>
+      view?.pods.some(({ spec }) => spec.nodeName === node) === true && getDegradation(cluster, view).hasRequestMetrics,
+  );
+
+/** Lists the node's workloads with packet loss, or none if a workload that runs only elsewhere has it too. */
+function findLocalizedPacketLoss(
+  cluster: ClusterState,
+  node: string,
+  { degradedWorkloads }: NodeDegradation,
+): readonly WorkloadView[] {
+  const elsewhere = listServingWorkloads(cluster, undefined).some(
+    ({ view }) =>
+      view !== undefined &&
+      getDegradation(cluster, view).network.length > 0 &&
+      !view.pods.some(({ spec }) => spec.nodeName === node),
+  );
+  return elsewhere ? [] : degradedWorkloads.filter((view) => getDegradation(cluster, view).network.length > 0);
+}
+
+/** A problem on most nodes points to the network between them. */
+function isClusterWide(cluster: ClusterState, { network }: NodeDegradation): boolean {
+  const nodes = cluster.list('Node', undefined);
+  const nodeCount = nodes.is === 'found' ? nodes.objects.length : 0;
+  const affectedCount = [...findDegradedNodes(cluster).values()].filter((node) => node.network.length > 0).length;
+  return network.length > 0 && nodeCount > 2 && affectedCount > nodeCount / 2;
+}

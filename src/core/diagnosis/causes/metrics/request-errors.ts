@@ -1,0 +1,106 @@
+import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
+import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
+import { dependencyErrorKinds, findDependencyErrors } from '../../../evidence/graph/errors.ts';
+import {
+  classifyDegradation,
+  forDegradedWorkload,
+  toMetricEvidence,
+} from '../../../evidence/metrics/degraded-workload.ts';
+import { toCallEvidence } from '../../../evidence/metrics/traces.ts';
+import { defineCause } from '../cause.ts';
+
+/** Detects workloads with ready pods whose requests fail or have stopped, based on metrics or checks. */
+export const requestErrors = defineCause({
+  id: 'workload.request-errors',
+  title: 'Requests fail or have stopped although pods are ready',
+  yieldsToOtherCauses: 'always',
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
+  recommendations: ['escalate'],
+  detect(cluster, candidate) {
+    const metricsResult = analyzeMetrics(cluster, candidate);
+    const checksResult = metricsResult.is === 'finding' ? metricsResult : analyzeChecks(cluster, candidate);
+    return checksResult.is === 'finding' ? checksResult : metricsResult;
+  },
+});
+
+const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
+  const { view, degradation, degradedCalls, relatedObjects, indirectCauses } = degraded;
+  // The problem starts at this workload, but its metrics show no specific cause.
+  const cause = classifyDegradation(cluster, degraded);
+  if (cause !== 'errors' && cause !== 'no-traffic') return { is: 'healthy' };
+  const source = `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`;
+  const message = cause === 'errors' ? 'its pods are ready' : 'its pods are ready but receive no requests';
+  const logged = findDependencyErrors(cluster, view.object, dependencyErrorKinds);
+  const servers = logged === undefined || 'is' in logged ? [] : logged.primary.dependency.workloads;
+  return createFinding({
+    view,
+    confidence: 0.45,
+    evidence: [
+      ...toMetricEvidence(view, [...degradation.symptoms, ...degradation.noTraffic]),
+      ...degradedCalls.slice(0, 2).map(toCallEvidence),
+      { from: source, message },
+    ],
+    facts: {},
+    causedBy: [...relatedObjects, ...indirectCauses, ...servers.map(toTarget)],
+    recommendations: [
+      {
+        id: 'escalate',
+        message: `Check the logs of ${view.name}: its pods are ready but are not serving requests successfully`,
+      },
+    ],
+  });
+});
+
+/** Evaluates checks that target the pods directly, bypassing Services. */
+const analyzeChecks = forWorkload((cluster, view) => {
+  if (cluster.signals('checks', view.namespace).is !== 'found' || view.problems.length > 0) return { is: 'healthy' };
+  const targets = [{ ...view.object, kind: view.kind }, ...view.pods.map((pod) => ({ ...pod, kind: 'Pod' }))];
+  const failing = targets.flatMap((target) => filterFailingChecks(listObjectChecks(cluster, target)));
+  if (failing.length === 0) return { is: 'healthy' };
+  return createFinding({
+    view,
+    confidence: 0.55,
+    evidence: failing.slice(0, 4).map(toCheckEvidence),
+    facts: {},
+    causedBy: view.pods.flatMap(({ spec }) =>
+      spec.nodeName === undefined ? [] : { kind: 'Node', name: spec.nodeName },
+    ),
+    recommendations: [
+      { id: 'escalate', message: `Check the logs of ${view.name} to confirm that it listens on that port` },
+    ],
+  });
+});
+
+/** Reports a workload whose degradation is a symptom of another unhealthy workload. */
+export const dependencyDegraded = defineCause({
+  id: 'workload.dependency-degraded',
+  title: 'Requests are slow or failing because of another workload',
+  category: 'symptom',
+  kinds: longRunningKinds,
+  requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
+  facts: {},
+  recommendations: ['escalate'],
+  detect: forDegradedWorkload((_, { view, degradation, degradedDependencies, relatedObjects }) => {
+    const changes = [...degradation.symptoms, ...degradation.noTraffic];
+    const [dependency] = degradedDependencies;
+    if (dependency === undefined || changes.length === 0) return { is: 'healthy' };
+    return createFinding({
+      view,
+      confidence: 0.4,
+      evidence: [
+        ...toMetricEvidence(view, changes),
+        {
+          from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+          message: `depends on ${dependency.kind} ${dependency.name}, which is unhealthy`,
+        },
+      ],
+      facts: {},
+      causedBy: [...degradedDependencies, ...relatedObjects],
+      recommendations: [{ id: 'escalate', message: `Investigate ${dependency.kind} ${dependency.name} first` }],
+    });
+  }),
+});

@@ -1,0 +1,120 @@
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
+import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
+import { findPodProblem, type PodProblem } from '../../../evidence/cluster/pods/health.ts';
+import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { createFinding, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { parsePods } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { defineCause } from '../cause.ts';
+import { vacateNode } from '../fixes/nodes.ts';
+import { getNotReadyReason } from './readiness.ts';
+
+interface ReplicaGroup {
+  owner: Target;
+  /** One pod problem for each node that has an unhealthy replica. */
+  unhealthy: Map<string, PodProblem>;
+  healthyOn: Set<string>;
+}
+interface FailureIndex {
+  /** Per node: the number of groups that also run elsewhere, and the groups that fail only on this node. */
+  groups: Map<string, { total: number; localized: ReplicaGroup[] }>;
+}
+
+/** With at least this many failing workloads, a smaller share of the node's workloads is sufficient. */
+const manyWorkloads = 3;
+
+/** Detects a Ready node on which several workloads fail while their replicas on other nodes are healthy. */
+export const localizedPodFailures = defineCause({
+  id: 'node.localized-pod-failures',
+  title: 'Pods fail on this node but are healthy on other nodes',
+  category: 'symptom',
+  kinds: ['Node'],
+  requiredKinds: ['Node', 'Pod'],
+  facts: {},
+  recommendations: ['node.cordon', 'escalate'],
+  detect: forNode((cluster, view) => {
+    const nodeGroups = getFailureIndex(cluster)?.groups.get(view.name);
+    if (nodeGroups === undefined || nodeGroups.localized.length < 2) return { is: 'healthy' };
+    const { total, localized } = nodeGroups;
+    if (localized.length / total < (localized.length >= manyWorkloads ? 0.3 : 0.5)) return { is: 'healthy' };
+    // NotReady nodes are covered by more specific analyzers.
+    if (getNotReadyReason(view.node, cluster.at) !== undefined) return { is: 'healthy' };
+    const problems = localized.flatMap((group) => group.unhealthy.get(view.name) ?? []);
+    return createFinding({
+      view: view.candidate,
+      confidence: Math.min(0.82, 0.6 + 0.05 * localized.length),
+      evidence: [
+        {
+          from: formatObjectRef(view.candidate),
+          message: `${localized.length} of ${total} workloads fail on this node and are healthy on other nodes`,
+        },
+        ...problems.slice(0, 3).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+      ],
+      facts: {},
+      affects: localized.map(({ owner }) => owner),
+      recommendations: [
+        {
+          id: 'node.cordon',
+          message: `Cordon ${view.name}, then delete the unhealthy pods so that they are rescheduled`,
+        },
+        {
+          id: 'escalate',
+          message: `Compare ${view.name} with the other nodes: network, disk, clock, kernel and container runtime`,
+        },
+      ],
+    });
+  }),
+  fixes: vacateNode,
+});
+
+const indexCache = new WeakMap<readonly Pod[], FailureIndex>();
+function getFailureIndex(cluster: ClusterState): FailureIndex | undefined {
+  const listed = cluster.list('Pod', undefined);
+  if (listed.is === 'unknown') return undefined;
+  const pods = parsePods(listed.objects).valid;
+  let index = indexCache.get(pods);
+  if (index === undefined) {
+    index = buildFailureIndex(pods, cluster);
+    indexCache.set(pods, index);
+  }
+  return index;
+}
+
+function buildFailureIndex(pods: readonly Pod[], cluster: ClusterState): FailureIndex {
+  const byOwner = new Map<string, ReplicaGroup>();
+  for (const pod of pods) {
+    const node = pod.spec.nodeName;
+    const controller = pod.metadata.ownerReferences?.[0];
+    if (
+      node === undefined ||
+      controller === undefined ||
+      controller.kind === 'Node' ||
+      controller.kind === 'Job' ||
+      !isActivePod(pod)
+    )
+      continue;
+    // Group by direct owner, because pods of different revisions are not comparable.
+    const key = controller.uid ?? `${pod.metadata.namespace ?? ''}/${controller.kind}/${controller.name}`;
+    const group = byOwner.get(key) ?? { owner: getPodOwner(pod), unhealthy: new Map(), healthyOn: new Set() };
+    byOwner.set(key, group);
+    const problem = isReady(pod) ? undefined : findPodProblem(pod, cluster.at);
+    if (problem !== undefined && !/ConfigError:/.test(problem.message)) group.unhealthy.set(node, problem);
+    else if (isReady(pod)) group.healthyOn.add(node);
+  }
+  const groups: FailureIndex['groups'] = new Map();
+  for (const group of byOwner.values()) {
+    const nodes = new Set([...group.unhealthy.keys(), ...group.healthyOn]);
+    // A comparison needs at least two nodes.
+    if (nodes.size < 2) continue;
+    for (const node of nodes) {
+      const nodeGroups = groups.get(node) ?? { total: 0, localized: [] };
+      groups.set(node, nodeGroups);
+      nodeGroups.total += 1;
+      if (group.unhealthy.size === 1 && group.unhealthy.has(node) && !group.healthyOn.has(node))
+        nodeGroups.localized.push(group);
+    }
+  }
+  return { groups };
+}

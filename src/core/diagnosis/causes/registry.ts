@@ -1,0 +1,55 @@
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { Kind } from '../../../contracts/kubernetes/core.ts';
+import { isBuiltInKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { admissionCauses } from './admission/registry.ts';
+import { batchCauses } from './batch/registry.ts';
+import type { Cause } from './cause.ts';
+import { suspectChange } from './changes/suspect-change.ts';
+import { containerCauses } from './container/registry.ts';
+import { controlPlaneCauses } from './control-plane/registry.ts';
+import { awsIdentityUnavailable } from './controllers/aws-identity.ts';
+import { customResourceCauses } from './controllers/custom-resources.ts';
+import { dependencyCauses } from './dependency/registry.ts';
+import { lifecycleCauses } from './lifecycle/registry.ts';
+import { metricCauses } from './metrics/registry.ts';
+import { networkCauses } from './network/registry.ts';
+import { nodeCauses } from './node/registry.ts';
+import { rolloutCauses } from './rollout/registry.ts';
+import { scalingCauses } from './scaling/registry.ts';
+import { schedulingCauses } from './scheduling/registry.ts';
+import { storageCauses } from './storage/registry.ts';
+
+/** All causes on Kubernetes objects. To add one, register it in its group's folder. */
+export const causes: readonly Cause[] = [
+  ...containerCauses,
+  ...rolloutCauses,
+  ...scalingCauses,
+  ...batchCauses,
+  ...lifecycleCauses,
+  ...nodeCauses,
+  ...controlPlaneCauses,
+  ...schedulingCauses,
+  ...metricCauses,
+  ...admissionCauses,
+  ...storageCauses,
+  ...networkCauses,
+  ...dependencyCauses,
+  ...customResourceCauses,
+  awsIdentityUnavailable,
+  suspectChange,
+];
+
+const byId = new Map(causes.map((cause) => [cause.id, cause]));
+/** Returns the cause with an id, if there is one. */
+export const getCause = (id: string): Cause | undefined => byId.get(id);
+/** Whether a result describes a symptom or an unexplained failure rather than a root cause. */
+export const isSymptom = (analysis: AnalysisResult): boolean => byId.get(analysis.analyzer)?.category !== undefined;
+
+/** The kinds that at least one cause applies to. */
+export const analyzedKinds: readonly Kind[] = [...new Set(causes.flatMap((cause) => cause.kinds))].sort();
+const byKind = new Map<string, Cause[]>(
+  analyzedKinds.map((kind) => [kind, causes.filter((cause) => cause.kinds.includes(kind))]),
+);
+/** Returns the causes that can occur on a kind. Custom workload kinds have those of a ReplicaSet. */
+export const getCausesForKind = (kind: string): readonly Cause[] =>
+  byKind.get(isBuiltInKind(kind) ? kind : 'ReplicaSet') ?? [];

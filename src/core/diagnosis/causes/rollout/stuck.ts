@@ -1,0 +1,126 @@
+import * as z from 'zod';
+import type { ContainerStatus, KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { ageSeconds, findCondition, isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
+import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
+import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { formatCondition } from '../../../evidence/format.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { type Detected, defineCause } from '../cause.ts';
+import { rollBack } from '../fixes/rollback.ts';
+import { badRevision } from './bad-revision.ts';
+
+/** The controller normally proceeds within seconds of a pod becoming available. */
+const idleSeconds = 900;
+
+const facts = { revision: z.number().optional() };
+
+/**
+ * Detects a rollout that exceeded its progress deadline or stalled although all new pods are ready. Covers cases that
+ * `badRevision` does not, such as an init container that never exits.
+ */
+export const rolloutStuck = defineCause({
+  id: 'rollout.stuck',
+  title: 'Rollout is not progressing',
+  category: 'symptom',
+  kinds: ['Deployment'],
+  requiredKinds: ['Deployment', 'ReplicaSet', 'Pod'],
+  facts,
+  recommendations: ['workload.roll-back', 'workload.set-strategy'],
+  detect: (cluster, candidate) => analyzeWithoutPods(cluster, candidate) ?? analyzeWithPods(cluster, candidate),
+  fixes: [rollBack('any')],
+});
+
+/** Falls back to the Progressing condition when pods cannot be listed. */
+function analyzeWithoutPods(cluster: ClusterState, candidate: KubeObject): Detected<typeof facts> | undefined {
+  if (cluster.list('Pod', candidate.metadata.namespace).is === 'found') return undefined;
+  const parsed = normalizeWorkload(candidate);
+  const progress = 'value' in parsed ? findCondition(parsed.value.status?.conditions, 'Progressing') : undefined;
+  if (progress?.reason !== 'ProgressDeadlineExceeded') return undefined;
+  return createFinding({
+    view: candidate,
+    confidence: 0.7,
+    evidence: [{ from: formatObjectRef(candidate), message: formatCondition(progress) }],
+    facts: {},
+    recommendations: [
+      {
+        id: 'workload.roll-back',
+        message: 'Roll back to the previous revision',
+        params: { revision: 0 },
+      },
+    ],
+  });
+}
+
+const analyzeWithPods = forWorkload((cluster, view) => {
+  const progress = findCondition(view.object.status?.conditions, 'Progressing');
+  if (view.object.spec.paused === true) return { is: 'healthy' };
+  const waiting = view.unready;
+  const isStuck =
+    waiting.length === 0 ? isStalledMidway(cluster, view) : progress?.reason === 'ProgressDeadlineExceeded';
+  if (!isStuck || hasBadRevision(cluster, view)) return { is: 'healthy' };
+  const { minReadySeconds } = view.object.spec as { minReadySeconds?: unknown };
+  return createFinding({
+    view,
+    confidence: 0.7,
+    evidence: [
+      {
+        from: formatObjectRef({ ...view.object, kind: view.kind }),
+        message: `Progressing=${progress?.status ?? 'Unknown'}: ${(progress?.message ?? progress?.reason ?? '').slice(0, 300)}`,
+      },
+      ...(waiting.length > 0 ? [] : [describeStall(view, minReadySeconds)]),
+      ...waiting.slice(0, 1).flatMap(describeUnreadyContainers),
+    ],
+    facts: { revision: view.current?.number ?? 0 },
+    recommendations: [
+      ...(waiting.length === 0 && typeof minReadySeconds === 'number' && minReadySeconds > 0
+        ? [
+            {
+              id: 'workload.set-strategy',
+              message: `Lower minReadySeconds: each step waits ${minReadySeconds} s`,
+            } as const,
+          ]
+        : []),
+      {
+        id: 'workload.roll-back',
+        message: 'Roll back to the previous revision',
+        params: { revision: 0 },
+      },
+    ],
+    pods: waiting,
+  });
+});
+
+/** Whether old pods remain long after all new pods became ready. */
+function isStalledMidway(cluster: ClusterState, { object, current, olderPods, problems }: WorkloadView): boolean {
+  const progress = findCondition(object.status?.conditions, 'Progressing') as { lastUpdateTime?: unknown } | undefined;
+  const times = [current?.createdAt, progress?.lastUpdateTime];
+  return (
+    problems.length === 0 &&
+    olderPods.some((pod) => isReady(pod) && !pod.metadata.deletionTimestamp) &&
+    (object.status?.updatedReplicas ?? 0) < (object.spec.replicas ?? 1) &&
+    times.every((time) => (ageSeconds(time, cluster.at) ?? 0) > idleSeconds)
+  );
+}
+const describeStall = (view: WorkloadView, minReadySeconds: unknown): Evidence => ({
+  from: formatObjectRef({ ...view.object, kind: view.kind }),
+  message: `${view.pods.length} new pods are ready, ${view.olderPods.length} old pods are still running, minReadySeconds is ${minReadySeconds ?? 0}`,
+});
+
+const hasBadRevision = (cluster: ClusterState, { object, kind }: WorkloadView): boolean =>
+  badRevision.analyze(cluster, { ...object, kind }).is === 'finding';
+
+const describeUnreadyContainers = (pod: WorkloadView['pods'][number]): Evidence[] =>
+  listContainers(pod)
+    .filter(({ status }) => !status.ready && status.state?.terminated?.exitCode !== 0)
+    .slice(0, 2)
+    .map(({ spec, status, init }) => ({
+      from: formatPodRef(pod),
+      message: `${init ? 'init container' : 'container'} ${spec.name} ${describeState(status)}`,
+    }));
+
+function describeState({ state }: ContainerStatus): string {
+  if (state?.running) return `has been running since ${state.running.startedAt ?? '?'} and is not ready`;
+  if (state?.terminated) return `exited with code ${state.terminated.exitCode}`;
+  return `is waiting: ${state?.waiting?.reason ?? 'not started'}`;
+}

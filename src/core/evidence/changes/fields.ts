@@ -1,0 +1,56 @@
+import { hash } from 'node:crypto';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { asRecord } from '../state/parse.ts';
+
+/** A string, number or boolean in an object. */
+export interface Field {
+  /** The keys from the root. A list element is identified by its `name` if it has one. */
+  path: string[];
+  /**
+   * The path with `*` for each list element and each key that a user chose, such as `spec.ports.*.name`. A rule about
+   * a kind of field matches this, because a name in the path can imitate any field.
+   */
+  schema: string;
+  /** What the value is called: its variable, its flag or its key. */
+  name: string;
+  text: string;
+}
+
+/** Matches the schema of a map whose keys are chosen by users. */
+export const userMap =
+  /(?:^|\.)(?:data|binaryData|labels|annotations|selector|matchLabels|nodeSelector|volumeAttributes|options|parameters)$/;
+
+/** Lists the fields that users set, by their path joined with dots. An empty map or list is a field without text. */
+export function listFields(object: KubeObject | undefined): Map<string, Field> {
+  const fields = new Map<string, Field>();
+  function visit(value: unknown, path: string[], schema: string, name: string): void {
+    if (value === undefined || value === null) return;
+    if (typeof value !== 'object' || Object.keys(value).length === 0) {
+      fields.set(path.join('.'), { path, schema, name, text: typeof value === 'object' ? '' : String(value) });
+    } else if (Array.isArray(value)) {
+      const seen = new Set<unknown>();
+      for (const [index, item] of value.entries()) {
+        const id = asRecord(item).name;
+        const flag = /^-[\w-]+$/.test(value[index - 1]) ? value[index - 1] : name;
+        visit(item, [...path, typeof id === 'string' && !seen.has(id) ? id : `#${index}`], `${schema}.*`, flag);
+        seen.add(id);
+      }
+    } else {
+      for (const [key, inner] of Object.entries(value)) {
+        const isChosen = /\W/.test(key) || (typeof inner !== 'object' && userMap.test(schema));
+        const own = key === 'value' ? String(asRecord(value).name ?? key) : key;
+        visit(inner, [...path, key], `${schema}${schema && '.'}${isChosen ? '*' : key}`, own);
+      }
+    }
+  }
+  if (object === undefined) return fields;
+  const { apiVersion: _version, kind: _kind, status: _status, metadata, ...body } = object;
+  visit({ ...body, metadata: { labels: metadata.labels, annotations: metadata.annotations } }, [], '', '');
+  return fields;
+}
+
+/** Hashes the values of some fields of an object. */
+export function digestFields(object: KubeObject | undefined, ids: readonly string[]): string {
+  const fields = listFields(object);
+  return hash('sha256', JSON.stringify(ids.map((id) => fields.get(id)?.text ?? null)));
+}

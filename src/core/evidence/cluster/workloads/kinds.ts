@@ -1,0 +1,39 @@
+import { type Kind, type KubeObject, kinds } from '../../../../contracts/kubernetes/core.ts';
+import { memoizeByObject } from '../../state/list-cache.ts';
+import { getController } from './ownership.ts';
+
+/** Kinds that run pods. A ReplicaSet, Job or Pod is analyzed separately only if no other workload manages it. */
+export const workloadKinds = [
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'ReplicaSet',
+  'CronJob',
+  'Job',
+  'Pod',
+] as const satisfies readonly Kind[];
+/** Whether this is one of the Kubernetes kinds that Mendgate analyzes directly. An Argo Rollout is analyzed from its pods. */
+export const isBuiltInKind = (kind: string): boolean => kind !== 'Rollout' && Object.hasOwn(kinds, kind);
+/** Whether a candidate of this kind runs pods. Custom kinds become candidates only if they do. */
+export const isWorkloadKind = (kind: string): boolean => workloadKindSet.has(kind) || !isBuiltInKind(kind);
+const workloadKindSet: ReadonlySet<string> = new Set(workloadKinds);
+/** Workloads whose pods are expected to run indefinitely. */
+export const longRunningKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const satisfies readonly Kind[];
+
+/** Kinds that must be collected from the target's namespace to verify recovery. */
+export const verificationKinds: readonly Kind[] = ['Deployment', 'ReplicaSet', 'Pod', 'Service', 'EndpointSlice'];
+
+/** Whether a user would edit this object rather than its owner. Static pods, which a Node owns, count as top-level. */
+function isTopLevel(object: KubeObject): boolean {
+  if (!isWorkloadKind(object.kind) || longRunningKinds.some((kind) => kind === object.kind)) return true;
+  const owner = getController(object);
+  return owner === undefined || owner.kind === 'Node' || (!isBuiltInKind(owner.kind) && isBatchWorkload(object));
+}
+
+/** Returns the objects that are not managed by another workload. Cached per list. */
+export const filterTopLevel = memoizeByObject((objects: readonly KubeObject[]): readonly KubeObject[] =>
+  objects.filter(isTopLevel),
+);
+
+/** Jobs of a custom controller are analyzed individually; its pods and ReplicaSets are analyzed as one workload. */
+const isBatchWorkload = ({ kind }: KubeObject): boolean => kind === 'Job' || kind === 'CronJob';

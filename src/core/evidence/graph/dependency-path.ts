@@ -1,0 +1,134 @@
+import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
+import type { Target } from '../../../contracts/remediation/plan.ts';
+import { getServicesByName } from '../cluster/network/resolve.ts';
+import { getRouteBackends } from '../cluster/network/routes.ts';
+import { listSelectedWorkloads, selectsWorkload } from '../cluster/network/services.ts';
+import { isWorkloadKind } from '../cluster/workloads/kinds.ts';
+import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
+import { toTarget } from '../finding.ts';
+import { toObjectKey, toTargetKey } from '../format.ts';
+import { getLogSignals } from '../logs/workload-signals.ts';
+import { getCallerName, parseCallee } from '../metrics/traces.ts';
+import { memoizeByState } from '../state/list-cache.ts';
+import { parseServices } from '../state/parse.ts';
+import type { ClusterState } from '../types.ts';
+import { getDependencyEdges, listConfiguredCallers } from './edges.ts';
+import { getLoggedEdges } from './inferred-edges.ts';
+
+/** A route, Service or workload that requests pass through. */
+export interface Hop {
+  target: Target;
+  /** Absent if it does not exist or was not read. */
+  object: KubeObject | undefined;
+  /** The number of links from the nearest start. */
+  distance: number;
+  callers: Hop[];
+  dependencies: Hop[];
+}
+
+/** Bounds the work in a namespace where everything calls everything. */
+const maxHops = 200;
+/** The Service name is the same in every distribution, whichever server is behind it. */
+export const clusterDns: Target = { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' };
+
+/**
+ * Follows routes, selectors and calls from some objects as far as they go.
+ *
+ * @param isFollowed - Whether the path continues behind an object.
+ * @returns The hops by key, in order of distance.
+ */
+export function findDependencyPath(
+  cluster: ClusterState,
+  starts: readonly (KubeObject | Target)[],
+  isFollowed: (object: KubeObject) => boolean = () => true,
+): Map<string, Hop> {
+  const hops = new Map<string, Hop>();
+  function visit(item: KubeObject | Target, distance: number): Hop {
+    const object = 'metadata' in item ? item : undefined;
+    const target = 'metadata' in item ? toTarget(item) : item;
+    const hop = hops.get(toTargetKey(target)) ?? { target, object, distance, callers: [], dependencies: [] };
+    hops.set(toTargetKey(target), hop);
+    return hop;
+  }
+  for (const start of starts.slice(0, maxHops)) visit(start, 0);
+  for (const hop of hops.values())
+    for (const item of hop.object === undefined || hops.size > maxHops || !isFollowed(hop.object)
+      ? []
+      : listDependencies(cluster, hop.object)) {
+      const next = visit(item, hop.distance + 1);
+      if (hop.dependencies.includes(next)) continue;
+      hop.dependencies.push(next);
+      next.callers.push(hop);
+    }
+  return hops;
+}
+
+const listDependencies = memoizeByState((cluster, object: KubeObject): (KubeObject | Target)[] => {
+  const { namespace } = object.metadata;
+  const findService = (target: Omit<Target, 'kind'>) =>
+    getServicesByName(cluster, target.namespace)?.get(target.name) ?? { kind: 'Service', ...target };
+  if (object.kind === 'Ingress' || object.kind === 'HTTPRoute')
+    return getRouteBackends(object).map(({ service }) => findService({ namespace, name: service }));
+  if (object.kind === 'Service')
+    return parseServices([object]).valid.flatMap((service) =>
+      listSelectedWorkloads(cluster, service).map((workload) => workload.object),
+    );
+  const result = isWorkloadKind(object.kind) ? getWorkloadView(cluster, object) : undefined;
+  if (result?.is !== 'found') return [];
+  const called = [
+    ...[...getDependencyEdges(cluster, object), ...getLoggedEdges(cluster, object)].flatMap(({ destination }) => {
+      if (destination.to === 'unresolved') return [];
+      return destination.to === 'service' ? destination.service.metadata : destination;
+    }),
+    ...listTracedCallees(cluster, object),
+    ...(failsToResolveNames(cluster, object) ? [clusterDns] : []),
+  ].map((service) => findService({ namespace: service.namespace ?? namespace, name: service.name }));
+  // The peers of a replicated server call each other through its own Service.
+  const isOwn = (item: Service | Target) => 'metadata' in item && selectsWorkload(item, result.view);
+  return [...called.filter((item) => !isOwn(item)), ...listWorkers(cluster, object)];
+});
+
+/** Lists the services that traces show a workload to call. */
+export function listTracedCallees(cluster: ClusterState, { metadata: { namespace, name } }: KubeObject) {
+  const traced = cluster.signals('calls', namespace);
+  return (traced.is === 'found' ? traced.items : []).filter((call) => getCallerName(call) === name).map(parseCallee);
+}
+
+/** Lists a server's workers. They have no Service, and get their work through a queue or database that it uses too. */
+export function listWorkers(cluster: ClusterState, server: KubeObject): KubeObject[] {
+  if (!hasService(cluster, server)) return [];
+  return getDependencyEdges(cluster, server)
+    .flatMap(({ address, destination }) =>
+      destination.to === 'service' && !address.text.startsWith('http')
+        ? listConfiguredCallers(cluster, destination.service)
+        : [],
+    )
+    .map(({ workload }) => workload)
+    .filter((workload) => ['Deployment', 'StatefulSet'].includes(workload.kind) && !hasService(cluster, workload));
+}
+
+const hasService = memoizeByState((cluster, workload: KubeObject): boolean => {
+  const result = getWorkloadView(cluster, workload);
+  const services = [...(getServicesByName(cluster, workload.metadata.namespace)?.values() ?? [])];
+  return result.is === 'found' && services.some((service) => selectsWorkload(service, result.view));
+});
+
+/** Whether a workload logs that a DNS server does not answer. */
+export function failsToResolveNames(cluster: ClusterState, workload: KubeObject): boolean {
+  const result = getWorkloadView(cluster, workload);
+  if (result.is !== 'found') return false;
+  return [{}, { healthy: true as const }].some(
+    (options) => getLogSignals(cluster, result.view, { ...options, kinds: ['lookup-failed'] }).signals.length > 0,
+  );
+}
+
+/** Whether an object is on a path, or is a ConfigMap that defines an address on it. */
+export const isOnPath = (cluster: ClusterState, path: ReadonlyMap<string, Hop>, target: Target): boolean =>
+  path.has(toTargetKey(target)) ||
+  (target.kind === 'ConfigMap' &&
+    [...path.values()].some(
+      ({ object }) =>
+        object !== undefined &&
+        isWorkloadKind(object.kind) &&
+        getDependencyEdges(cluster, object).some(({ definedIn }) => toObjectKey(definedIn) === toTargetKey(target)),
+    ));

@@ -1,0 +1,22 @@
+import { type Change, formatFieldName } from '../../../contracts/changes/change.ts';
+import { getHistoryNamespace } from './list-changes.ts';
+
+/**
+ * Removes what the members of a project may not see. They learn which fields of a cluster-scoped object changed, because
+ * that can affect them, but its values only if they own the cluster.
+ *
+ * @param isOwned - Whether they own a namespace or, for undefined, the cluster.
+ */
+export function limitChanges(
+  changes: readonly Change[],
+  isOwned: (namespace: string | undefined) => boolean,
+): Change[] {
+  return changes.flatMap((change) => {
+    const namespace = getHistoryNamespace(change.object) || undefined;
+    if (isOwned(namespace)) return change;
+    if (namespace !== undefined) return [];
+    const { diff = [], manifest: _, ...rest } = change;
+    const fields = [...diff.map(({ path }) => formatFieldName(path)), ...(change.fields ?? [])];
+    return { ...rest, message: change.type ?? change.message, ...(fields.length > 0 && { fields }) };
+  });
+}

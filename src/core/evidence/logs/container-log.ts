@@ -1,0 +1,103 @@
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { ageSeconds, listContainers, type PodContainer } from '../cluster/pods/pod-state.ts';
+import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
+import { memoizeByState } from '../state/list-cache.ts';
+import type { ClusterState } from '../types.ts';
+import { isMonitoring, type LogEntry, parseLogEntries } from './entries.ts';
+import { findStatus, toLogTemplate } from './template.ts';
+
+/** A log entry with its position and the HTTP status that it reports. */
+export interface LogLine extends LogEntry {
+  index: number;
+  status: number | undefined;
+}
+/** The log of one container, without health checks and scrapes. */
+export interface ContainerLog {
+  container: PodContainer;
+  from: string;
+  length: number;
+  startsAt: Instant | undefined;
+  /** The lines of each template, oldest first. */
+  templates: ReadonlyMap<string, readonly LogLine[]>;
+  /** The container is not ready, and this is the log of its last failed run. */
+  hasExited: boolean;
+}
+
+const limits = { pods: 8, entries: 1000 };
+/** A startup banner repeats a message within a moment. Without timestamps, only the count tells it from work. */
+const banner = { entries: 50, seconds: 2, occurrences: 4 };
+/** Work has stopped after a pause this long, and this many times longer than the recent ones. */
+const silence = { seconds: 30, factor: 5 };
+
+/** Reads the collected logs of a workload's pods of all revisions. */
+export const readContainerLogs = memoizeByState((cluster, view: WorkloadView): readonly ContainerLog[] =>
+  [view.pods, view.olderPods]
+    .flatMap((pods) => pods.filter(({ metadata }) => cluster.hasLogQuery(metadata)).slice(0, limits.pods))
+    .flatMap(listContainers)
+    .flatMap((container) => readLog(cluster, container) ?? []),
+);
+
+function readLog(cluster: ClusterState, container: PodContainer): ContainerLog | undefined {
+  const { pod, spec, status } = container;
+  const hasExited = !status.ready && Boolean((status.state?.terminated ?? status.lastState?.terminated)?.exitCode);
+  const previous = hasExited && status.state?.terminated === undefined;
+  const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name, previous };
+  const log = cluster.peekLog(query);
+  if (log === undefined) return undefined;
+  const lines = parseLogEntries(log.text, cluster.at, log.ages)
+    .filter((entry) => !isMonitoring(entry))
+    .slice(-limits.entries)
+    .map((entry, index): LogLine => ({ ...entry, index, status: findStatus(entry) }));
+  return {
+    container,
+    from: formatQuery({ verb: 'logs', ...query }),
+    length: lines.length,
+    startsAt: lines.find(({ at }) => at !== undefined)?.at,
+    templates: Map.groupBy(lines, toLogTemplate),
+    hasExited,
+  };
+}
+
+/** Lists the templates of a container's usual work: those that it repeats, without errors, until shortly before `end`. */
+export const listUsualTemplates = (log: ContainerLog, end = log.length): string[] =>
+  [...log.templates].flatMap(([template, lines]) => {
+    const before = lines.filter(({ index }) => index < end);
+    const [first, , third] = before;
+    const last = before.at(-1);
+    if (!first || !third || !last || last.index < end / 2) return [];
+    if (last.level === 'error' || last.level === 'warn' || (last.status ?? 0) >= 500) return [];
+    const isBanner =
+      first.at && last.at
+        ? last.index < banner.entries && secondsBetween(first.at, last.at) < banner.seconds
+        : before.length <= banner.occurrences;
+    return isBanner ? [] : template;
+  });
+
+/** Returns the longest distance between neighbors among the last ten positions. */
+export const getLongestPause = (positions: readonly number[]): number =>
+  Math.max(0, ...positions.slice(-10).map((position, index, all) => position - (all[index - 1] ?? position)));
+
+/** Whether a pod still logs its usual work. `unknown` if its log was not read or shows no regular work. */
+export function getActivity(
+  cluster: ClusterState,
+  view: WorkloadView,
+  pod: Pod,
+): { is: 'working' | 'unknown' } | { is: 'silent'; since: Instant; from: string } {
+  const [latest] = readContainerLogs(cluster, view)
+    .filter(({ container }) => container.pod === pod)
+    .flatMap((log) => {
+      const lines = listUsualTemplates(log).flatMap((template) => log.templates.get(template) ?? []);
+      const times = lines.flatMap(({ at }) => at ?? []).sort();
+      return lines.length === 0 ? [] : { from: log.from, times, age: ageSeconds(times.at(-1), cluster.at) ?? 0 };
+    })
+    .sort((a, b) => a.age - b.age);
+  if (latest === undefined) return { is: 'unknown' };
+  const { from, times, age } = latest;
+  const pause = getLongestPause(times.map((time) => secondsBetween(cluster.at, time)));
+  const since = times.at(-1);
+  return since && age > Math.max(silence.seconds, silence.factor * pause)
+    ? { is: 'silent', since, from }
+    : { is: 'working' };
+}

@@ -1,0 +1,30 @@
+import { maskVariableWords } from '../../platform/common/variable-words.ts';
+import type { LogEntry } from './entries.ts';
+
+const maxChars = 400;
+const maxWords = 12;
+/** A status code after an HTTP method and URL, or after a label, in a line that is not in an access log format. */
+const statusInText =
+  /(?:\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \S{1,200}(?: ->| =>)? |\b(?:HTTP(?:\/[\d.]{1,3}| Error)?|[Ss]tatus(?:[ _]?[Cc]ode)?)[=: ]{1,2})([1-5]\d\d)(?![\w.])/;
+/** A quoted value after `=` is usually the message itself, as in logfmt. */
+const quotedValue = /(?<![=\w])(?:"[^"\s]{1,80}"|'[^'\s]{1,80}')/g;
+
+/** Returns the HTTP status that a log entry reports, if any. */
+export function findStatus({ request, texts: [text = ''] }: LogEntry): number | undefined {
+  return request?.status ?? (Number(statusInText.exec(text.slice(0, maxChars))?.[1]) || undefined);
+}
+
+/**
+ * Returns what all occurrences of a log message have in common, in any language: its first words without times,
+ * numbers, IDs, addresses, query strings and quoted values, followed by its HTTP status class, such as `5xx`.
+ */
+export function toLogTemplate(entry: LogEntry): string {
+  const text = entry.request?.path.split('/', 3).join('/') ?? entry.texts[0] ?? entry.line;
+  const message = text
+    .slice(0, maxChars)
+    .replace(/\?\S+|[\w.+-]{1,64}@[\w.-]+/g, ' ')
+    .replace(quotedValue, ' ');
+  const words = maskVariableWords(message).match(/\p{L}[\p{L}\p{M}_-]*/gu);
+  const status = findStatus(entry);
+  return [...(words ?? []).slice(0, maxWords), ...(status ? [`${Math.floor(status / 100)}xx`] : [])].join(' ');
+}

@@ -1,0 +1,45 @@
+import type { Backlog } from '../../contracts/api/backlog.ts';
+import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { Incident } from '../../contracts/incidents/incident.ts';
+import type { OpenCircuit } from '../../contracts/store/items.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { circuitPartition, indexes, prefixes } from '../platform/store/keys.ts';
+import { listItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
+
+/** Longer than the waits between a workflow's attempts. */
+const circuitLifetimeSeconds = 600;
+const overdueSeconds = 120;
+const maxIncidents = 200;
+
+/** Whether a circuit still says something about its target. One that has had no call for ten minutes does not. */
+export const isCurrent = ({ triedAt }: OpenCircuit, now: Instant): boolean =>
+  Math.abs(secondsBetween(triedAt, now)) < circuitLifetimeSeconds;
+
+const Progress = Incident.pick({ status: true, updatedAt: true }).strip();
+
+/** Lists a tenant's open circuits, and counts the investigations that have made no progress for two minutes. */
+export async function loadBacklog(store: Store, tenant: string, now: Instant): Promise<Backlog> {
+  const circuits = await listItems(store, schemas.circuit, circuitPartition(tenant), prefixes.circuit);
+  const open = circuits.map(({ value }) => value).filter((circuit) => isCurrent(circuit, now));
+  return {
+    openCircuits: [...new Map(open.map(({ target, since }) => [target, { target, since }])).values()],
+    delayedInvestigations: await countDelayedInvestigations(store, tenant, now),
+  };
+}
+
+async function countDelayedInvestigations(store: Store, tenant: string, now: Instant): Promise<number> {
+  // Incidents are large, so only those since the oldest one with a running workflow are read.
+  const [oldest] = (await store.queryIndex({ list: indexes.active(tenant), limit: 1 })).items;
+  if (oldest?.order === undefined) return 0;
+  const range = { from: oldest.order, to: '~' };
+  const page = await store.queryIndex({
+    list: indexes.incidents(tenant),
+    range,
+    newestFirst: true,
+    limit: maxIncidents,
+  });
+  return page.items
+    .flatMap(({ body }) => Progress.safeParse(body).data ?? [])
+    .filter(({ status, updatedAt }) => status === 'open' && secondsBetween(updatedAt, now) > overdueSeconds).length;
+}

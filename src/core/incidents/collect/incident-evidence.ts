@@ -1,0 +1,87 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
+import { leadsToCluster } from '../../../contracts/aws/resources.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { StoredState } from '../../../contracts/store/items.ts';
+import { locateIncident } from '../../diagnosis/aws/to-cluster.ts';
+import { loadClusterState, loadSharedState } from '../../diagnosis/collect/load.ts';
+import { diagnose } from '../../diagnosis/diagnose.ts';
+import { addAlertingPodLogs, hasLogStore } from '../../diagnosis/stored-logs/read.ts';
+import { listAlertingPods } from '../../diagnosis/stored-logs/requests.ts';
+import { surveyEvidence } from '../../diagnosis/survey.ts';
+import { locateAlerts, resolveScope } from '../../diagnosis/symptoms.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { getClusterState } from '../../evidence/state/cluster-state.ts';
+import { listCommitRanges } from '../../planning/gitops/commits/list-commits.ts';
+import { listRepositories } from '../../planning/gitops/repositories.ts';
+import { openIncidentSources } from '../../platform/access/evidence-sources/scan-budget.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
+import { storeState } from './shared-read.ts';
+
+type EvidencePorts = Pick<Ports, 'store' | 'objects' | 'settings' | 'clusters' | 'evidence' | 'secrets' | 'git'>;
+
+/** The number of workloads whose commits are listed. */
+const maxWorkloads = 2;
+
+/**
+ * Adds to a read, which other incidents may share, what follows from this incident's alerts: the stored logs of the
+ * deleted pods that they name, and the commits in the releases of their workloads.
+ *
+ * @returns The same state if there is nothing to add.
+ */
+export async function addIncidentEvidence(
+  ports: EvidencePorts,
+  incident: Incident,
+  state: StoredState,
+): Promise<StoredState> {
+  const { store, objects } = ports;
+  // An alarm's incident gets its cluster only with the diagnosis.
+  const {
+    tenant,
+    id: session,
+    project,
+    cluster: source,
+  } = leadsToCluster(incident.resource)
+    ? locateIncident(incident, await loadClusterState(objects, state.sha256))
+    : incident;
+  if (source === undefined || state.reads === 0) return state;
+  const [evidenceSources, repositories] = await Promise.all([
+    openIncidentSources(ports, incident, { cluster: source, session }),
+    listRepositories(store, tenant),
+  ]);
+  if (!hasLogStore(evidenceSources) && repositories.length === 0) return state;
+  const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, session), prefixes.alert);
+  const alerts = stored.flatMap(({ value }) => (value.resolvedAt === undefined ? value.alert : []));
+  const pods = hasLogStore(evidenceSources) ? listAlertingPods(alerts) : [];
+  if (pods.length === 0 && repositories.length === 0) return state;
+
+  const shared = await loadSharedState(objects, state.sha256);
+  // An alert about an AWS resource can name a cluster that was not read.
+  if (shared.reads.length === 0) return state;
+  const reader = await ports.clusters.open(source, 'reader', { session });
+  const settings = (await ports.settings.read(tenant, 'diagnosis')).value;
+  const context = { ports, repositories, reader, state: getClusterState(shared), cluster: source, project };
+  const released = repositories.length > 0 ? listSuspectWorkloads(shared, alerts) : [];
+  const [withLogs, ...ranges] = await Promise.all([
+    addAlertingPodLogs({ cluster: { ...reader, evidenceSources }, settings }, shared, pods),
+    ...released.map((workload) => listCommitRanges(context, workload)),
+  ]);
+  const commits = ranges.flat();
+  const record = commits.length === 0 ? withLogs : { ...withLogs, commits };
+  return record === shared ? state : storeState(objects, record);
+}
+
+/** Lists the workloads with a finding that explains the alerts, and then those that the alerts are about. */
+function listSuspectWorkloads(evidence: ClusterStateRecord, alerts: readonly Alert[]): KubeObject[] {
+  const { findings } = diagnose(evidence, { alerts });
+  const survey = surveyEvidence(evidence, resolveScope(evidence, { alerts }));
+  const alerting = locateAlerts(survey, alerts).objects;
+  const keys = new Set([...findings.map(({ object }) => toTargetKey(object)), ...alerting.map(toObjectKey)]);
+  return [...keys]
+    .flatMap((key) => survey.workloads.find((workload) => toObjectKey(workload) === key) ?? [])
+    .slice(0, maxWorkloads);
+}

@@ -1,0 +1,173 @@
+import { AwsRef, alarmKind, leadsToCluster } from '../../../contracts/aws/resources.ts';
+import { toMendgateError } from '../../../contracts/common/errors.ts';
+import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
+import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
+import { collectAwsState } from '../../diagnosis/aws/collect.ts';
+import { followToAws } from '../../diagnosis/aws/to-aws.ts';
+import { collectClusterState, collectedKinds } from '../../diagnosis/collect/collect.ts';
+import { getScopeNamespace, type Scope } from '../../diagnosis/scope.ts';
+import { attachHistory, type Refresh } from '../../evidence/history/evidence.ts';
+import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { fetchPlanningState } from '../../planning/live-state.ts';
+import { attachSources } from '../../platform/access/evidence-sources/attach.ts';
+import { openIncidentSources } from '../../platform/access/evidence-sources/scan-budget.ts';
+import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
+import { isVisibleToProject } from '../../platform/access/tenancy/projects.ts';
+import type { Cluster, ListOptions } from '../../platform/ports/cluster.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
+import type { ProbePorts } from '../../probes/run-probe.ts';
+import { collectProbeEvidence } from '../../probes/services/evidence.ts';
+import { alarmDescriptionHint } from '../unlocated.ts';
+
+/** Reads one kind of target. `diagnosis/survey.ts` interprets what it collects. */
+export interface TargetReader {
+  demo: boolean;
+  /**
+   * Collects the evidence for a new diagnosis.
+   *
+   * @param options - `budgets` is how many investigations' budgets of follow-up queries it may spend (default 1). `rules`
+   * are the user's. A replan passes none, because their findings have no fix and would displace a symptom that has one.
+   * Logs are read along the path of the `alerting` resources first.
+   */
+  collect(
+    scope: Scope,
+    options?: { budgets?: number; rules?: readonly UserRule[]; alerting?: readonly Resource[] },
+  ): Promise<ClusterStateRecord>;
+  /** Reads the live state that the findings' actions need. */
+  readLive(findings: readonly FindingRecord[]): Promise<ClusterState>;
+}
+
+type ResourcePorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws' | 'evidence'>;
+/** The ports that reading any kind of target needs. */
+export type TargetPorts = ResourcePorts & ProbePorts;
+/** `session` names the reader in audit logs. Without `createRefresh`, the change history is used as it is. */
+type ReadOptions = { session: string; at: Instant; createRefresh?: (client: Cluster) => Refresh };
+
+/** Opens what an incident is about: a probed service, an AWS resource or a cluster. */
+export const openTarget = async (ports: TargetPorts, incident: Incident, options: ReadOptions) =>
+  openOutsideCluster(ports, incident, options) ?? openCluster(ports, incident, options);
+
+/** Opens an incident's target if it is not in a cluster. */
+export const openOutsideCluster = (ports: TargetPorts, incident: Incident, options: ReadOptions) =>
+  openService(ports, incident, options) ?? openAwsResource(ports, incident, options);
+
+/** Opens the AWS resource or cluster that an action is called on. Its callers need no permission to run probes. */
+export const openResource = async (ports: ResourcePorts, incident: Incident, options: ReadOptions) =>
+  openAwsResource(ports, incident, options) ?? openCluster(ports, incident, options);
+
+function openService(ports: TargetPorts, incident: Incident, { at }: ReadOptions): TargetReader | undefined {
+  if (incident.source !== 'probe') return undefined;
+  return {
+    demo: false,
+    collect: () => collectProbeEvidence(ports, incident),
+    readLive: async () =>
+      createClusterState({ schema: 'mendgate.cluster-state/1', source: requireCluster(incident), at, reads: [] }),
+  };
+}
+
+function openAwsResource(
+  { aws, store }: ResourcePorts,
+  { tenant, id, resource, cluster, namespace }: Incident,
+  { session, at }: ReadOptions,
+): TargetReader | undefined {
+  if (resource === undefined || !isAwsResource(resource)) return undefined;
+  // Once an alarm has led to a cluster, its plans are made there.
+  if (cluster !== undefined && namespace !== undefined && leadsToCluster(resource)) return undefined;
+  return {
+    demo: false,
+    async collect() {
+      const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
+      const alerts = stored.map(({ value }) => value.alert);
+      const record = await collectAwsState(aws, { resource, at, session: id, alerts });
+      if (!record.notExamined || resource.kind !== alarmKind) return record;
+      return { ...record, notExamined: `${record.notExamined} ${alarmDescriptionHint}` };
+    },
+    readLive: async () => createClusterState(await collectAwsState(aws, { resource, at, session })),
+  };
+}
+
+async function openCluster(
+  ports: ResourcePorts,
+  incident: Incident,
+  { session, at, createRefresh }: ReadOptions,
+): Promise<TargetReader> {
+  const source = requireCluster(incident);
+  const { tenant, project } = incident;
+  const client = await ports.clusters.open(source, 'reader', { session });
+  return {
+    demo: client.demo,
+    async collect(scope, { budgets = 1, rules = [], alerting } = {}) {
+      const shared = shareLists(client, getScopeNamespace(scope));
+      const refresh = createRefresh?.(shared);
+      const cluster = attachHistory(ports.store, { tenant, cluster: source, client: shared }, { at, project, refresh });
+      const { value } = await ports.settings.read(incident.tenant, 'diagnosis');
+      const settings = { ...value, maxFollowUpQueries: value.maxFollowUpQueries * budgets };
+      const mayFollow = isVisibleToProject(ports.store, incident, source);
+      const sources = await openIncidentSources(ports, incident, { cluster: source, session });
+      const record = await collectClusterState({
+        cluster: attachSources(cluster, sources),
+        source,
+        at,
+        scope,
+        settings,
+        rules,
+        alerting,
+        mayFollow,
+      });
+      return followToAws(ports.aws, record, incident, scope);
+    },
+    async readLive(findings) {
+      const state = await fetchPlanningState(client, findings, at);
+      const targets = findings.flatMap(({ analysis, actions }) =>
+        actions.map(({ target = analysis.object }) => target),
+      );
+      const [resource, ...rest] = targets.filter(isAwsResource);
+      if (resource === undefined) return state;
+      const others = rest.flatMap((target) => AwsRef.safeParse(target).data ?? []);
+      return { ...state, aws: (await collectAwsState(ports.aws, { resource, others, at, session })).aws };
+    },
+  };
+}
+
+/**
+ * Returns a client for one collection, in which the change history and the evidence share one list of each kind.
+ *
+ * The history compares a list with versions that it has loaded before, so its own lists are never reused ones.
+ *
+ * @param scope - The namespace that is collected, or undefined for the whole cluster.
+ */
+function shareLists(client: Cluster, scope: string | undefined): Cluster {
+  const { listObjects } = client;
+  const lists = new Map<string, Promise<KubeObject[]>>();
+  const toKey = (kind: Kind, namespace: string | undefined) => `${kind}/${namespace ?? ''}`;
+  function remember(kind: Kind, namespace: string | undefined, options?: ListOptions) {
+    const objects = client.list(kind, namespace, options);
+    lists.set(toKey(kind, namespace), objects);
+    return objects;
+  }
+  return {
+    ...client,
+    list: (kind, namespace, options) => lists.get(toKey(kind, namespace)) ?? remember(kind, namespace, options),
+    ...(listObjects && {
+      async listObjects(type, query) {
+        const { namespace, name } = query;
+        const kind = [...collectedKinds].find((item) => item === type.kind && kinds[item].group === type.group);
+        const exceedsScope = type.namespaced && namespace === undefined && scope !== undefined;
+        if (kind === undefined || exceedsScope || name !== undefined) return listObjects(type, query);
+        // The metadata of a list that is too large may still fit.
+        return remember(kind, namespace).catch((error: unknown) => {
+          if (toMendgateError(error).code === 'TooLarge' && query.metadataOnly) return listObjects(type, query);
+          throw error;
+        });
+      },
+    }),
+  };
+}

@@ -1,0 +1,75 @@
+import type { IncidentDetails } from '../../contracts/api/incidents.ts';
+import { normalizeLine } from '../../contracts/common/text.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { listAuthors } from '../../contracts/remediation/remediation.ts';
+import type { OutboxRow } from '../../contracts/store/items.ts';
+import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
+import { redactText } from '../platform/common/redaction.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Write } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
+import { deriveId } from '../platform/store/hash.ts';
+import { keys } from '../platform/store/keys.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
+import { loadIncidentDetails } from './details.ts';
+
+/** Builds the outbox row that indexes or summarizes an incident. Write it in the transaction that ends the incident. */
+export function buildFollowUpRow(kind: 'index' | 'summarize', ended: Incident, at: string): Write {
+  const { tenant, id: incident, investigation } = ended;
+  const id = deriveId(incident, kind, investigation?.number ?? 1, at);
+  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), { id, tenant, incident, at, kind });
+}
+
+/** Adds an ended incident to the knowledge base. Safe to retry, because the document has a fixed path. */
+export async function indexIncident(
+  ports: Pick<Ports, 'clock' | 'store' | 'uploads' | 'knowledgeJobs'>,
+  { tenant, incident, id }: Extract<OutboxRow, { kind: 'index' }>,
+): Promise<void> {
+  const { store } = ports;
+  const stored = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+  const details = await loadIncidentDetails(store, stored.value);
+  // Later investigations cite these documents, so an author's text is added only once it was approved and verified.
+  if (stored.value.status === 'recovered' || details.proposals.every((proposal) => listAuthors(proposal).length === 0))
+    await enqueueDocument(ports, tenant, toDocument(details));
+  await commit(store, { tenant, incident }, async () => {
+    const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
+    return { output: null, writes: row ? [deleteItem(row)] : [] };
+  });
+}
+
+/** Describes an incident from its records. The LLM summary is left out, so that a model never cites it as a fact. */
+function toDocument({ incident, remediations, proposals, decisions }: IncidentDetails) {
+  const { id, cluster, namespace, workload, status } = incident;
+  const location = [cluster, namespace, workload].filter(Boolean).join('/');
+  const fixes = remediations.map(({ proposal: proposalId, outcome, reason }) => {
+    const proposal = proposals.find((candidate) => candidate.id === proposalId);
+    if (proposal === undefined) return `Not fixed: ${reason}`;
+    const { plan, planHash } = proposal;
+    return [
+      `Cause (${plan.pattern}): ${plan.rootCause}`,
+      `Proposed fix (${plan.action.id}): ${plan.title}`,
+      `Outcome (${outcome}): ${reason}`,
+      ...decisions
+        .filter((decision) => decision.planHash === planHash && decision.reason)
+        .map((decision) => `Reviewer's comment (${decision.verdict}): ${decision.reason}`),
+      ...plan.evidence.slice(0, 3).map(({ message }) => `Evidence: ${message}`),
+    ].join('\n');
+  });
+  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${status}`;
+  return {
+    path: `mendgate/incidents/${id}.md`,
+    title: normalizeLine(redactText(title), 300),
+    type: 'incident' as const,
+    source: 'mendgate',
+    ...(incident.project !== undefined && { project: incident.project }),
+    metadata: {
+      incident: id,
+      status,
+      ...(cluster && { cluster }),
+      ...(namespace && { namespace }),
+      ...(workload && { workload }),
+    },
+    text: redactText(fixes.join('\n\n')),
+  };
+}

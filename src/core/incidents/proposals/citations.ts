@@ -1,0 +1,204 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
+import { truncateText } from '../../../contracts/common/text.ts';
+import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { findRunbookUrl } from '../../../contracts/incidents/matching-page.ts';
+import type { Citation } from '../../../contracts/knowledge/citation.ts';
+import type { SearchHit, SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
+import type { Reasoning, ReasoningNote } from '../../../contracts/llm/reasoning.ts';
+import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { getSenderDescription } from '../../alerts/clusters.ts';
+import { getCause } from '../../diagnosis/causes/registry.ts';
+import { type AlertPage, findAlertPage } from '../../knowledge/alert-page.ts';
+import { maySendLogs } from '../../knowledge/log-documents.ts';
+import { joinSections } from '../../knowledge/page.ts';
+import { searchKnowledge } from '../../knowledge/retrieval/search.ts';
+import { measurePhraseOverlap } from '../../knowledge/retrieval/wording.ts';
+import { getDataset } from '../../learning/fixes.ts';
+import { omitLogQuotes } from '../../llm/without-logs.ts';
+import { redactText } from '../../platform/common/redaction.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
+import { selectRelevantFindings } from '../relevant-findings.ts';
+
+// These limits keep the reasoning record within the size limit of an item.
+const maxCauses = 3;
+const maxTriageCitations = 10;
+const maxPlanCitations = 2;
+const maxSimilarFixes = 5;
+const maxPassageLength = 1500;
+const maxPageLength = 6000;
+
+/** Two or three words of a typical cause's title. */
+const minCauseOverlap = 1;
+
+const statusMessages: Record<Exclude<SearchResult['status'], 'found'>, string[]> = {
+  empty: ['The knowledge base is empty. Add runbooks and past incidents with `mendgate knowledge add`.'],
+  no_match: ['No document in the knowledge base is relevant. Consider adding a runbook for this alert.'],
+};
+
+/** The reasoning of an incident for which nothing was retrieved. */
+export const emptyReasoning: Reasoning = {
+  citations: [],
+  planCitations: {},
+  similarFixes: [],
+  solutions: [],
+  notes: [],
+};
+
+/** Lists the highest-ranked distinct causes that are relevant to the alert. */
+export const listCauses = (incident: Incident): Finding['cause'][] =>
+  keepFirst(selectRelevantFindings(incident), ({ cause }) => cause.id)
+    .slice(0, maxCauses)
+    .map(({ cause }) => cause);
+
+/**
+ * Searches for triage passages, similar fixes and planning passages. The searches run at the same time, so an
+ * unavailable index costs one timeout.
+ *
+ * @throws MendgateError `Unavailable` if the index is unreachable or still starting.
+ */
+export async function retrieveCitations(
+  ports: Parameters<typeof searchKnowledge>[0],
+  incident: Incident,
+  alerts: readonly Alert[],
+): Promise<Omit<Reasoning, 'solutions'>> {
+  const { tenant } = incident;
+  const causes = listCauses(incident);
+  const { diagnosis } = incident;
+  const withholdsLogs = diagnosis !== undefined && !(await maySendLogs(ports.settings, tenant));
+  const subject = withholdsLogs ? { ...incident, diagnosis: omitLogQuotes(diagnosis) } : incident;
+  const query = (selected: Finding['cause'][]) => buildQuery(subject, alerts, selected);
+  const excludeDemo = getDataset(incident) === 'live';
+  const search = (request: SearchRequest) => searchKnowledge(ports, tenant, { ...request, excludeDemo });
+  const [found, triage, similar, ...planning] = await Promise.all([
+    findIncidentPage(ports, incident, alerts),
+    search({ text: query(causes), profile: 'triage' }),
+    search({
+      text: query(causes.slice(0, 1)),
+      profile: 'planning',
+      filter: { types: ['incident', 'ticket'] },
+    }),
+    ...causes.map((cause) => search({ text: query([cause]), profile: 'planning' })),
+  ]);
+  const page = found && isAboutAnotherCause(found, causes) ? undefined : found;
+  const similarFixes = keepBestPerDocument(keepRelatedToCauses(similar.items, incident, causes.slice(0, 1))).slice(
+    0,
+    maxSimilarFixes,
+  );
+  const labels = new Map<string, string>();
+  const cite = (hit: SearchHit): Citation => {
+    const label = labels.get(hit.id) ?? `K${labels.size + 1}`;
+    labels.set(hit.id, label);
+    return toCitation(hit, label);
+  };
+  const planCitations = causes.map((cause, index) => {
+    const passages = keepRelatedToCauses(planning[index]?.items ?? [], incident, [cause]);
+    return [cause.id, selectPlanCitations(index === 0 ? similarFixes : [], passages).map(cite)] as const;
+  });
+  const related = keepRelatedToCauses(triage.items, incident, causes);
+  const own = related.filter(({ id }) => page?.chunks.some((chunk) => chunk.id === id));
+  const first = own.length > 0 ? own : (page?.chunks.slice(0, 1).map((chunk) => ({ ...chunk, score: 1 })) ?? []);
+  const citations = [...new Set([...first, ...related])].slice(0, maxTriageCitations).map(cite);
+  return {
+    ...(page && citations[0] && { page: { ...citations[0], title: page.section ?? '', text: formatPage(page) } }),
+    planCitations: Object.fromEntries(planCitations),
+    citations,
+    similarFixes: similarFixes.map(cite),
+    notes: [
+      ...(labels.size === 0 ? statusMessages[triage.status === 'empty' ? 'empty' : 'no_match'] : []),
+      ...triage.warnings,
+    ].map((message): ReasoningNote => ({ stage: 'knowledge', level: 'info', message })),
+  };
+}
+
+/** Finds the page that the incident's alert links to or is named after, among those that its project can read. */
+export const findIncidentPage = (
+  ports: Parameters<typeof findAlertPage>[0],
+  incident: Incident,
+  alerts: readonly Alert[],
+): Promise<AlertPage | undefined> =>
+  findAlertPage(
+    ports,
+    { tenant: incident.tenant, project: incident.project, isDemo: getDataset(incident) === 'demo' },
+    { title: redactText(incident.title), runbookUrl: findRunbookUrl(incident, alerts) },
+  );
+
+function formatPage({ chunks, document, section }: AlertPage): string {
+  const parts = joinSections(chunks).map(({ title, text }) =>
+    ['', section, document.title].includes(title) ? text : `## ${title.split(' > ').at(-1)}\n\n${text}`,
+  );
+  return truncateText(parts.join('\n\n'), maxPageLength);
+}
+
+/** Builds a query from the alert names and the causes. Without a cause, it uses the symptoms instead. */
+function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readonly Finding['cause'][]): string {
+  const names = [...new Set([incident.title, ...alerts.map(({ title }) => title)])].slice(0, 3);
+  const observations = (incident.diagnosis?.evidenceGaps ?? []).flatMap((gap) => gap.observations ?? []);
+  const details =
+    causes.length > 0
+      ? causes.map(({ title }) => title)
+      : [alerts[0] && getSenderDescription(alerts[0]), ...observations.slice(0, 3).map(({ message }) => message)];
+  // An unknown cause has a generic title. The logged error is at the end of its evidence.
+  const errors = selectRelevantFindings(incident)
+    .filter(({ cause }) => causes.includes(cause) && getCause(cause.id)?.category === 'unknown')
+    .map(({ evidence }) => evidence.at(-1)?.message);
+  // The query may be sent to a remote embedding model.
+  return [...names, incident.workload, ...errors, ...details]
+    .flatMap((text) => (text ? truncateText(redactText(text), 300) : []))
+    .join('\n');
+}
+
+const areKnown = (causes: readonly Finding['cause'][]): boolean =>
+  causes.length > 0 && causes.every(({ id }) => getCause(id)?.category !== 'unknown');
+
+const isAboutAnotherCause = ({ isOnlyListed, document, chunks }: AlertPage, causes: readonly Finding['cause'][]) =>
+  isOnlyListed && areKnown(causes) && !causes.some(({ title }) => measurePhraseOverlap(title, chunks).get(document.id));
+
+/**
+ * One alert can have many causes, so its name also finds unrelated incidents. If the causes are known, this keeps the
+ * alert's own runbook and the documents that describe a cause. For the best hit, one shared word is enough.
+ */
+function keepRelatedToCauses(hits: SearchHit[], incident: Incident, causes: readonly Finding['cause'][]): SearchHit[] {
+  if (!areKnown(causes)) return hits;
+  const overlaps = causes.map(({ title }) => measurePhraseOverlap(title, hits));
+  return hits.filter(
+    ({ document }, rank) =>
+      (document.type === 'runbook' &&
+        document.title.replaceAll(' ', '').includes(incident.title.replaceAll(' ', ''))) ||
+      overlaps
+        .map((overlap) => overlap.get(document.id) ?? 0)
+        .some((overlap) => (rank === 0 ? overlap > 0 : overlap >= minCauseOverlap)),
+  );
+}
+
+/** Selects the closest past incident and the best other document. Lower ranks are too often unrelated to the fix. */
+export const selectPlanCitations = <T extends SearchHit | Citation>(
+  similar: readonly T[],
+  passages: readonly T[],
+): T[] => keepBestPerDocument([...similar.slice(0, 1), ...passages]).slice(0, maxPlanCitations);
+
+/** Lists each retrieved passage once, starting with those of the plans. */
+export const listCitations = ({ planCitations, citations, similarFixes }: Reasoning): Citation[] =>
+  keepFirst([...Object.values(planCitations), citations, similarFixes].flat(), ({ chunk }) => chunk);
+
+/** Copies a search hit into a citation with the given label. */
+export function toCitation({ id, document, title, text, score }: SearchHit, label: string): Citation {
+  const { metadata: _metadata, ...reference } = document;
+  return { id: label, chunk: id, document: reference, title, text: truncateText(text, maxPassageLength), score };
+}
+
+/** Adds the passages that were retrieved for the plan's cause. */
+export async function addCitations(store: Store, proposal: Proposal): Promise<Proposal> {
+  const reasoning = await loadItem(store, schemas.reasoning, keys.reasoning(proposal.tenant, proposal.incident));
+  const citations = new Map(Object.entries(reasoning?.value.planCitations ?? {})).get(proposal.plan.pattern) ?? [];
+  return citations.length === 0 ? proposal : { ...proposal, citations };
+}
+
+const keepFirst = <T>(items: readonly T[], getKey: (item: T) => string): T[] =>
+  items.filter((item, index) => items.findIndex((other) => getKey(other) === getKey(item)) === index);
+
+const keepBestPerDocument = <T extends SearchHit | Citation>(hits: readonly T[]) =>
+  keepFirst(hits, ({ document }) => document.id);

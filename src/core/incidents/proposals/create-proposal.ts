@@ -1,0 +1,51 @@
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { isFromLlm } from '../../learning/fixes.ts';
+import { computePlanHash } from '../../planning/plan-hash.ts';
+import { deriveId } from '../../platform/store/hash.ts';
+
+/** Where a new proposal belongs. Its ID is derived from this, so a retried step creates the same proposal. */
+export interface ProposalOptions {
+  incident: Incident;
+  remediation: string;
+  /** From 1, which is the default. */
+  attempt?: number;
+  /** How often approvers have changed the plan during this attempt. Defaults to 0. */
+  alternative?: number;
+  now: Instant;
+}
+
+/** A proposal that is yet to be stored, or the reason that none is possible. */
+export type DraftResult = { proposal: Proposal } | { refused: string };
+
+type Content = Pick<Proposal, 'plan' | 'demo'> &
+  Partial<Pick<Proposal, 'alternatives' | 'submission' | 'edit' | 'hasSuppliedInputs' | 'inputError'>>;
+
+/** Creates the proposal for a plan from any source. It has no dry run, policy decision or approval yet. */
+export function createProposal(options: ProposalOptions, content: Content): Proposal {
+  const { incident, remediation, attempt = 1, alternative = 0, now } = options;
+  const { plan, demo, alternatives, submission, edit, hasSuppliedInputs, inputError } = content;
+  return {
+    id: deriveId(remediation, attempt, alternative),
+    remediation,
+    incident: incident.id,
+    tenant: incident.tenant,
+    project: incident.project,
+    cluster: incident.cluster,
+    alertRevision: incident.alertRevision,
+    attempt,
+    alternative,
+    plan,
+    planHash: computePlanHash(plan),
+    demo,
+    alternatives,
+    submission,
+    askedBy: isFromLlm(plan) ? incident.askedBy : undefined,
+    edit,
+    hasSuppliedInputs,
+    inputError,
+    status: 'drafted',
+    createdAt: now,
+  };
+}

@@ -1,0 +1,163 @@
+import { isAwsResource } from '../../../../contracts/common/resource.ts';
+import type { Guardrails } from '../../../../contracts/config/settings.ts';
+import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import type { AnalysisResult, Finding } from '../../../../contracts/diagnosis/diagnosis.ts';
+import type { FindingRecord } from '../../../../contracts/incidents/incident.ts';
+import { getOrigin, type Plan, type Precondition, type Target } from '../../../../contracts/remediation/plan.ts';
+import { suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
+import { diagnose } from '../../../diagnosis/diagnose.ts';
+import type { AnalyzedFinding } from '../../../diagnosis/result.ts';
+import { revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
+import type { Scope } from '../../../diagnosis/scope.ts';
+import { createClusterState } from '../../../evidence/state/cluster-state.ts';
+import type { Selection } from '../../../learning/history.ts';
+import { reviseActionCalls, selectBestPlan } from '../../../learning/select.ts';
+import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
+import type { Choice, SelectOptions } from '../../../planning/select-plan.ts';
+import { suggestFixes, toFindingRecord } from '../../../planning/suggestions.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
+import { deriveId } from '../../../platform/store/hash.ts';
+import { keys } from '../../../platform/store/keys.ts';
+import { requireItem } from '../../../platform/store/read.ts';
+import { createItem, schemas } from '../../../platform/store/schemas.ts';
+import { openTarget, type TargetPorts } from '../../collect/readers.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
+import { buildServicePlans, type FixPorts } from '../service-fix.ts';
+import { buildLlmRunbookPlans } from './llm-runbooks.ts';
+import type { RebuildOptions, RebuildResult } from './rebuild.ts';
+
+/** The ports that planning for a finding uses. */
+export type FindingPorts = TargetPorts & FixPorts & Parameters<typeof attachPullRequests>[0];
+type Refusal = Extract<RebuildResult, { refused: string }>;
+
+/** Drafts the proposal with the best plan for a finding. */
+export async function draftFindingProposal(
+  ports: FindingPorts,
+  options: ProposalOptions & SelectOptions & Pick<Selection, 'isFollowUp'>,
+): Promise<DraftResult> {
+  const findings = options.incident.diagnosis?.findings;
+  const built =
+    (await buildServicePlans(ports, options, options.finding)) ??
+    (await buildLlmRunbookPlans(ports, { ...options, findings }));
+  const selected = await selectBestPlan(ports, { ...options, built, findings });
+  if ('refused' in selected) return selected;
+  const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
+  return {
+    proposal: await attachPullRequests(ports, createProposal(options, { ...selected, plan, demo: options.demo })),
+  };
+}
+
+/** Approvers see a user's likely cause beside the diagnosed one. The plan hash does not cover this text. */
+const addReportedCause = (plan: Plan, cause: string | undefined): Plan =>
+  cause === undefined ? plan : { ...plan, rootCause: `${plan.rootCause} (likely cause according to a user: ${cause})` };
+
+/** Diagnoses the finding's object again, and drafts a proposal for what is wrong with it now. */
+export async function rebuildFromFinding(
+  ports: FindingPorts,
+  options: RebuildOptions,
+  { finding: previousId }: { finding: string },
+): Promise<RebuildResult> {
+  const { incident, remediation, attempt, alternative, previous, chosen, failure, now } = options;
+  const getKey = (id: string) => keys.finding(incident.tenant, incident.id, id);
+  const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
+  const reader = await openTarget(ports, incident, { session: previous.id, at: now });
+  const previousFinding = (await requireItem(ports.store, schemas.finding, getKey(previousId), 'finding')).value;
+  const { object } = previousFinding.analysis;
+  // The callers of an object in another namespace are part of its diagnosis.
+  const namespace = isAwsResource(object)
+    ? incident.namespace
+    : object.namespace && (incident.namespace ?? object.namespace);
+  const scope = namespace === undefined ? {} : { namespace };
+  const record = await reader.collect(scope, { alerting: [object, ...(incident.resource ? [incident.resource] : [])] });
+  const [precondition] = previous.plan.preconditions;
+  const isReused = precondition && (getOrigin(precondition) === 'llm' || precondition.analyzer === suspectChange.id);
+  const latest = isReused
+    ? reuseFinding(previousFinding, precondition, record)
+    : diagnoseAgain(previousFinding.analysis, precondition, record, scope, guardrails);
+  if ('refused' in latest) return { ...latest, isCauseMissing: true };
+  // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
+  const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
+  const evidence = { analysis: current.analysis, cluster: createClusterState(record), guardrails };
+  const finding: FindingRecord = {
+    ...current,
+    ...(failure && { actions: reviseActionCalls(current.actions, failure, evidence) }),
+    id: deriveId(remediation, 'finding', attempt, ...(chosen ? [alternative] : [])),
+  };
+  const draft = await draftFindingProposal(ports, {
+    ...options,
+    finding,
+    cluster: await reader.readLive([finding]),
+    guardrails,
+    demo: reader.demo,
+  });
+  const isCauseMissing = finding.analysis.cause.id !== failure?.cause;
+  if ('refused' in draft) return { ...draft, isCauseMissing };
+  const writes = [createItem(schemas.finding, getKey(finding.id), finding)];
+  return { ...draft, source: { type: 'finding', finding: finding.id }, writes, isCauseMissing };
+}
+
+/** Whether a new diagnosis no longer asks for the values that an approver entered, or asks for them for another change. */
+function losesInputs(chosen: Choice, before: FindingRecord, after: Pick<FindingRecord, 'actions'>): boolean {
+  if (chosen.inputs === undefined && chosen.inputError === undefined) return false;
+  const findCall = ({ actions }: typeof after) => actions.find(({ id, inputs }) => id === chosen.action && inputs);
+  const [asked, askedNow] = [findCall(before), findCall(after)];
+  return asked !== undefined && !isJsonEqual([asked.target, asked.params], [askedNow?.target, askedNow?.params]);
+}
+
+/**
+ * Keeps an LLM's finding while its precondition holds. Rules do not take over: their plan could be auto-approved. A list
+ * of suspects is kept too, because the failed attempt has restarted pods and so erased the evidence for it.
+ */
+function reuseFinding(
+  finding: FindingRecord,
+  precondition: Precondition,
+  clusterState: ClusterStateRecord,
+): FindingRecord | Refusal {
+  const result = revalidatePrecondition(precondition, createClusterState(clusterState));
+  // The other suspects remain if the last one has been undone or edited.
+  const hasOtherSuspects = getOrigin(precondition) === 'rules' && finding.analysis.suspects !== undefined;
+  if (result.is === 'valid' || (result.is === 'changed' && hasOtherSuspects)) return finding;
+  return result.is === 'gone' && result.state === 'healthy'
+    ? { refused: `withdrawn because the problem has resolved: ${result.message}`, isResolved: true }
+    : { refused: `the LLM's finding can no longer be confirmed: ${result.message}` };
+}
+
+function diagnoseAgain(
+  { object, suspects }: AnalysisResult,
+  precondition: Precondition | undefined,
+  clusterState: ClusterStateRecord,
+  scope: Scope,
+  guardrails: Guardrails,
+): Omit<FindingRecord, 'id'> | Refusal {
+  const isObject = ({ kind, name }: Target) => kind === object.kind && name === object.name;
+  // The first ranking had the alert, and the pods from before any attempt.
+  const keepSuspects = (item: AnalyzedFinding) =>
+    suspects && isObject(item.object) ? { ...item, analysis: { ...item.analysis, suspects } } : item;
+  const result = diagnose(clusterState, scope);
+  const { findings, evidenceGaps } = suggestFixes(
+    { ...result, findings: result.findings.map(keepSuspects) },
+    clusterState,
+    guardrails,
+  );
+  const isBlamedChange = ({ cause, affected }: Finding) => cause.id === suspectChange.id && affected.some(isObject);
+  const finding = findings.find((item) => isObject(item.object)) ?? findings.find(isBlamedChange);
+  if (finding === undefined) {
+    const [gap] = evidenceGaps;
+    if (gap !== undefined) return { refused: `could not collect evidence for a new plan: ${gap.reason}` };
+    if (clusterState.probes?.services.some(({ name, status }) => name === object.name && status === 'healthy'))
+      return { refused: 'withdrawn because all probes pass', isResolved: true };
+    // Revalidation distinguishes recovery from a workload that was deleted or scaled to zero.
+    const revalidation =
+      precondition && !clusterState.probes
+        ? revalidatePrecondition(precondition, createClusterState(clusterState))
+        : undefined;
+    if (revalidation?.is === 'gone' && revalidation.state === 'healthy')
+      return { refused: `withdrawn because the problem has resolved: ${revalidation.message}`, isResolved: true };
+    const message =
+      revalidation !== undefined && 'message' in revalidation
+        ? revalidation.message
+        : 'there are no longer any findings';
+    return { refused: `no other plan for ${object.kind} ${object.name}: ${message}` };
+  }
+  return toFindingRecord(finding);
+}

@@ -1,0 +1,75 @@
+import { Json } from '../../../../contracts/common/json.ts';
+import { getOrigin, type Plan, type SourcedCall } from '../../../../contracts/remediation/plan.ts';
+import { describeBasis, llmNotice } from '../../../planning/build-plan.ts';
+import { estimateConfidence } from '../../../planning/confidence.ts';
+import { checkLivePlan } from '../../../planning/live-state.ts';
+import { buildLlmPrecondition } from '../../../planning/llm/validated-fix.ts';
+import { parseRunbookActionId } from '../../../planning/runbooks/compile.ts';
+import { type BuiltPlans, buildPlans, type SelectOptions } from '../../../planning/select-plan.ts';
+import type { ProposalOptions } from '../create-proposal.ts';
+import { draftRunbookProposal, type RunbookPorts } from '../runbook-proposal.ts';
+
+type Options = ProposalOptions & SelectOptions;
+
+/** Builds the plans for an LLM's finding that names a runbook. Returns undefined for any other finding. */
+export async function buildLlmRunbookPlans(ports: RunbookPorts, options: Options): Promise<BuiltPlans | undefined> {
+  const { finding, chosen } = options;
+  const { actions, analysis } = finding;
+  if (getOrigin(analysis) !== 'llm' || !actions.some(({ id }) => parseRunbookActionId(id))) return undefined;
+  const built = await Promise.all(
+    actions
+      .filter(({ id }) => chosen?.inputs === undefined || id === chosen.action)
+      .map((call) => {
+        const name = parseRunbookActionId(call.id);
+        return name === undefined
+          ? buildPlans({ ...options, finding: { ...finding, actions: [call] } })
+          : planRunbook(ports, options, name, call);
+      }),
+  );
+  return {
+    plans: built.flatMap(({ plans }) => plans),
+    refusals: built.flatMap(({ refusals }) => refusals),
+    unsafe: built.flatMap(({ unsafe = [] }) => unsafe),
+  };
+}
+
+async function planRunbook(
+  ports: RunbookPorts,
+  options: Options,
+  name: string,
+  call: SourcedCall,
+): Promise<BuiltPlans> {
+  const { incident, remediation, now, finding, chosen } = options;
+  const { analysis } = finding;
+  const refuse = (reason: string) => ({ plans: [], refusals: [reason] });
+  // No human has matched this runbook to the alert, so the alert's text supplies no value.
+  const variables = { alert: { labels: {} }, resource: Json.parse(call.target ?? analysis.object), causes: [] };
+  const runbook = { name, reason: analysis.cause.title, given: call.params, variables };
+  const inputs = chosen?.inputs && { action: call.id, inputs: chosen.inputs };
+  const draft = await draftRunbookProposal(ports, { incident, remediation, now, runbook, chosen: inputs });
+  if ('refused' in draft) return refuse(draft.refused);
+  const { plan: compiled, cluster, inputError } = draft.proposal;
+  if (inputError !== undefined) return refuse(inputError);
+  if (compiled.action.risk === 'critical')
+    return refuse(`runbook ${name} has critical risk, so an LLM cannot propose it`);
+  const proposed = Object.keys(call.params).filter((key) => chosen?.inputs?.[key] === undefined);
+  const sources = { ...compiled.sources, ...Object.fromEntries(proposed.map((key) => [key, call.source])) };
+  const plan: Plan = {
+    ...compiled,
+    origin: 'llm',
+    evidence: analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line })),
+    solution: [compiled.solution, llmNotice, call.reason].filter(Boolean).join(' '),
+    basis: `runbook ${name}, version ${compiled.runbook?.version}; ${describeBasis(analysis, undefined, false)}`,
+    confidence: estimateConfidence({
+      diagnosis: analysis.confidence,
+      action: call.id,
+      sources: ['runbook', call.source],
+      hasOtherFaults: false,
+    }),
+    sources,
+    preconditions: [buildLlmPrecondition(analysis, call)],
+  };
+  // Compiling assumed that a human has chosen the values.
+  const [refusal] = (await checkLivePlan(ports, { plan, cluster }, incident, now)).refusals;
+  return refusal === undefined ? { plans: [plan], refusals: [] } : refuse(refusal.message);
+}

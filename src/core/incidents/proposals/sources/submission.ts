@@ -1,0 +1,100 @@
+import { formatResource } from '../../../../contracts/common/resource.ts';
+import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
+import type { Plan, SourcedCall } from '../../../../contracts/remediation/plan.ts';
+import type { ProposedAction, Submitted } from '../../../../contracts/remediation/submission.ts';
+import { actions } from '../../../actions/registry.ts';
+import { listSecretParams } from '../../../approvals/edits.ts';
+import { diagnose } from '../../../diagnosis/diagnose.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../planning/build-plan.ts';
+import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
+import type { Ports } from '../../../platform/ports/ports.ts';
+import { openResource, type TargetReader } from '../../collect/readers.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
+import type { RebuildOptions } from './rebuild.ts';
+
+/** The ports that drafting a submitted plan uses. */
+export type DraftPorts = Pick<
+  Ports,
+  'store' | 'settings' | 'clusters' | 'aws' | 'evidence' | 'secrets' | 'git' | 'renderer'
+>;
+
+/** Builds the proposal for a submitted action from live state, within the guardrails. */
+export async function draftSubmittedProposal(
+  ports: DraftPorts,
+  options: ProposalOptions,
+  submission: Submitted,
+): Promise<DraftResult> {
+  const { incident, now } = options;
+  const { action: id, params, target } = submission.request;
+  // `findAction` would also return internal actions, which can patch any field.
+  const risk = actions.find((action) => action.id === id)?.risk;
+  if (risk === undefined) return { refused: `unknown action ${id}` };
+  if (listSecretParams(params).length > 0)
+    return { refused: 'a parameter looks like a secret, which a plan must not store: reference a Secret instead' };
+
+  const reader = await openResource(ports, { ...incident, resource: target }, { session: incident.id, at: now });
+  const analysis = await confirmCause(reader, submission.request);
+  if ('refused' in analysis) return analysis;
+  const action: SourcedCall = { id, params, risk, source: 'submitter', target: { ...analysis.object, ...target } };
+  const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
+  const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
+  const findings = incident.diagnosis?.findings;
+  const result = buildPlan({
+    analysis,
+    action,
+    findings,
+    cluster,
+    guardrails,
+    demo: reader.demo,
+    chosenBy: 'submitter',
+  });
+  if ('refused' in result) return { refused: result.refused };
+
+  const plan = attributePlan(result.plan, submission);
+  return {
+    proposal: await attachPullRequests(ports, createProposal(options, { plan, demo: reader.demo, submission })),
+  };
+}
+
+/** Builds the submitted action again, with the values that an approver may have edited. */
+export async function rebuildFromSubmission(ports: DraftPorts, options: RebuildOptions): Promise<DraftResult> {
+  const { submission, plan } = options.previous;
+  if (submission === undefined) return { refused: 'the submission was not stored; submit it again' };
+  const request = { ...submission.request, params: plan.action.params };
+  return draftSubmittedProposal(ports, options, { ...submission, request });
+}
+
+/** Policy can match on the cause, so it must come from Mendgate's own diagnosis. */
+async function confirmCause(
+  reader: TargetReader,
+  { target, cause }: ProposedAction,
+): Promise<AnalysisResult | { refused: string }> {
+  if (cause === undefined) return createEmptyAnalysis(target, { id: 'external', title: 'Not diagnosed' });
+  const scope = target.namespace === undefined ? {} : { namespace: target.namespace };
+  const { findings, evidenceGaps } = diagnose(await reader.collect(scope), scope);
+  const name = formatResource(target);
+  const found = findings.map(({ analysis }) => analysis).filter(({ object }) => formatResource(object) === name);
+  const match = found.find((analysis) => analysis.cause.id === cause);
+  if (match) return match;
+  const causes = found.map((analysis) => analysis.cause.id).join(', ') || 'none';
+  const [gap] = evidenceGaps;
+  const caveat = gap ? `; could not read ${gap.source}` : '';
+  return { refused: `the diagnosis of ${name} does not confirm ${cause} (causes found: ${causes}${caveat})` };
+}
+
+/** Keeps the submitter's statements apart from Mendgate's evidence in the fields that every channel shows. */
+function attributePlan(plan: Plan, { by, request: { reason, cause, confidence } }: Submitted): Plan {
+  const notes = [
+    `submitted by ${by}`,
+    cause === undefined ? 'Mendgate has not checked the reason' : `Mendgate's diagnosis confirms ${cause}`,
+    confidence === undefined ? 'no confidence was given' : "the confidence is the submitter's own estimate",
+  ];
+  return {
+    ...plan,
+    origin: 'external',
+    rootCause: `${plan.rootCause}. According to ${by}: ${reason}`,
+    basis: notes.join('; '),
+    confidence: confidence ?? 0,
+    preconditions: cause === undefined ? [] : plan.preconditions,
+  };
+}

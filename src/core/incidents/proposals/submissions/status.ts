@@ -1,0 +1,91 @@
+import type { ProposalProgress, SubmissionStatus } from '../../../../contracts/api/submissions.ts';
+import type { Incident } from '../../../../contracts/incidents/incident.ts';
+import type { ApprovalRequest, Proposal, Remediation } from '../../../../contracts/remediation/remediation.ts';
+import { assessQuorum, loadRoster, type Roster } from '../../../approvals/quorum.ts';
+import { deriveApprovalId, formatApprovalName, isOpen } from '../../../approvals/requests.ts';
+import type { Ports } from '../../../platform/ports/ports.ts';
+import type { Store } from '../../../platform/ports/storage.ts';
+import { keys } from '../../../platform/store/keys.ts';
+import { loadItem } from '../../../platform/store/read.ts';
+import { schemas } from '../../../platform/store/schemas.ts';
+import { loadRemediationContext } from '../../remediation.ts';
+import { requireIncident } from '../../transitions.ts';
+
+type StatusPorts = Pick<Ports, 'store' | 'settings'>;
+
+const describeNewProposal = ({ id, remediation, plan }: Proposal): ProposalProgress => ({
+  id,
+  remediation,
+  title: plan.title,
+  risk: plan.action.risk,
+  diff: plan.diff,
+  status: 'checking',
+  reason: 'waiting for the dry run',
+  approvedBy: [],
+});
+
+/** Says who can approve a plan whose request has yet to open. */
+async function forecastQuorum({ store, settings }: StatusPorts, roster: Roster, proposal: Proposal) {
+  const { approvals } = (await settings.read(proposal.tenant, 'workflow')).value;
+  const terms = {
+    requiredApprovals: approvals?.[proposal.plan.action.risk] ?? 1,
+    openedAt: proposal.createdAt,
+    onlyApprover: roster.onlyApprover,
+  };
+  return assessQuorum(store, roster, terms, proposal);
+}
+
+/** Describes a submission that has just been stored. It never fails, because the caller would then submit it again. */
+export async function describeNewSubmission(
+  ports: StatusPorts,
+  { id, tenant, project }: Incident,
+  proposals: readonly Proposal[],
+): Promise<SubmissionStatus> {
+  const quorums = await loadRoster(ports.store, tenant)
+    .then((roster) => Promise.all(proposals.map((proposal) => forecastQuorum(ports, roster, proposal))))
+    .catch(() => []);
+  return {
+    incident: id,
+    project,
+    done: false,
+    succeeded: false,
+    proposals: proposals.map((proposal, index) => ({ ...describeNewProposal(proposal), ...quorums[index] })),
+  };
+}
+
+/**
+ * Reads the progress of an incident's current plans.
+ *
+ * @throws MendgateError `NotFound` if the incident does not exist.
+ */
+export async function loadSubmissionStatus(store: Store, tenant: string, incident: string): Promise<SubmissionStatus> {
+  const { project, status, closedAs, remediations } = (await requireIncident(store, { tenant, incident })).value;
+  const roster = await loadRoster(store, tenant);
+  const proposals = await Promise.all(
+    remediations.map(async (id): Promise<ProposalProgress> => {
+      const { remediation, proposal } = await loadRemediationContext(store, { tenant, incident, remediation: id });
+      const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal.value.id));
+      const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
+      return {
+        ...describeNewProposal(proposal.value),
+        status: getStatus(remediation.value, request),
+        reason: remediation.value.reason,
+        ...(request && { approvalRequest: formatApprovalName(request), approvedBy: request.approvals }),
+        ...(request?.status === 'info_needed' && { question: request.question }),
+        ...(request && isOpen(request) && (await assessQuorum(store, roster, request, proposal.value))),
+      };
+    }),
+  );
+  const done = status === 'recovered' || status === 'closed' || status === 'escalated';
+  // A plan that is not verified closes its incident only if it had no symptom to end.
+  const wereApplied =
+    proposals.length > 0 && proposals.every((item) => item.status === 'recovered' || item.status === 'unverified');
+  const succeeded = status === 'recovered' || (status === 'closed' && closedAs === undefined && wereApplied);
+  return { incident, project, done, succeeded, proposals };
+}
+
+function getStatus({ status, outcome }: Remediation, request: ApprovalRequest | undefined): ProposalProgress['status'] {
+  if (status === 'ended') return outcome;
+  if (status === 'running' || status === 'verifying') return status;
+  return request === undefined || request.status === 'superseded' ? 'checking' : request.status;
+}

@@ -1,0 +1,195 @@
+import { shortenRevision } from '../../../contracts/changes/commits.ts';
+import { toMendgateError } from '../../../contracts/common/errors.ts';
+import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
+import { type Assignment, formatEffect, type PlannedPullRequest } from '../../../contracts/gitops/source.ts';
+import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { GitStep } from '../../../contracts/remediation/step.ts';
+import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
+import { redactText } from '../../platform/common/redaction.ts';
+import type { GitRepository } from '../../platform/ports/git.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import { computePlanHash } from '../plan-hash.ts';
+import { setsSecret } from '../source-changes.ts';
+import { locateSource } from './locate.ts';
+import { type Choice, chooseEdit } from './proof/choose.ts';
+import { openRevision } from './proof/open.ts';
+import { openProver } from './proof/prove.ts';
+import { memoize } from './proof/tree.ts';
+import { listRepositories, openRepository } from './repositories.ts';
+import { cannotEdit, createCheckout } from './sources/checkout.ts';
+import { digestEdits, listCandidates, renderFileDiff } from './sources/edit.ts';
+import { addRevert } from './sources/revert.ts';
+import { applyAssignments, buildEditQuestion, isPermitted } from './suggestions.ts';
+
+type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'renderer'>;
+
+/** In characters, for the diff and the other effects together. */
+const maxReviewLength = 30_000;
+/** The time for rendering one plan. A submitted plan is drafted while its API request waits. */
+const proofSeconds = { workflow: 60, request: 12 };
+
+const toReason = (error: unknown): string => toLine(toMendgateError(error).message);
+const toLine = (text: string): string => truncateText(redactText(sanitizeLine(text)), 400);
+const describeRefusal = (reason: string): string =>
+  ` No pull request can be opened, because ${reason}. Approve, then commit the patch yourself: Mendgate watches for recovery.`;
+
+/**
+ * Prepares a pull request for each Git step of a proposal, and puts its diff first in the plan. Where that fails, even
+ * because the host is down, the plan says why and keeps the patch for a human to commit. An edit that cannot be rendered
+ * is only suggested. If an edit could have been proven but none was found, the proposal gets a question for the LLM.
+ */
+export async function attachPullRequests(ports: PlanningPorts, proposal: Proposal): Promise<Proposal> {
+  if (!proposal.plan.steps.some(({ type }) => type === 'git.change')) return proposal;
+  const plan = structuredClone(proposal.plan);
+  let editQuestion: EditQuestion | undefined;
+  for (const [index, step] of plan.steps.entries()) {
+    if (step.type !== 'git.change') continue;
+    let source: Source | undefined;
+    try {
+      source = await openSource(ports, proposal, step);
+      const candidates = await listCandidates(source.checkOut, source.planned.edit);
+      const choice = await chooseEdit(candidates, source.prove);
+      if (choice.is === 'suggestion') addSuggestion(plan, index, step, choice);
+      else addPullRequest(plan, index, step, source, choice);
+    } catch (error) {
+      const problem = toReason(error);
+      plan.solution += describeRefusal(problem);
+      if (source !== undefined && toMendgateError(error).code === 'Unprocessable')
+        editQuestion ??= await askForEdit(source, step, { step: index, problem }).catch(() => undefined);
+    }
+  }
+  return { ...proposal, plan, planHash: computePlanHash(plan), editQuestion };
+}
+
+/** @throws MendgateError if the source cannot be rendered, so that no answer could be proven. */
+async function askForEdit(source: Source, step: GitStep, about: Pick<EditQuestion, 'step' | 'problem'>) {
+  const prover = await source.getProver();
+  const inputs = await prover.listInputs();
+  return inputs.length > 0 ? buildEditQuestion(prover.tree, inputs, step, about) : undefined;
+}
+
+/** Adds the best of an LLM's edits that is proven to the plan, and removes the question. It does not throw. */
+export async function attachSuggestedEdit(
+  ports: PlanningPorts,
+  { editQuestion: question, ...proposal }: Proposal,
+  edits: readonly Assignment[][],
+): Promise<Proposal> {
+  const step = question && proposal.plan.steps[question.step];
+  if (question === undefined || step?.type !== 'git.change' || edits.length === 0) return proposal;
+  const plan = structuredClone(proposal.plan);
+  try {
+    const source = await openSource(ports, proposal, step);
+    const candidates = [];
+    for (const suggested of edits.filter((edit) => isPermitted(edit, question, step.changes))) {
+      const files = await applyAssignments(source.checkOut(), suggested).catch(() => undefined);
+      if (files) candidates.push({ files, suggested });
+    }
+    const choice = await chooseEdit(candidates, source.prove);
+    if (choice.is !== 'proven') throw cannotEdit(choice.reason);
+    addPullRequest(plan, question.step, step, source, choice, choice.candidate.suggested);
+    plan.solution = plan.solution.replace(describeRefusal(question.problem), '');
+  } catch {
+    plan.solution += ' An LLM suggested an edit, which could not be proven and is not used.';
+  }
+  return { ...proposal, plan, planHash: computePlanHash(plan) };
+}
+
+type Source = Awaited<ReturnType<typeof openSource>>;
+
+/** Opens the latest commit of the branch that defines a step's object. */
+async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitStep) {
+  const { tenant, plan, submission } = proposal;
+  const repositories = await listRepositories(ports.store, tenant);
+  if (repositories.length === 0) throw cannotEdit('no repository is connected');
+  if (step.changes.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
+  const clusterName = requireCluster(proposal);
+  const cluster = await ports.clusters.open(clusterName, 'reader', { session: proposal.id });
+  const live = await cluster.get(step.ref);
+  if (live === undefined) throw cannotEdit('the object no longer exists');
+  const location = await locateSource({ cluster, clusterName, repositories }, live, step.changes);
+  const { url, git } = await openRepository(ports, tenant, location.url);
+  const { defaultBranch, isReadOnly } = await git.describe();
+  if (isReadOnly) throw cannotEdit(`the token cannot write to ${url}`);
+  const branch = location.branch?.replace(/^refs\/heads\//, '') ?? defaultBranch;
+  const commit = await requireHead(git, branch);
+  const steps = plan.steps.filter(({ type }) => type === 'git.change').length;
+  const seconds = Math.ceil(proofSeconds[submission ? 'request' : 'workflow'] / steps);
+  const getProver = memoize(async () => {
+    const revision = { url, git, branch, defaultBranch, commit };
+    const context = await openRevision(ports, revision, { tenant, repositories, seconds });
+    return openProver({ ...context, cluster, clusterName }, live, step.changes);
+  });
+  // Without the history the value is still traced.
+  const edit = await addRevert(git, commit, location.edit).catch(() => location.edit);
+  return {
+    planned: { repository: url, branch, commit, edit },
+    checkOut: () => createCheckout(git, commit),
+    getProver,
+    prove: (async (files) => (await getProver()).prove(files)) satisfies Parameters<typeof chooseEdit>[1],
+  };
+}
+
+/** Returns the diff of a choice, and the files that it edits. */
+function describeChoice(choice: Choice): { diff: string; paths: string } {
+  const { files } = choice.candidate;
+  const diff = files.map(renderFileDiff).join('');
+  if (diff.length + choice.effects.map(formatEffect).join('').length > maxReviewLength)
+    throw cannotEdit('the diff and its rendered effects are too large to review');
+  return { diff, paths: files.map(({ path }) => path).join(', ') };
+}
+
+function addSuggestion(plan: Plan, index: number, step: GitStep, choice: Choice & { reason: string }): void {
+  const { diff, paths } = describeChoice(choice);
+  plan.steps[index] = { ...step, title: `${step.title}. The diff of ${paths} is a suggestion that is NOT PROVEN` };
+  plan.diff = diff + plan.diff;
+  plan.solution += describeRefusal(`rendering cannot prove the edit: ${toLine(choice.reason)}`);
+  plan.solution += ` The diff of ${paths} is a suggestion: check that it makes this change, and none in another environment.`;
+}
+
+function addPullRequest(
+  plan: Plan,
+  index: number,
+  step: GitStep,
+  { planned }: Source,
+  choice: Choice,
+  suggested?: Assignment[],
+): void {
+  const { files, reverts } = choice.candidate;
+  const { diff, paths } = describeChoice(choice);
+  const { effects } = choice;
+  const unprovenReason = choice.is === 'proven' ? undefined : toLine(choice.reason);
+  const pullRequest: PlannedPullRequest = {
+    ...planned,
+    digest: digestEdits(files),
+    ...(effects.length > 0 && { effects }),
+    ...(unprovenReason !== undefined && { unprovenReason }),
+    ...(suggested && { suggested }),
+  };
+  const status = unprovenReason
+    ? `The revert is NOT PROVEN, because ${unprovenReason}`
+    : 'The edit is proven by rendering';
+  const title = `Open a pull request for ${paths} on ${planned.branch} of ${planned.repository}, then wait for the merge and sync. ${status}`;
+  plan.steps[index] = { ...step, title, pullRequest };
+  plan.diff = diff + plan.diff;
+  if (reverts)
+    plan.solution += ` The pull request reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
+  if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
+  plan.solution += unprovenReason
+    ? ` The edit to ${paths} is not proven: check that it makes this change and no other.`
+    : ` Rendering ${paths} shows this change, and none in another environment of the repository.`;
+  const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));
+  // The safety check and the policy only see the planned change. A warning makes a human review the rest.
+  if (objects.size > 0) {
+    const message = toLine(`The edit to ${paths} has other effects, on ${[...objects].join(', ')}.`);
+    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message }];
+  }
+}
+
+/** Returns the latest commit of a branch. The name may come from the cluster. */
+export async function requireHead(git: GitRepository, branch: string): Promise<string> {
+  const commit = /^\w[\w./+@-]*$/.test(branch) && !branch.includes('..') ? await git.getHead(branch) : undefined;
+  if (commit === undefined) throw cannotEdit(`${branch} is not a branch of the repository`);
+  return commit;
+}

@@ -1,0 +1,340 @@
+import { toMendgateError } from '../../../../contracts/common/errors.ts';
+import type { Repository } from '../../../../contracts/gitops/repository.ts';
+import { gitOpsKinds } from '../../../../contracts/gitops/source.ts';
+import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
+import type { Cluster } from '../../../platform/ports/cluster.ts';
+import type { FileTree } from '../../../platform/ports/git.ts';
+import { readField } from '../../source-changes.ts';
+import {
+  ApplicationSpec,
+  type ArgoSource,
+  getArgoRevision,
+  HelmReleaseSpec,
+  isGitOpsVersion,
+  isOwner,
+  KustomizationSpec,
+  listArgoSources,
+  listArgoValueFiles,
+} from '../objects.ts';
+import { parseYaml } from '../sources/yaml.ts';
+import { isDefinition, parseObjects } from './compare.ts';
+import { findKustomization } from './kustomize.ts';
+import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
+import {
+  attempt,
+  isChart,
+  isValuesFile,
+  listInputs,
+  listReferences,
+  type RenderSource,
+  renderSource,
+  splitDocuments,
+} from './render.ts';
+import { cannotRender, findPath, getDirectory, isWithin, listFiles, type RenderContext, readText } from './tree.ts';
+
+/** Bounds the parsing of one repository. */
+const maxScannedBytes = 4 * 1024 * 1024;
+const gitOpsKind = /\bkind"? *: *["']?(?:Application(?:Set)?|HelmRelease|Kustomization|(?:Git|Helm|OCI)Repository)\b/m;
+
+/** An Argo CD or Flux object in the repository. */
+export interface Declared {
+  file: string;
+  object: KubeObject;
+}
+
+/** What the search for other environments needs. */
+export interface Survey {
+  renderer: RenderContext;
+  tree: FileTree;
+  declared: readonly Declared[];
+  /** The cluster's Applications, except those that deploy the changed object. */
+  applications: readonly KubeObject[];
+  owners: OwnerContext;
+  mappings: Repository['mappings'];
+}
+
+/** Lists the Argo CD and Flux objects that are written out in the repository. */
+export function listDeclared(tree: FileTree): Declared[] {
+  let bytes = 0;
+  return listFiles(tree, '')
+    .filter((file) => /\.(?:ya?ml|json)$/.test(file))
+    .flatMap((file) =>
+      splitDocuments(readText(tree, file))
+        .filter((text) => gitOpsKind.test(text) && !isDefinition(text))
+        .flatMap((text) => {
+          bytes += text.length;
+          if (bytes > maxScannedBytes)
+            throw cannotRender('the repository is too large to search for other environments');
+          return attempt(() => parseYaml(text, file))
+            .flatMap((document) => [readField(document, ['items']) ?? document].flat())
+            .flatMap((content) => {
+              const object = KubeObject.safeParse(content).data;
+              return object && isGitOpsVersion(object.apiVersion) ? [{ file, object }] : [];
+            });
+        }),
+    );
+}
+
+/**
+ * Lists the Applications in the cluster other than an object's owners. Generated ones are not in Git, so only the
+ * cluster shows which files they render.
+ */
+export async function listOtherApplications(
+  cluster: Pick<Cluster, 'listObjects'>,
+  owners: readonly KubeObject[],
+): Promise<KubeObject[]> {
+  const own = owners.filter(({ kind }) => kind === 'Application');
+  if (own.length === 0) return [];
+  const { group, versions, plural } = gitOpsKinds.Application;
+  const type = { kind: 'Application', group, version: versions[0], plural, namespaced: true };
+  return ((await cluster.listObjects?.(type, {})) ?? []).filter(({ metadata: { name, namespace } }) =>
+    own.every(({ metadata }) => metadata.name !== name || metadata.namespace !== namespace),
+  );
+}
+
+const getDirectoryOf = ({ from }: RenderSource): string | undefined => ('path' in from ? from.path : undefined);
+const identify = (source: RenderSource): string =>
+  JSON.stringify([getDirectoryOf(source), source.helm?.valueFiles.map(({ path }) => path) ?? []]);
+
+/**
+ * Lists the other sources in a repository that read an edited file: Argo CD and Flux objects in Git, Applications in
+ * the cluster, mappings, kustomizations that nothing includes, and a chart with each of its other values files.
+ *
+ * @param own - The sources through which the changed object is deployed.
+ * @returns `gaps` says where another environment may exist that cannot be rendered.
+ */
+export async function listOtherSources(
+  survey: Survey,
+  own: readonly RenderSource[],
+  edited: readonly string[],
+): Promise<{ sources: RenderSource[]; gaps: string[] }> {
+  const { tree } = survey;
+  const ownInputs = own.map((source) => listInputs(tree, source));
+  // A plugin or Jsonnet can read any file in its directory.
+  const unfollowed = edited.filter((path) => !ownInputs.some((inputs) => inputs.has(path)));
+  const reads = (source: RenderSource, files = edited) => {
+    const [inputs, { from }] = [listInputs(tree, source), source];
+    const contains = (path: string) => 'path' in from && !from.remote && isWithin(path, from.path);
+    return files.some((path) => inputs.has(path) || (unfollowed.includes(path) && contains(path)));
+  };
+  const gaps = listHiddenUses(survey, edited);
+  const roots = listRootKustomizations(tree);
+  const sources: RenderSource[] = [];
+  const known = [...own];
+  const unmatched = new Set(own);
+  const describe = (object: KubeObject, place: string) =>
+    describeOwner(survey.owners, object).catch((error) => {
+      const label = `${object.kind} ${object.metadata.name}`;
+      const same = [...unmatched].find((item) => item.label === label && 'problem' in item.from);
+      if (same !== undefined) unmatched.delete(same);
+      else if (mayRead(survey, object, edited))
+        gaps.push(
+          `${label} in ${place} may read an edited file and cannot be rendered (${toMendgateError(error).message})`,
+        );
+      return undefined;
+    });
+  for (const { file, object } of [...survey.declared, ...(await listGenerated(survey, gaps))]) {
+    const source = isOwner(object) ? await describe(object, file) : undefined;
+    if (source === undefined) continue;
+    known.push(source);
+    if (!reads(source)) continue;
+    // Each of the object's own sources is declared once. A second declaration is for another cluster.
+    const same = [...unmatched].find(
+      (item) => identify(item) === identify(source) && (item.label === source.label || item.mapping !== undefined),
+    );
+    if (same === undefined || !unmatched.delete(same)) sources.push({ ...source, label: `${source.label} in ${file}` });
+    else if (roots.filter((root) => reads(root, [file])).length > 1)
+      gaps.push(`several kustomizations deploy ${source.label}`);
+  }
+  unmatched.clear();
+  for (const application of survey.applications) {
+    const source = await describe(application, 'the cluster');
+    if (source === undefined) continue;
+    known.push(source);
+    const isDeclared = sources.some((item) => isJsonEqual({ ...item, label: '' }, { ...source, label: '' }));
+    if (!isDeclared && reads(source)) sources.push({ ...source, label: `${source.label} in the cluster` });
+  }
+  const mapped: RenderSource[] = [];
+  for (const source of survey.mappings.map((mapping) => describeMapping(mapping, 'release')))
+    if (reads(source) && !(await isOwnMapping(survey, own, source))) mapped.push(source);
+  const implied = [
+    ...mapped,
+    ...roots.filter((root) => !ownInputs.some((inputs) => inputs.has(getDirectoryOf(root) ?? ''))),
+    ...own.flatMap((source) => listSiblingReleases(tree, source, known)),
+  ];
+  return { sources: [...sources, ...implied.filter((source) => reads(source))], gaps };
+}
+
+/** Whether an owner that cannot be described names a path that leads to an edited file. */
+function mayRead({ tree, owners }: Survey, owner: KubeObject, edited: readonly string[]): boolean {
+  return listNamedPaths(owners, owner).some((named) => {
+    const path = findPath('', named.replace(/^\/+/, ''));
+    if (path === undefined) return false;
+    const inputs = listInputs(tree, { label: '', from: { path }, namespace: '', recursive: true });
+    return edited.some((file) => inputs.has(file) || (owner.kind === 'Application' && isWithin(file, path)));
+  });
+}
+
+/** Lists the directories and values files that an owner may read in the edited repository, relative to its root. */
+function listNamedPaths({ isEdited }: OwnerContext, { kind, spec }: KubeObject): string[] {
+  if (kind === 'HelmRelease') {
+    const chart = HelmReleaseSpec.safeParse(spec).data?.chart?.spec;
+    return chart?.sourceRef.kind === 'GitRepository' ? [chart.chart, ...chart.valuesFiles] : [];
+  }
+  if (kind === 'Kustomization') {
+    const { sourceRef, path = '', components = [] } = KustomizationSpec.safeParse(spec).data ?? {};
+    // The root of an artifact says nothing about the directory that it was built from.
+    if (sourceRef?.kind !== 'GitRepository' && findPath('', path) === '') return [];
+    return [path, ...components.map((component) => `${path}/${component}`)];
+  }
+  const sources = listArgoSources(ApplicationSpec.safeParse(spec).data ?? {});
+  const isHere = (source: ArgoSource) => isEdited(source.repoURL, getArgoRevision(source));
+  return sources.flatMap((source) => [
+    ...(source.path !== undefined && isHere(source) ? [source.path] : []),
+    ...listArgoValueFiles(source, sources)
+      .filter(({ origin }) => isHere(origin))
+      .map(({ file }) => (file.startsWith('/') ? file : `${source.path}/${file}`)),
+  ]);
+}
+
+/** Mappings by name can share a source. A chart may then be one release with both objects, or a release for each. */
+async function isOwnMapping(
+  { renderer, tree }: Survey,
+  own: readonly RenderSource[],
+  other: RenderSource,
+): Promise<boolean> {
+  if (own.some(({ mapping }) => mapping === other.mapping)) return true;
+  const same = own.find(
+    (source) =>
+      source.mapping?.cluster === other.mapping?.cluster &&
+      source.namespace === other.namespace &&
+      identify(source) === identify(other),
+  );
+  if (same === undefined) return false;
+  if (!isChart(tree, getDirectoryOf(same) ?? '')) return true;
+  const objects = await renderSource(renderer, tree, same).then(parseObjects, () => []);
+  return objects.some(({ metadata }) => metadata.name === other.mapping?.name);
+}
+
+function listRootKustomizations(tree: FileTree): RenderSource[] {
+  const files = listFiles(tree, '').filter((path) => findKustomization(tree, getDirectory(path)) === path);
+  const included = new Set(files.flatMap((file) => listReferences(tree, file)));
+  return files
+    .filter((file) => !included.has(getDirectory(file)) && !/^kind: *Component/m.test(readText(tree, file)))
+    .map((file) => ({ label: file, isAssumed: true, from: { path: getDirectory(file) }, namespace: 'default' }));
+}
+
+/** A values file that no known release uses is taken to be an environment that is deployed from elsewhere. */
+function listSiblingReleases(tree: FileTree, source: RenderSource, known: readonly RenderSource[]): RenderSource[] {
+  const chart = getDirectoryOf(source);
+  const { helm } = source;
+  if (helm === undefined || chart === undefined || !tree.files.has(findPath(chart, 'Chart.yaml') ?? '')) return [];
+  const used = new Set(known.flatMap((item) => item.helm?.valueFiles.map(({ path }) => path) ?? []));
+  // With several files, all but the last are assumed to be common to the environments.
+  const common = helm.valueFiles.slice(0, -1);
+  return listEnvironmentFiles(tree, chart)
+    .filter((path) => !used.has(path))
+    .map((path) => ({ ...source, label: path, helm: { release: helm.release, valueFiles: [...common, { path }] } }));
+}
+
+/** Lists the files of a chart that may hold an environment's values, whatever their names. */
+function listEnvironmentFiles(tree: FileTree, chart: string): string[] {
+  const loaders = listFiles(tree, findPath(chart, 'templates') ?? '')
+    .flatMap((file) => readText(tree, file).split('\n'))
+    .filter((line) => line.includes('.Files'));
+  return listFiles(tree, chart).filter((path) => {
+    const relative = path.slice(chart ? chart.length + 1 : 0);
+    const isLoaded = loaders.some((line) => line.includes(`"${relative.replace(/\/.*/, '/')}`));
+    return isValuesFile(path, chart) || (!isLoaded && mayHoldValues(relative) && !isManifest(readText(tree, path)));
+  });
+}
+
+/** Whether a file may hold the values of an environment, judged by its path inside a chart. */
+const mayHoldValues = (path: string): boolean =>
+  /\.ya?ml$/.test(path) &&
+  !/^(?:\.|(?:Chart|values|requirements|helmfile|kustomization|artifacthub-\w+)\.ya?ml$|(?:templates|charts|crds|ci|tests)\/)/.test(
+    path,
+  );
+
+const isManifest = (text: string): boolean => /^apiVersion:/m.test(text) && /^kind:/m.test(text);
+
+/** Renders the charts whose templates are Applications, with each of their values files. */
+async function listGenerated({ tree, renderer }: Survey, gaps: string[]): Promise<Declared[]> {
+  const charts = listFiles(tree, '')
+    .filter((file) => /(?:^|\/)templates\//.test(file) && /^kind: *Application\s*$/m.test(readText(tree, file)))
+    .map((file) => file.replace(/(?:^|\/)templates\/.*/, ''))
+    .filter((chart) => tree.files.has(findPath(chart, 'Chart.yaml') ?? ''));
+  const generated = new Map<string, Declared>();
+  for (const chart of new Set(charts)) {
+    const variants = listEnvironmentFiles(tree, chart);
+    for (const valueFiles of variants.length > 0 ? variants.map((path) => [{ path }]) : [[]]) {
+      const source = {
+        label: chart,
+        from: { path: chart },
+        namespace: 'default',
+        helm: { release: 'apps', valueFiles },
+      };
+      try {
+        for (const object of parseObjects(await renderSource(renderer, tree, source)))
+          generated.set(JSON.stringify(object), { file: chart, object });
+      } catch (error) {
+        gaps.push(`the Applications in ${chart} cannot be listed (${toMendgateError(error).message})`);
+      }
+    }
+  }
+  return [...generated.values()];
+}
+
+/** Finds uses of the edited files that cannot be rendered. */
+function listHiddenUses({ tree, declared }: Survey, edited: readonly string[]): string[] {
+  const links = [...tree.links].filter(([link, target]) => {
+    const path = findPath(getDirectory(link), target);
+    return path !== undefined && edited.some((file) => isWithin(file, path));
+  });
+  const attributes = listFiles(tree, '').filter(
+    (file) => file.endsWith('.gitattributes') && /\bexport-(?:ignore|subst)/.test(readText(tree, file)),
+  );
+  const sets = declared.filter(({ object }) => object.kind === 'ApplicationSet' && maySharePath(tree, object, edited));
+  return [
+    ...links.map(([link]) => `${link} links to an edited file`),
+    ...attributes.map((file) => `${file} changes the archive of the repository`),
+    ...sets.map(({ object }) => `ApplicationSet ${object.metadata.name} may use the file for other Applications`),
+  ];
+}
+
+const variable = /\{\{[^{}]*\}\}/g;
+
+const listVariables = (text: string): string[] =>
+  (text.match(variable) ?? []).map((name) => name.replace(/[{}\s]/g, '').replace(/^\./, ''));
+
+/** Whether the template of an ApplicationSet reads an edited file through a path that several Applications can share. */
+function maySharePath(tree: FileTree, set: KubeObject, edited: readonly string[]): boolean {
+  const spec = ApplicationSpec.safeParse(readField(set, ['spec', 'template', 'spec'])).data;
+  if (spec === undefined) return false;
+  // Applications have different names, so a path that determines the name belongs to one of them.
+  const naming = listVariables(String(readField(set, ['spec', 'template', 'metadata', 'name'])));
+  const isShared = (path: string) => {
+    const known = listVariables(path);
+    const hasDirectory = known.includes('path') || known.includes('path.path');
+    const isKnown = (name: string) =>
+      known.includes(name) || (hasDirectory && /^(?:index\.)?path(?:$|\[|\.(?:path|basename|segments))/.test(name));
+    return naming.length === 0 || !naming.every(isKnown);
+  };
+  const matches = (pattern: string, path: string) => {
+    const [start = '', ...rest] = pattern.split(variable);
+    return rest.length === 0 ? path === start : path.startsWith(start) && rest.every((part) => path.includes(part));
+  };
+  return listArgoSources(spec).some(({ path, helm }) => {
+    const resolve = (file: string) =>
+      findPath(/^[$/]/.test(file) ? '' : (path ?? ''), file.replace(/^(?:\$\w+)?\//, ''));
+    const files = (helm?.valueFiles ?? []).map((file) => resolve(file) ?? file.replace(/^(?:\.\.\/)+/, '{{path}}'));
+    if (files.some((file) => isShared(file) && edited.some((item) => matches(file, item)))) return true;
+    const directory = path === undefined ? undefined : findPath('', path);
+    if (directory === undefined || !isShared(directory)) return false;
+    if (directory.includes('{{'))
+      return edited.some((file) => matches(directory, file) && !files.some((item) => matches(item, file)));
+    const inputs = listInputs(tree, { label: '', from: { path: directory }, namespace: '', recursive: true });
+    return edited.some((file) => inputs.has(file));
+  });
+}

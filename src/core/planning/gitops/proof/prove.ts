@@ -1,0 +1,407 @@
+import { toMendgateError } from '../../../../contracts/common/errors.ts';
+import type { Repository } from '../../../../contracts/gitops/repository.ts';
+import type { FieldPath, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
+import type { Cluster } from '../../../platform/ports/cluster.ts';
+import type { FileTree } from '../../../platform/ports/git.ts';
+import { formatFieldPath, isSourceOf, readField, withField } from '../../source-changes.ts';
+import { isOwner, listReferenced } from '../objects.ts';
+import type { FileEdit } from '../sources/checkout.ts';
+import {
+  type Difference,
+  describeDifference,
+  isDefinition,
+  listDeviations,
+  listDifferences,
+  parseObjects,
+  type Renderings,
+} from './compare.ts';
+import { isChecksum, isVersionLabel, listEffects } from './effects.ts';
+import { type Declared, listDeclared, listOtherApplications, listOtherSources, type Survey } from './environments.ts';
+import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
+import { listInputs, type RenderSource, renderSource } from './render.ts';
+import { cannotRender, memoize, type RenderContext, readText, withFiles } from './tree.ts';
+
+const maxOwners = 3;
+const maxOtherSources = 12;
+/** The fields of an owner that an edit may change. The effect of any other is not in what is rendered. */
+const renderedField =
+  /^spec\.(?:values|valuesFrom|postRenderers|patches|images|components|chart\.spec\.version|source\.(?:helm|kustomize))\b/;
+
+/**
+ * The result of rendering an edit. `effects` is what the rendering shows besides the planned fields. `mayBeShared`
+ * is false only if it is known that no other environment reads the edited files.
+ */
+export type Proof =
+  | { verdict: 'proven'; effects: RenderedEffect[] }
+  | { verdict: 'disproved'; reason: string }
+  | { verdict: 'unproven'; reason: string; effects: RenderedEffect[]; mayBeShared: boolean };
+
+/** The repository and the cluster in which an edit is proven. */
+export interface ProofContext {
+  renderer: RenderContext;
+  tree: FileTree;
+  isEdited: OwnerContext['isEdited'];
+  cluster: Pick<Cluster, 'findGitOpsObjects' | 'listObjects'>;
+  clusterName: string;
+  /** The mappings to the edited branch. */
+  mappings: Repository['mappings'];
+}
+
+/** One source on the way from Git to the changed object. */
+interface Level {
+  /** The live object that the source deploys: the changed one, or the owner of the level below. */
+  deploys: KubeObject;
+  /** Absent for a mapping. */
+  owner?: KubeObject;
+  source: RenderSource;
+}
+
+/** Proves edits for one planned change. */
+export interface Prover {
+  tree: FileTree;
+  /**
+   * Lists the files that the object is rendered from, nearest first.
+   *
+   * @throws MendgateError if its source cannot be rendered.
+   */
+  listInputs(): Promise<string[]>;
+  /** @throws MendgateError if the repository cannot be searched for other environments. */
+  prove(files: readonly FileEdit[]): Promise<Proof>;
+}
+
+/**
+ * Finds how a live object is rendered. An edit is proven if it makes the planned change, and no other environment
+ * renders differently.
+ *
+ * @throws MendgateError if the object's owner is unknown, or the repository or the cluster cannot be searched.
+ */
+export async function openProver(
+  context: ProofContext,
+  live: KubeObject,
+  planned: readonly SourceChange[],
+): Promise<Prover> {
+  const { tree, renderer, cluster } = context;
+  const declared = listDeclared(tree);
+  const owners = createOwnerContext(context, declared);
+  const levels = await listLevels(context, owners, live);
+  const applications = await listOtherApplications(
+    cluster,
+    levels.flatMap(({ owner }) => owner ?? []),
+  );
+  const renderOriginal = memoize((source: RenderSource) => renderSource(renderer, tree, source));
+  const setup = { ...context, declared, applications, owners, levels, planned, renderOriginal };
+  return {
+    tree,
+    async listInputs() {
+      for (const { source } of levels.slice(0, 1)) await renderOriginal(source);
+      const inputs = new Set(levels.flatMap(({ source }) => [...listInputs(tree, source)]));
+      return [...inputs].filter((path) => tree.files.has(path));
+    },
+    prove: (files) => proveEdit(setup, files),
+  };
+}
+
+function createOwnerContext({ cluster, isEdited }: ProofContext, declared: readonly Declared[]): OwnerContext {
+  const found = new Map<string, KubeObject[]>();
+  return {
+    isEdited,
+    async find({ kind, name, namespace }) {
+      // The reader may not list Helm and OCI repositories, so they are taken from Git.
+      if (kind === 'GitRepository' && !found.has(name))
+        found.set(name, (await cluster.findGitOpsObjects?.(kind, name)) ?? []);
+      const inCluster = kind === 'GitRepository' ? (found.get(name) ?? []) : [];
+      const inGit = declared
+        .map(({ object }) => object)
+        .filter((item) => item.kind === kind && item.metadata.name === name);
+      const [first, ...others] = (inCluster.length > 0 ? inCluster : inGit).filter(
+        ({ metadata }) => namespace === undefined || (metadata.namespace ?? namespace) === namespace,
+      );
+      return others.every(({ spec }) => isJsonEqual(spec, first?.spec)) ? first : undefined;
+    },
+  };
+}
+
+async function listLevels(context: ProofContext, owners: OwnerContext, live: KubeObject): Promise<Level[]> {
+  const levels: Level[] = [];
+  for (let deploys: KubeObject | undefined = live; deploys !== undefined && levels.length < maxOwners; ) {
+    const level: Level | undefined = await findLevel(context, owners, deploys).catch((error) => {
+      if (levels.length === 0) throw error;
+      return undefined;
+    });
+    // A root Application or Kustomization manages itself.
+    if (level === undefined || levels.some(({ source }) => isJsonEqual(source, level.source))) break;
+    if (levels.length > 0 && 'problem' in level.source.from) break;
+    levels.push(level);
+    deploys = level.owner;
+  }
+  return levels;
+}
+
+async function findLevel(context: ProofContext, owners: OwnerContext, deploys: KubeObject): Promise<Level> {
+  const { name, namespace, labels, annotations } = deploys.metadata;
+  const mappings = context.mappings.filter(
+    (item) => item.cluster === context.clusterName && item.namespace === namespace,
+  );
+  const mapping = mappings.find((item) => item.name === name) ?? mappings.find((item) => item.name === undefined);
+  const release = annotations?.['meta.helm.sh/release-name'] ?? labels?.['app.kubernetes.io/instance'] ?? name;
+  if (mapping !== undefined) return { deploys, source: describeMapping(mapping, release) };
+  const ref = findResourceManager(deploys)?.definedBy;
+  const [owner, other] = ref ? await listReferenced(context.cluster, ref) : [];
+  if (owner === undefined || other !== undefined)
+    throw cannotRender(`the source of ${deploys.kind} ${name} is unknown`);
+  const source = await describeOwner(owners, owner).catch((error) => ({
+    label: `${owner.kind} ${owner.metadata.name}`,
+    from: { problem: toMendgateError(error).message },
+    namespace: 'default',
+  }));
+  return { deploys, owner, source };
+}
+
+interface Setup extends ProofContext, Survey {
+  levels: readonly Level[];
+  planned: readonly SourceChange[];
+  /** Renders a source without the edit, once for all candidates. */
+  renderOriginal(source: RenderSource): Promise<string[]>;
+}
+
+/** What an edit does to the sources that deploy the object. */
+interface OwnResult {
+  differences: Difference[];
+  effects: RenderedEffect[];
+}
+
+/** Renders without and with the edit. The order lets the third rendering show any change of the time. */
+async function renderBoth(
+  { renderer, tree, renderOriginal }: Setup,
+  edited: FileTree,
+  from: RenderSource,
+  to = from,
+): Promise<Renderings | string> {
+  const before = await renderOriginal(from);
+  const after = await renderSource(renderer, edited, to).catch((error) => toMendgateError(error).message);
+  if (typeof after !== 'string' && isJsonEqual(before, after)) return { before, after, again: before };
+  // This also fails if the rendering with the edit failed only because the time is up.
+  const again = await renderSource(renderer, tree, from);
+  return typeof after === 'string' ? `breaks ${from.label} (${after})` : { before, after, again };
+}
+
+const disprove = (effect: string): Proof => ({ verdict: 'disproved', reason: `it ${effect}` });
+
+async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proof> {
+  const { tree, levels } = setup;
+  const paths = files.map(({ path }) => path);
+  const stale = files.find(({ path, before }) => readText(tree, path) !== before.replace(/^\uFEFF/, ''));
+  if (stale) throw cannotRender(`${stale.path} differs in the archive of the repository`);
+  const edited = withFiles(tree, files);
+  const gaps: string[] = [];
+  // Another environment can disprove an edit even if the object's own source cannot be rendered.
+  const own = await checkOwnSources(setup, edited, paths, gaps).catch((error): OwnResult => {
+    gaps.unshift(toMendgateError(error).message);
+    return { differences: [], effects: [] };
+  });
+  if (typeof own === 'string') return disprove(own);
+
+  const sources = levels.map(({ source }) => source);
+  const others = await listOtherSources(setup, sources, paths);
+  gaps.push(...others.gaps);
+  if (others.sources.length > maxOtherSources)
+    gaps.push(`more than ${maxOtherSources} other sources read the edited files`);
+  for (const source of others.sources.slice(0, maxOtherSources)) {
+    try {
+      const renderings = await renderBoth(setup, edited, source);
+      if (typeof renderings === 'string') return disprove(renderings);
+      const differences = listDifferences(renderings).filter((item) => !isOutsideMapping(setup, source, item));
+      // A kustomization that only collects the object's own directory may or may not be deployed.
+      const inputs = listInputs(tree, source);
+      const isCollection = sources.some(({ from }) => 'path' in from && source.isAssumed && inputs.has(from.path));
+      const foreign = differences.find(
+        ({ after }) => !isCollection || !own.differences.some((item) => isJsonEqual(item.after, after)),
+      );
+      if (foreign) return disprove(`also ${describeDifference(foreign)} for ${source.label}`);
+      if (differences.length > 0)
+        gaps.unshift(`it also changes what ${source.label} renders, which may be another environment`);
+      gaps.push(...(source.gaps ?? []));
+    } catch (error) {
+      gaps.push(`${source.label} reads an edited file and cannot be rendered (${toMendgateError(error).message})`);
+    }
+  }
+  const [reason] = gaps;
+  if (reason === undefined) return { verdict: 'proven', effects: own.effects };
+  return {
+    verdict: 'unproven',
+    reason,
+    effects: own.effects,
+    mayBeShared: others.sources.length + others.gaps.length > 0,
+  };
+}
+
+/** One directory can hold the manifests of several namespaces of a cluster, each with its own mapping. */
+const isOutsideMapping = ({ clusterName }: Setup, { mapping }: RenderSource, { before, after }: Difference): boolean =>
+  mapping?.cluster === clusterName &&
+  ((after ?? before)?.metadata.namespace ?? mapping.namespace) !== mapping.namespace;
+
+/**
+ * Renders from the outermost source that reads an edited file down to the object. Each level may only change the owner
+ * of the next, and that change is applied to the live owner, which has its variables substituted.
+ *
+ * @returns What differs at all levels, or the effect that disproves the edit.
+ */
+async function checkOwnSources(
+  setup: Setup,
+  edited: FileTree,
+  paths: readonly string[],
+  gaps: string[],
+): Promise<OwnResult | string> {
+  const { levels, tree, owners } = setup;
+  for (const { source } of levels) if ('problem' in source.from) throw cannotRender(source.from.problem);
+  const inputs = levels.map(({ source }) => listInputs(tree, source));
+  const unread = paths.find((path) => !inputs.some((set) => set.has(path)));
+  if (unread) throw cannotRender(`Mendgate cannot follow how ${unread} reaches ${levels[0]?.source.label}`);
+  // The level above is rendered too if it may define a ConfigMap with values.
+  const top = levels.findLastIndex(
+    ({ deploys }, index) =>
+      paths.some((path) => inputs[index]?.has(path)) || readField(deploys, ['spec', 'valuesFrom', '0']) !== undefined,
+  );
+  const result: OwnResult = { differences: [], effects: [] };
+  let outer: Renderings = { before: [], after: [], again: [] };
+  let ownerChanges: readonly SourceChange[] = [];
+  for (const level of levels.slice(0, top + 1).reverse()) {
+    const describe = async (documents: string[], changes: readonly SourceChange[]) => {
+      if (level.owner === undefined) return level.source;
+      const owner = changes.reduce<unknown>((object, { path, after }) => withField(object, path, after), level.owner);
+      const find: OwnerContext['find'] = async (ref) =>
+        ref.kind === 'ConfigMap' ? findObjects(documents, ref, ref.namespace)[0] : owners.find(ref);
+      return describeOwner({ ...owners, find }, owner as KubeObject);
+    };
+    const source = await describe(outer.before, []);
+    gaps.push(...(source.gaps ?? []));
+    const renderings = await renderBoth(setup, edited, source, await describe(outer.after, ownerChanges));
+    if (typeof renderings === 'string') return renderings;
+    const { kind, metadata } = level.deploys;
+    const [rendered, twin] = findObjects(renderings.before, { kind, name: metadata.name }, metadata.namespace);
+    if (rendered === undefined || twin !== undefined)
+      throw cannotRender(`${kind} ${metadata.name} is not in the rendering of ${source.label} exactly once`);
+    const differences = listDifferences(renderings);
+    const target = differences.find(
+      ({ before }) => before?.kind === kind && isJsonEqual(before.metadata, rendered.metadata),
+    );
+    const others = differences.filter((item) => item !== target);
+    const effects =
+      level === levels[0]
+        ? checkObject(setup, source, renderings, rendered, target, others)
+        : (checkOwner(level.deploys, renderings, target, others) ?? []);
+    if (typeof effects === 'string') return effects;
+    result.differences.push(...differences);
+    result.effects.push(...effects);
+    outer = renderings;
+    ownerChanges = target?.changes ?? [];
+  }
+  return result;
+}
+
+function findObjects(
+  documents: readonly string[],
+  ref: { kind: string; name: string },
+  namespace: string | undefined,
+): KubeObject[] {
+  return parseObjects(
+    documents.filter((text) => text.includes(ref.kind) && text.includes(ref.name) && !isDefinition(text)),
+  ).filter(
+    ({ kind, metadata }) =>
+      kind === ref.kind &&
+      metadata.name === ref.name &&
+      (namespace === undefined || (metadata.namespace ?? namespace) === namespace),
+  );
+}
+
+/** Any other change at the level of an owner is refused, because what follows from it is not rendered. */
+function checkOwner(
+  live: KubeObject,
+  { after }: Renderings,
+  target: Difference | undefined,
+  others: readonly Difference[],
+): string | undefined {
+  const isValuesOf = (owner: unknown, { label }: Difference) =>
+    [readField(owner, ['spec', 'valuesFrom']) ?? []]
+      .flat()
+      .some((ref) => label === `ConfigMap ${readField(ref, ['name'])}`);
+  const other = others.find((item) => !isValuesOf(live, item) && !isValuesOf(target?.after, item));
+  if (other) return `also ${describeDifference(other)}`;
+  const releases = parseObjects(after.filter((text) => text.includes('valuesFrom') && !isDefinition(text)));
+  const sharing = releases.find(
+    ({ metadata, spec }) =>
+      metadata.name !== live.metadata.name &&
+      (metadata.namespace ?? live.metadata.namespace) === live.metadata.namespace &&
+      others.some((item) => isValuesOf({ spec }, item)),
+  );
+  if (sharing) return `also changes the values of ${sharing.kind} ${sharing.metadata.name}`;
+  if (target === undefined) return undefined;
+  // The list of sources is compared as a whole.
+  const omitRendered = (sources: unknown) =>
+    Array.isArray(sources) && sources.map((item) => ({ ...item, helm: null, kustomize: null }));
+  const changes = target.changes.filter(({ path, before, after }) =>
+    formatFieldPath(path) === 'spec.sources'
+      ? !isJsonEqual(omitRendered(before), omitRendered(after))
+      : !renderedField.test(formatFieldPath(path)),
+  );
+  return changes.length > 0 ? `also ${describeDifference({ ...target, changes })}` : undefined;
+}
+
+/** Returns the other effects of an edit that makes the planned change, or else the effect that disproves it. */
+function checkObject(
+  { planned }: Setup,
+  { namespace }: RenderSource,
+  { again }: Renderings,
+  rendered: KubeObject,
+  target: Difference | undefined,
+  others: readonly Difference[],
+): RenderedEffect[] | string {
+  const label = `${rendered.kind} ${rendered.metadata.name}`;
+  const [repeated] = findObjects(
+    again,
+    { kind: rendered.kind, name: rendered.metadata.name },
+    rendered.metadata.namespace,
+  );
+  for (const { path, before } of planned) {
+    const value = readField(rendered, path);
+    const field = `${formatFieldPath(path)} of ${label}`;
+    if (!isJsonEqual(value, readField(repeated, path))) throw cannotRender(`${field} differs in every rendering`);
+    // A field that the source leaves out has a default in the cluster.
+    if (value !== undefined && !isSourceOf(value, before))
+      throw cannotRender(`${field} differs between Git and the cluster`);
+  }
+  if (target === undefined) return `does not change ${label}`;
+  if (target.after === undefined) return describeDifference(target);
+  const deviations = listDeviations(target, planned);
+  const missed = deviations.find(({ path }) => planned.some((change) => overlaps(change.path, path)));
+  if (missed) return `gives ${formatFieldPath(missed.path)} of ${label} a value that is not planned`;
+  const effects = listEffects(
+    { ...target, changes: deviations },
+    (change) => isChecksum(change) || isVersionLabel(change, planned),
+  );
+  // A new checksum restarts the pods of another workload, which is expected only if their configuration is the change.
+  const follows = (change: SourceChange) =>
+    (rendered.kind === 'ConfigMap' && isChecksum(change)) ||
+    (change.path.length === 3 && isVersionLabel(change, planned));
+  const own = rendered.metadata.namespace ?? namespace;
+  for (const other of others) {
+    const object = other.after ?? other.before;
+    if (object !== undefined && !other.changes.every(follows)) {
+      // One source can hold several environments, each in its namespace.
+      const place = object.metadata.namespace ?? namespace;
+      if (place !== own) return `also ${describeDifference(other)} in namespace ${place}`;
+      if (isOwner(object)) return `also ${describeDifference(other)}, which deploys other objects`;
+    }
+    effects.push(...listEffects(other, follows));
+  }
+  return effects;
+}
+
+/** Whether one field contains the other. */
+function overlaps(a: FieldPath, b: FieldPath): boolean {
+  const depth = Math.min(a.length, b.length);
+  return formatFieldPath(a.slice(0, depth)) === formatFieldPath(b.slice(0, depth));
+}

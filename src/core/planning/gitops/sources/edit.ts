@@ -1,0 +1,142 @@
+import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
+import { MendgateError } from '../../../../contracts/common/errors.ts';
+import type { SourceEdit } from '../../../../contracts/gitops/source.ts';
+import { createMasker } from '../../../platform/common/masking.ts';
+import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
+import { redactText } from '../../../platform/common/redaction.ts';
+import { hashJson } from '../../../platform/store/hash.ts';
+import { diffSource, formatFieldPath, readField } from '../../source-changes.ts';
+import { type Attempt, type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
+import { findDefinition } from './definitions.ts';
+import { editManifests } from './manifests.ts';
+import { planRevert } from './revert.ts';
+import { listChartAttempts, listInflatedAttempts, listInlineAttempts } from './values/edit-values.ts';
+import { parseYaml } from './yaml.ts';
+
+const placeholder = 'secret:redacted';
+/** Shorter strings also occur in ordinary text. */
+const minSecretLength = 4;
+
+/** One way to make the changes in the source. */
+export interface CandidateEdit {
+  files: FileEdit[];
+  /** The commit whose lines it reverts, and whether those can only be about the planned fields. */
+  reverts?: { commit: string; isExact: boolean };
+}
+
+/**
+ * Lists the edits that may make the changes, most likely first. Only rendering shows which of them does. The same files
+ * always give the same list.
+ *
+ * @param open - Opens a checkout without edits.
+ * @throws MendgateError `Unprocessable` with the reason if there is none.
+ */
+export async function listCandidates(open: () => Checkout, edit: SourceEdit): Promise<CandidateEdit[]> {
+  const checkout = open();
+  const refusals: MendgateError[] = [];
+  const refuse = (error: unknown): [] => {
+    if (!(error instanceof MendgateError && error.code === 'Unprocessable')) throw error;
+    refusals.push(error);
+    return [];
+  };
+  const run = async (apply: Attempt): Promise<CandidateEdit[]> => {
+    const fork = checkout.fork();
+    await apply(fork);
+    const files = fork.listEdits();
+    if (files.length === 0) throw cannotEdit('the source already has these values');
+    return [{ files }];
+  };
+  const all: CandidateEdit[] = [];
+  for (const attempt of await listAttempts(checkout, edit).catch(refuse))
+    all.push(...(await run(attempt).catch(refuse)));
+  for (const { apply, ...reverts } of await planRevert(checkout, edit).catch(refuse))
+    all.unshift(...(await run(apply).catch(refuse)).map(({ files }) => ({ files, reverts })));
+  if (all.length === 0)
+    throw (
+      refusals[0] ??
+      cannotEdit(
+        `no Helm value was found that sets ${edit.changes.map(({ path }) => formatFieldPath(path)).join(' and ')}`,
+      )
+    );
+  // Execution finds the approved edit by its digest, so no two candidates may have the same one.
+  return [...Map.groupBy(all, ({ files }) => digestEdits(files)).values()].flatMap((group) => group.slice(0, 1));
+}
+
+async function listAttempts(checkout: Checkout, edit: SourceEdit): Promise<Attempt[]> {
+  const { directory, valueFiles = [], inline, untraceable } = edit;
+  if (untraceable !== undefined) throw cannotEdit(untraceable);
+  if (inline !== undefined) return listInlineAttempts(checkout, edit, inline);
+  const isChart =
+    directory === undefined ||
+    valueFiles.length > 0 ||
+    (await checkout.list(directory)).some(({ name }) => name === 'Chart.yaml');
+  if (isChart) return listChartAttempts(checkout, edit);
+  const definition = await findDefinition(checkout, edit);
+  const isPatched = definition.patches.some(({ content }) =>
+    edit.changes.some(({ path }) => Array.isArray(content) || readField(content, path) !== undefined),
+  );
+  const inValues =
+    definition.origin === 'remote' && !isPatched ? await listInflatedAttempts(checkout, edit, definition) : [];
+  const apply = async (target: Checkout) => {
+    for (const change of edit.changes) await editManifests(target, edit, change);
+  };
+  // A patch has the planned effect on any chart, but a value is easier to maintain.
+  return [...inValues.slice(0, 2), apply];
+}
+
+/** Lists the fields that an edit changes, each with its file and object. A file that is not YAML counts as one field. */
+export function listEditedFields({ path: file, before, after }: FileEdit): string[] {
+  try {
+    const edited = parseYaml(after, file);
+    return parseYaml(before, file).flatMap((document, index) => {
+      const object = [['kind'], ['metadata', 'namespace'], ['metadata', 'name']].map((key) => readField(document, key));
+      return diffSource(document, edited[index]).map(({ path }) => `${[file, ...object]}.${formatFieldPath(path)}`);
+    });
+  } catch {
+    return [file];
+  }
+}
+
+/** Hashes the added and removed lines of each file, and the fields that they set. Line numbers do not count. */
+export function digestEdits(files: readonly FileEdit[]): string {
+  return hashJson(
+    files.map((file) => {
+      const changed = diffLines(file.before, file.after).filter(({ added, removed }) => added || removed);
+      return [file.path, listEditedFields(file), changed.map(({ added, value }) => [added, value])];
+    }),
+  );
+}
+
+/** Renders the unified diff of a file for approvers, with secrets hidden. */
+export function renderFileDiff({ path, before, after }: FileEdit): string {
+  const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
+  return createTwoFilesPatch(
+    `a/${path}`,
+    `b/${path}`,
+    redactFile(before),
+    redactFile(after),
+    undefined,
+    undefined,
+    options,
+  );
+}
+
+/** Whole files are redacted, because the name that marks a value as secret may be outside the lines of the diff. */
+export function redactFile(text: string): string {
+  const secrets = new Set<string>();
+  const collector = createMasker((secret) => {
+    for (const line of secret.split('\n')) if (line.trim().length >= minSecretLength) secrets.add(line.trim());
+    return placeholder;
+  });
+  // A revert may change a file in another language, such as Jsonnet.
+  if (parseYamlDocuments(text).documents.every(({ errors }) => errors.length === 0))
+    collector.json(parseYaml(text, 'the source'), '');
+  else
+    for (const [, key = '', value = ''] of text.matchAll(/([\w.-]{1,100})["']? *[:=] *["']?([^\s"',]+)/g))
+      collector.json({ [key]: value }, '');
+  // Inline patches are strings, so their variables are not part of the parsed structure.
+  for (const [, name = '', value = ''] of text.matchAll(/\bname: *["']?([\w.-]+)["']?\s+value: *(\S.*)/g))
+    collector.json({ name, value }, '');
+  const longestFirst = [...secrets].sort((a, b) => b.length - a.length);
+  return redactText(longestFirst.reduce((result, secret) => result.replaceAll(secret, placeholder), text));
+}

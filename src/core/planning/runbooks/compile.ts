@@ -1,0 +1,251 @@
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import { Resource } from '../../../contracts/common/resource.ts';
+import { normalizeLine } from '../../../contracts/common/text.ts';
+import { type ConnectionInfo, connectionTypesByRequest } from '../../../contracts/connectors/request.ts';
+import {
+  type ActionCall,
+  getRiskRank,
+  type Plan,
+  type PlanRunbook,
+  Precondition,
+} from '../../../contracts/remediation/plan.ts';
+import type { PlanStep } from '../../../contracts/remediation/step.ts';
+import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
+import { redactText } from '../../platform/common/redaction.ts';
+import type { CommandGuard } from '../../policy/command-guard/guard.ts';
+import { assertPermitted, renderCommand } from './commands/render.ts';
+import { resolveParameters } from './parameters.ts';
+import {
+  createResolver,
+  createRunbookError,
+  isTrue,
+  type Resolver,
+  readsSteps,
+  renderObject,
+  renderText,
+} from './template.ts';
+
+/** A runbook version, its values and the lookups that compiling it needs. */
+export interface CompileOptions {
+  definition: RunbookDefinition;
+  runbook: PlanRunbook;
+  /** Values that an approver entered. */
+  inputs: Record<string, Json>;
+  guard: CommandGuard;
+  describeConnection(name: string): Promise<ConnectionInfo | undefined>;
+  /** Builds a catalog action from live state, within the guardrails. */
+  planAction(id: string, params: ActionCall['params'], target: Resource): Promise<Plan>;
+}
+
+interface Context extends CompileOptions {
+  resolve: Resolver;
+  target: Resource;
+}
+
+/** What one step of a runbook adds to the plan. */
+interface Part {
+  steps: PlanStep[];
+  preview: string;
+  rollback?: string | undefined;
+  action?: Plan;
+}
+
+/** Returns the action ID of the plans that run a runbook. */
+export const toRunbookActionId = (name: string): string => `runbook.${name}`;
+/** Returns the name of the runbook that an action ID stands for, if it does. */
+export const parseRunbookActionId = (id: string): string | undefined => /^runbook\.(.+)$/.exec(id)?.[1];
+
+/** The timeout of a command that sets none. */
+export const defaultTimeoutSeconds = 30;
+/** A human chose the runbook for such alerts, but nothing has confirmed the cause. */
+const matchConfidence = 0.8;
+/** Stands for an output until it is known. A number is valid in every position. */
+const firstSample = 1_907_301_000;
+
+/**
+ * Compiles a runbook to a plan. If parameters have no value, the plan asks for them and has no steps.
+ *
+ * @throws MendgateError if a value is invalid, a connection is missing or unsuitable, or a command is refused.
+ */
+export async function compileRunbook(options: CompileOptions): Promise<Plan> {
+  const { definition, runbook, inputs } = options;
+  const { params, missing } = resolveParameters(
+    definition.parameters,
+    { ...runbook.given, ...inputs },
+    runbook.variables,
+  );
+  const target = Resource.safeParse(runbook.variables.resource).data ?? { kind: 'Runbook', name: runbook.name };
+  const context = { ...options, target, resolve: createResolver({ ...runbook.variables, params }) };
+  if (missing.length > 0) return { ...assemblePlan(context, params, []), inputs: missing };
+
+  const parts: Part[] = [];
+  for (const check of definition.prerequisites)
+    parts.push(await withName(check, compileCommand({ ...check, name: `Prerequisite: ${check.name}` }, context, true)));
+  for (const step of definition.steps) parts.push(...(await withName(step, compileStep(step, context))));
+  if (parts.length === 0) throw createRunbookError('the condition of every step is false');
+  const checks = [];
+  for (const check of definition.verification) {
+    const { connection, text } = await withName(check, bindCommand(check, context, true));
+    checks.push({ definition: check, connection });
+    parts.push({ steps: [], preview: `# Verify: ${check.name} (on ${connection.name})\n${text}` });
+  }
+  return { ...assemblePlan(context, params, parts), verification: { type: 'runbook', checks } };
+}
+
+const withName = <T>({ name }: { name: string }, work: Promise<T>): Promise<T> =>
+  work.catch((error: unknown) => {
+    throw error instanceof MendgateError
+      ? new MendgateError(error.code, `"${name}": ${error.message}`, error.hint)
+      : error;
+  });
+
+async function compileStep(step: RunbookStep, context: Context): Promise<Part[]> {
+  if (step.if !== undefined && !readsSteps(step.if) && !isTrue(step.if, context.resolve)) return [];
+  if (step.uses !== undefined) return [await compileAction(step.uses, step, context)];
+  if (step.manual === undefined) return [await compileCommand(step, context, step.waitSeconds !== undefined)];
+  return [
+    {
+      steps: [buildPause(`Manual: ${step.name}`, step, step.manual, context)],
+      preview: `# Manual: ${normalizeLine(step.manual, 300)}`,
+    },
+  ];
+}
+
+const buildPause = (title: string, definition: RunbookStep, preview: string, { target }: Context): PlanStep => ({
+  type: 'runbook.step',
+  title,
+  ref: target,
+  effect: 'read_only',
+  idempotent: true,
+  definition,
+  preview,
+});
+
+async function compileAction(id: string, step: RunbookStep, context: Context): Promise<Part> {
+  const { resolve, target: resource } = context;
+  const fields = Object.entries(step.target ?? {}).map(([field, text = '']) => [field, renderText(text, resolve)]);
+  const location = { region: resource.region, account: resource.account };
+  const target = step.target ? Resource.parse({ ...location, ...Object.fromEntries(fields) }) : resource;
+  const action = await context.planAction(id, renderObject(step.with ?? {}, resolve), target);
+  const pause = step.checkpoint ? [buildPause(`Checkpoint: ${step.name}`, step, action.preview, context)] : [];
+  return {
+    steps: [...pause, ...action.steps],
+    preview: `# ${step.name}\n${action.preview}`,
+    rollback: action.rollback,
+    action,
+  };
+}
+
+async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnly: boolean): Promise<Part> {
+  const { connection, text, isReadOnly } = await bindCommand(step, context, mustBeReadOnly);
+  const undo = step.rollback && (await bindCommand({ connection: step.connection, ...step.rollback }, context, false));
+  const effectWithoutRollback = isReadOnly ? 'read_only' : 'irreversible';
+  const effect = undo ? 'reversible' : effectWithoutRollback;
+  // A cloud account or an API has many resources, and a fix of one must not lock the others.
+  const isShared = connection.type === 'aws' || step.http !== undefined;
+  const notes = [
+    `on ${connection.name}: ${connection.address}`,
+    step.if && `if ${step.if.trim()}`,
+    step.checkpoint && 'checkpoint',
+  ];
+  const timeouts = [step.waitSeconds, step.timeoutSeconds, step.rollback?.timeoutSeconds].filter(
+    (seconds) => seconds !== undefined,
+  );
+  return {
+    steps: [
+      {
+        type: 'runbook.step',
+        title: step.name,
+        ref: { kind: 'Connection', name: isShared ? `${connection.name}/${context.target.name}` : connection.name },
+        effect,
+        idempotent: step.idempotent ?? effect === 'read_only',
+        timeoutSeconds: timeouts.length > 0 ? Math.max(...timeouts) : defaultTimeoutSeconds,
+        definition: step,
+        preview: text,
+        connection,
+        rollbackConnection: undo?.connection,
+      },
+    ],
+    preview: `# ${step.name} (${notes.filter(Boolean).join('; ')})\n${text}${undo ? `\n# Rollback:\n${undo.text}` : ''}`,
+    rollback: undo && `On ${undo.connection.name}: ${undo.text}`,
+  };
+}
+
+/** Finds a command's connection and checks the command with the values that are already known. */
+async function bindCommand(command: RunbookCommand, context: Context, mustBeReadOnly: boolean) {
+  const name = normalizeLine(
+    renderText(command.connection ?? context.definition.connection ?? '', context.resolve),
+    200,
+  );
+  const connection = name === '' ? undefined : await context.describeConnection(name);
+  if (connection === undefined)
+    throw createRunbookError(`connection ${name} not found: add it with \`mendgate integrations connections set\``);
+  const unknown: string[] = [];
+  const resolve: Resolver = (source) =>
+    readsSteps(source) ? firstSample + unknown.push(source) - 1 : context.resolve(source);
+  const { request, text, guard } = renderCommand(command, connection.type, resolve, context.guard);
+  if (!connectionTypesByRequest[request.type].includes(connection.type))
+    throw createRunbookError(
+      `connection ${name} has type ${connection.type}, which cannot run ${request.type} commands`,
+    );
+  if (request.type === 'shell' && (connection.type === 'aws') !== (request.instance !== undefined))
+    throw createRunbookError('instance is required on an aws connection, and not allowed on others');
+  assertPermitted(guard, mustBeReadOnly);
+  const isReadOnly = guard.verdict === 'allow';
+  if (connection.readOnly && !isReadOnly) throw createRunbookError(`connection ${name} is read-only. ${guard.reason}`);
+  const preview = text.replace(/\d{10}/g, (digits) => {
+    const source = unknown[Number(digits) - firstSample];
+    return source === undefined ? digits : `\${{ ${source} }}`;
+  });
+  return { connection, isReadOnly, text: redactText(preview) };
+}
+
+/** A user who requests a runbook, or approves it, can give parameters. The runbook determines the others. */
+function listSources(
+  params: ActionCall['params'],
+  { given }: PlanRunbook,
+  inputs: ActionCall['params'],
+): Plan['sources'] {
+  const isEntered = (name: string) => Object.hasOwn(given, name) || Object.hasOwn(inputs, name);
+  return Object.fromEntries(Object.keys(params).map((name) => [name, isEntered(name) ? 'human' : 'runbook']));
+}
+
+function assemblePlan(
+  { definition, runbook, target, inputs }: Context,
+  params: ActionCall['params'],
+  parts: readonly Part[],
+): Plan {
+  const id = toRunbookActionId(runbook.name);
+  const steps = parts.flatMap((part) => part.steps);
+  const actions = parts.flatMap(({ action }) => action ?? []);
+  const rollbacks = parts.flatMap(({ rollback }) => rollback ?? []).reverse();
+  const risks = [definition.risk, ...actions.map(({ action }) => action.risk)];
+  const connections = new Set(
+    steps.flatMap(({ type, effect, ref }) => (type === 'runbook.step' && effect !== 'read_only' ? ref.name : [])),
+  );
+  return {
+    title: definition.title,
+    rootCause: runbook.reason,
+    evidence: [{ id: 'e1', from: `runbook ${runbook.name}`, message: runbook.reason }],
+    solution: definition.description?.trim() ?? definition.title,
+    basis: `runbook ${runbook.name}, version ${runbook.version}; a runbook starts with confidence ${matchConfidence}`,
+    confidence: matchConfidence,
+    pattern: id,
+    action: { id, params, risk: risks.reduce((a, b) => (getRiskRank(b) > getRiskRank(a) ? b : a)) },
+    sources: listSources(params, runbook, inputs),
+    runbook,
+    target: actions[0]?.target ?? target,
+    preconditions: runbook.variables.rule === undefined ? [] : [Precondition.parse(runbook.variables.rule)],
+    steps,
+    verification: { type: 'runbook', checks: [] },
+    diff: actions.map(({ diff }) => diff).join(''),
+    preview: parts.map(({ preview }) => preview).join('\n\n'),
+    ...(rollbacks.length > 0 && { rollback: rollbacks.join('\n') }),
+    blastRadius: {
+      workloads: actions.reduce((sum, { blastRadius }) => sum + blastRadius.workloads, connections.size),
+      replicas: actions.reduce((sum, { blastRadius }) => sum + blastRadius.replicas, 0),
+      services: [...new Set(actions.flatMap(({ blastRadius }) => blastRadius.services))],
+    },
+  };
+}

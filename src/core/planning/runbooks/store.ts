@@ -1,0 +1,304 @@
+import type { RunbookDetails, SavedRunbook, SaveRunbookRequest } from '../../../contracts/api/runbooks.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { normalizeLine, truncateText } from '../../../contracts/common/text.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import type { Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
+import { type AccessScope, isInScope } from '../../../contracts/tenancy/project.ts';
+import { redactText } from '../../platform/common/redaction.ts';
+import type { Ports } from '../../platform/ports/ports.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { type ChangeSet, commit } from '../../platform/store/commit.ts';
+import { sha256Hex } from '../../platform/store/hash.ts';
+import { keys, prefixes, runbookPartition } from '../../platform/store/keys.ts';
+import { listItems, loadItem, requireItem } from '../../platform/store/read.ts';
+import { createItem, type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { type CommandGuard, loadCommandGuard } from '../../policy/command-guard/guard.ts';
+import { requireValidRunbook } from './parse.ts';
+import { diffVersions } from './render.ts';
+import { validateDefinition } from './validate.ts';
+
+/** Every investigation reads all runbooks. */
+const maxRunbooks = 1000;
+const maxListedVersions = 50;
+const maxAuditDiffLength = 4000;
+
+/** Who changes a runbook, and when. */
+export interface RunbookChange {
+  tenant: string;
+  actor: Actor;
+  now: Instant;
+}
+
+/** Lists a tenant's runbooks by name. */
+export const listRunbooks = async (store: Store, tenant: string): Promise<Runbook[]> =>
+  (await listItems(store, schemas.runbook, runbookPartition(tenant), prefixes.runbook)).map(({ value }) => value);
+
+/** Loads one version. Throws `NotFound` if it does not exist. */
+export async function requireRunbookVersion(
+  store: Store,
+  tenant: string,
+  name: string,
+  version: number,
+): Promise<RunbookVersion> {
+  const key = keys.runbookVersion(tenant, name, version);
+  return (await requireItem(store, schemas.runbookVersion, key, `version ${version} of runbook ${name}`)).value;
+}
+
+/** Loads the version that may run. Returns undefined if the runbook does not exist, is not active or is outside the scope. */
+export async function loadActiveVersion(
+  store: Store,
+  scope: AccessScope,
+  name: string,
+): Promise<RunbookVersion | undefined> {
+  const { active, limitedTo } = (await loadItem(store, schemas.runbook, keys.runbook(scope.tenant, name)))?.value ?? {};
+  if (active === undefined || !isInScope(scope, limitedTo)) return undefined;
+  return requireRunbookVersion(store, scope.tenant, name, active.version);
+}
+
+/** Loads a runbook. Throws `NotFound` if it does not exist. */
+export const requireRunbook = (store: Store, tenant: string, name: string): Promise<Stored<Runbook>> =>
+  requireItem(store, schemas.runbook, keys.runbook(tenant, name), `runbook ${name}`);
+
+/** Lists who saved the latest versions, newest first. */
+export function listVersions(
+  store: Store,
+  { tenant, name, latestVersion }: Runbook,
+): Promise<RunbookDetails['history']> {
+  return Promise.all(
+    Array.from({ length: Math.min(latestVersion, maxListedVersions) }, async (_, index) => {
+      const { version, parent, author, createdAt, comment } = await requireRunbookVersion(
+        store,
+        tenant,
+        name,
+        latestVersion - index,
+      );
+      return { version, parent, author, createdAt, comment };
+    }),
+  );
+}
+
+type SaveOptions = Omit<SaveRunbookRequest, 'source' | 'select'> &
+  Partial<Pick<RunbookVersion, 'citations'>> &
+  Pick<Runbook, 'origin' | 'limitedTo'>;
+
+/**
+ * Stores YAML as the next version of the runbook that it names. The active version does not change.
+ *
+ * @throws MendgateError `Unprocessable` if the source does not match the schema, or `Conflict` if `base` is outdated.
+ */
+export const saveRunbook = (
+  store: Store,
+  source: string,
+  change: RunbookChange,
+  options: SaveOptions = {},
+): Promise<SavedRunbook> =>
+  commit(store, { tenant: change.tenant, incident: tenantLogId }, () => buildVersion(store, source, change, options));
+
+/** Builds the changes of {@link saveRunbook}, for a transaction on the tenant's audit log. */
+export async function buildVersion(
+  store: Store,
+  text: string,
+  { tenant, actor, now }: RunbookChange,
+  options: SaveOptions,
+): Promise<ChangeSet<SavedRunbook>> {
+  const source = normalizeSource(text);
+  const definition = requireValidRunbook(source);
+  const { name, title, match } = definition;
+  const key = keys.runbook(tenant, name);
+  const stored = await loadItem(store, schemas.runbook, key);
+  const parent = stored && (await requireRunbookVersion(store, tenant, name, stored.value.latestVersion));
+  if (parent?.source === source && !stored?.value.archived)
+    return { output: { name, version: parent.version, changed: false } };
+  if (parent === undefined) await assertCapacity(store, tenant);
+  else assertCurrent(parent, options.base);
+
+  const version = (parent?.version ?? 0) + 1;
+  const citations = options.citations ?? parent?.citations ?? [];
+  const comment = options.comment && redactText(normalizeLine(options.comment, 500));
+  const record = {
+    tenant,
+    name,
+    version,
+    parent: parent?.version,
+    source,
+    definition,
+    citations,
+    comment,
+    author: actor.id,
+    createdAt: now,
+  };
+  const { active, origin = options.origin, unreviewed = 0 } = stored?.value ?? {};
+  const runbook: Runbook = {
+    tenant,
+    name,
+    title,
+    active,
+    origin,
+    limitedTo: (stored?.value ?? options).limitedTo,
+    latestVersion: version,
+    latestMatch: match,
+    unreviewed: actor.kind === 'user' ? 0 : unreviewed + 1,
+    updatedAt: now,
+  };
+  const diff = truncateText(redactText(diffVersions(parent ?? { version: 0, source: '' }, record)), maxAuditDiffLength);
+  return {
+    output: { name, version, changed: true },
+    writes: [
+      upsertItem(schemas.runbook, key, stored, runbook),
+      createItem(schemas.runbookVersion, keys.runbookVersion(tenant, name, version), record),
+    ],
+    log: [
+      {
+        at: now,
+        actor,
+        event: 'runbook_saved',
+        subject: name,
+        detail: { version, sha256: sha256Hex(new TextEncoder().encode(source)), diff },
+      },
+    ],
+  };
+}
+
+/** Editors and Git change line endings, which must not create a version. */
+function normalizeSource(text: string): string {
+  const source = text
+    .replace(/^\uFEFF/, '')
+    .replace(/\r\n?/g, '\n')
+    .toWellFormed();
+  return source.endsWith('\n') ? source : `${source}\n`;
+}
+
+async function assertCapacity(store: Store, tenant: string): Promise<void> {
+  if ((await listRunbooks(store, tenant)).filter(({ archived }) => !archived).length >= maxRunbooks)
+    throw new MendgateError('Unprocessable', `there are already ${maxRunbooks} runbooks`, 'Archive some.');
+}
+
+function assertCurrent({ name, version, author }: RunbookVersion, base: SaveOptions['base']): void {
+  if (base === undefined) return;
+  if (base.name !== name) throw new MendgateError('Conflict', `runbook ${name} already exists`, 'Choose another name.');
+  if (base.version !== version)
+    throw new MendgateError(
+      'Conflict',
+      `${author} has saved version ${version} of ${name} since you began editing`,
+      'Copy your changes and apply them to that version.',
+    );
+}
+
+/**
+ * Returns the numbers of the steps that a reviewer must confirm, from 1. In a drafted runbook, these are the steps that
+ * the guard does not judge read-only and that the active version does not have. The method of drafting does not matter,
+ * because the untrusted LLM worker reports it.
+ */
+export async function listStepsToConfirm(
+  store: Store,
+  { tenant, name, origin, active }: Runbook,
+  { definition }: RunbookVersion,
+  guard: CommandGuard,
+): Promise<number[]> {
+  if (origin === undefined) return [];
+  const current = active && (await requireRunbookVersion(store, tenant, name, active.version));
+  const confirmed = new Set(current?.definition.steps.map((step) => JSON.stringify(step)));
+  const issues = validateDefinition(definition, guard).filter(({ severity }) => severity === 'review');
+  return definition.steps.flatMap((step, index) => {
+    const mayChange =
+      (step.uses ?? step.manual) !== undefined || issues.some(({ path }) => path[0] === 'steps' && path[1] === index);
+    return mayChange && !confirmed.has(JSON.stringify(step)) ? index + 1 : [];
+  });
+}
+
+/**
+ * Makes a version the one that runs.
+ *
+ * @throws MendgateError `Unprocessable` if it has an error, such as a command that the guard refuses, or if a step of a
+ * drafted runbook is not confirmed.
+ */
+export async function activateRunbook(
+  { store, settings }: Pick<Ports, 'store' | 'settings'>,
+  { name, version, confirmedSteps = [] }: { name: string; version: number; confirmedSteps?: number[] | undefined },
+  { tenant, actor, now }: RunbookChange,
+): Promise<Runbook> {
+  const selected = await requireRunbookVersion(store, tenant, name, version);
+  const { source } = selected;
+  const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
+  const active = { version, by: actor.id, at: now, match: requireValidRunbook(source, guard).match };
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await requireRunbook(store, tenant, name);
+    const previous = stored.value.active?.version ?? null;
+    if (previous === version) return { output: null };
+    const required = await listStepsToConfirm(store, stored.value, selected, guard);
+    const missing = required.filter((number) => !confirmedSteps.includes(number));
+    if (missing.length > 0)
+      throw new MendgateError(
+        'Unprocessable',
+        `version ${version} of the drafted runbook ${name} has steps that are not confirmed: ${missing.join(', ')}`,
+        `Read them with \`mendgate runbooks show ${name} ${version}\`, and pass their numbers to \`runbooks activate --confirm\`.`,
+      );
+    return {
+      output: null,
+      writes: [
+        updateItem(schemas.runbook, stored, {
+          ...stored.value,
+          active,
+          archived: undefined,
+          unreviewed: 0,
+          updatedAt: now,
+        }),
+      ],
+      log: [
+        {
+          at: now,
+          actor,
+          event: 'runbook_activated',
+          subject: name,
+          detail: {
+            version,
+            previous,
+            sha256: sha256Hex(new TextEncoder().encode(source)),
+            ...(required.length > 0 && { confirmedSteps: required }),
+          },
+        },
+      ],
+    };
+  });
+  return (await requireRunbook(store, tenant, name)).value;
+}
+
+/** Lets all projects see and run a runbook, with all of its versions and the passages that they cite. */
+export async function shareRunbook(
+  store: Store,
+  name: string,
+  { tenant, actor, now }: RunbookChange,
+): Promise<Runbook> {
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await requireRunbook(store, tenant, name);
+    const { limitedTo, ...runbook } = stored.value;
+    if (limitedTo === undefined) return { output: null };
+    return {
+      output: null,
+      writes: [updateItem(schemas.runbook, stored, { ...runbook, updatedAt: now })],
+      log: [{ at: now, actor, event: 'runbook_shared', subject: name, detail: { previousProjects: limitedTo } }],
+    };
+  });
+  return (await requireRunbook(store, tenant, name)).value;
+}
+
+/** Stops a runbook from running and optionally archives it. Its versions are kept. */
+export async function deactivateRunbook(
+  store: Store,
+  { name, archive }: { name: string; archive?: true },
+  { tenant, actor, now }: RunbookChange,
+): Promise<Runbook> {
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await requireRunbook(store, tenant, name);
+    const { active, ...runbook } = stored.value;
+    if (archive ? runbook.archived : active === undefined) return { output: null };
+    const event = archive ? 'runbook_archived' : 'runbook_deactivated';
+    return {
+      output: null,
+      writes: [updateItem(schemas.runbook, stored, { ...runbook, archived: archive, unreviewed: 0, updatedAt: now })],
+      log: [{ at: now, actor, event, subject: name, detail: { previous: active?.version ?? null } }],
+    };
+  });
+  return (await requireRunbook(store, tenant, name)).value;
+}

@@ -1,0 +1,229 @@
+import { AlertSource } from '../../../../contracts/alerts/alert.ts';
+import { mappingNames, namedMappings } from '../../../../contracts/alerts/mappings.ts';
+import { type Webhook, webhookSecretPrefix } from '../../../../contracts/alerts/webhook.ts';
+import type {
+  CreateWebhookRequest,
+  UpdateWebhookRequest,
+  WebhookCredentials,
+  WebhookView,
+} from '../../../../contracts/api/webhooks.ts';
+import { MendgateError, toMendgateError } from '../../../../contracts/common/errors.ts';
+import { type Actor, tenantLogId } from '../../../../contracts/incidents/audit-log.ts';
+import { compileExpression, type Expression } from '../../common/cel.ts';
+import type { Ports } from '../../ports/ports.ts';
+import { commit } from '../../store/commit.ts';
+import { keys } from '../../store/keys.ts';
+import { loadItem, requireItem } from '../../store/read.ts';
+import { createItem, type Stored, schemas, updateItem } from '../../store/schemas.ts';
+import { assertClusterOwner, listConnectedClusters } from '../tenancy/clusters.ts';
+import { assertPrimaryTenant } from '../tenancy/tenants.ts';
+
+/** Returns the authentication headers that a sender must include. */
+export function buildWebhookHeaders(webhook: Pick<Webhook, 'auth'>, secret: string): Record<string, string> {
+  switch (webhook.auth.kind) {
+    case 'bearer':
+      return { authorization: `Bearer ${secret}` };
+    case 'basic':
+      return { authorization: `Basic ${Buffer.from(`${webhook.auth.user}:${secret}`).toString('base64')}` };
+    case 'header':
+      return { [webhook.auth.header]: secret };
+    case 'query':
+    case 'signature':
+    case 'sns':
+      return {};
+  }
+}
+
+/**
+ * Compiles the mapping of a webhook.
+ *
+ * @throws MendgateError `InvalidInput` if it is neither the name of a mapping nor a valid CEL expression over `payload`.
+ */
+export const compileMapping = (mapping: string): Expression =>
+  compileExpression(namedMappings.get(mapping)?.expression ?? mapping, ['payload']);
+
+function validateSettings(
+  { source, auth }: Pick<Webhook, 'source' | 'auth'>,
+  { mapping, secret }: UpdateWebhookRequest,
+): void {
+  if (mapping && /^(?!payload$)[\w-]+$/.test(mapping) && (source !== 'generic' || !namedMappings.has(mapping)))
+    throw new MendgateError(
+      'InvalidInput',
+      `mapping: source ${source} has no mapping named ${mapping.slice(0, 80)}`,
+      `Write a CEL expression, or use the source generic with one of: ${mappingNames}.`,
+    );
+  if (mapping) compileMapping(mapping);
+  if (secret && auth.kind !== 'signature')
+    throw new MendgateError(
+      'InvalidInput',
+      'secret: only a signing secret can be supplied',
+      'Omit it to use a generated secret.',
+    );
+}
+
+/** Webhook IDs are unique across tenants. These name the default webhooks, and the alerts that have no webhook. */
+const builtInIds: readonly string[] = [...AlertSource.options, 'api', 'probes'];
+
+type WebhookPorts = Pick<Ports, 'store' | 'clock' | 'ids' | 'secretWriter'>;
+
+/** Converts a webhook to its API representation, with its path and without the secret name. */
+export const toWebhookView = ({ secret: _, ...webhook }: Webhook): WebhookView => ({
+  ...webhook,
+  path: `/webhooks/${webhook.source}/${webhook.id}`,
+});
+
+/**
+ * Creates a webhook and its secret. The record is written first, so that a duplicate ID cannot rotate the secret of an
+ * existing webhook.
+ *
+ * @throws MendgateError `Conflict` if the ID is in use, or `Forbidden` if it is reserved for the primary tenant.
+ */
+export async function addWebhook(
+  ports: WebhookPorts,
+  { tenant, by, input }: { tenant: string; by: Actor; input: CreateWebhookRequest },
+): Promise<WebhookCredentials> {
+  const { store, clock } = ports;
+  validateSettings(input, input);
+  if (builtInIds.includes(input.id)) await assertPrimaryTenant(store, tenant, `use the webhook ID ${input.id}`);
+  await assertClusterOwner(store, tenant, listClusters(input));
+  const webhook: Webhook = { ...input, tenant, secret: `${webhookSecretPrefix}${input.id}` };
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const key = keys.webhook(webhook.id);
+    if ((await loadItem(store, schemas.webhook, key)) !== undefined)
+      throw new MendgateError(
+        'Conflict',
+        `webhook ${webhook.id} already exists`,
+        'Choose another ID, or rotate the secret of the existing webhook.',
+      );
+    const { id, source, auth, cluster } = webhook;
+    const detail = { source, auth: auth.kind, cluster: cluster ?? null };
+    return {
+      output: null,
+      writes: [createItem(schemas.webhook, key, webhook)],
+      log: [{ at: clock.now(), actor: by, event: 'webhook_added', subject: id, detail }],
+    };
+  });
+  return issueSecret(
+    ports,
+    webhook,
+    `Webhook ${webhook.id} was created, but its secret could not be saved. Rotate the secret to get one.`,
+    input.secret,
+  );
+}
+
+/**
+ * Loads a webhook.
+ *
+ * @throws MendgateError `NotFound` if the tenant has no such webhook.
+ */
+export async function requireWebhook(store: Ports['store'], tenant: string, id: string): Promise<Stored<Webhook>> {
+  const stored = await requireItem(store, schemas.webhook, keys.webhook(id), `webhook ${id}`);
+  if (stored.value.tenant === tenant) return stored;
+  throw new MendgateError('NotFound', `webhook ${id} not found`, 'Check the ID against the corresponding list.');
+}
+
+/** Returns the ETag of a webhook's settings. */
+export const getWebhookEtag = ({ rev }: Stored<Webhook>): string => `"${rev}"`;
+
+interface WebhookUpdate {
+  tenant: string;
+  by: Actor;
+  id: string;
+  input: UpdateWebhookRequest;
+  /** Throws if the update is not based on the version with this ETag. */
+  assertVersion(etag: string): void;
+}
+
+/**
+ * Replaces the settings of a webhook. A new secret takes effect like a rotation.
+ *
+ * @throws MendgateError `NotFound` if the tenant has no such webhook, or `InvalidInput` for an invalid mapping.
+ */
+export async function updateWebhook(
+  ports: WebhookPorts,
+  { tenant, by, id, input, assertVersion }: WebhookUpdate,
+): Promise<Stored<Webhook>> {
+  const { store, clock } = ports;
+  const { secret: givenSecret, ...settings } = input;
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
+    const stored = await requireWebhook(store, tenant, id);
+    assertVersion(getWebhookEtag(stored));
+    const { source, auth, secret } = stored.value;
+    validateSettings(stored.value, input);
+    await assertClusterOwner(store, tenant, listClusters(input));
+    const { cluster = null, clusters = null, mapping = null } = settings;
+    const detail = { cluster, clusters, mapping, rotated: givenSecret !== undefined };
+    return {
+      output: null,
+      writes: [updateItem(schemas.webhook, stored, { id, tenant, source, auth, secret, ...settings })],
+      log: [{ at: clock.now(), actor: by, event: 'webhook_updated', subject: id, detail }],
+    };
+  });
+  const updated = await requireWebhook(store, tenant, id);
+  if (givenSecret)
+    await issueSecret(ports, updated.value, 'The settings were saved. Set the secret again.', givenSecret);
+  return updated;
+}
+
+/**
+ * Generates a new secret. The previous one stays valid until the next rotation.
+ *
+ * @throws MendgateError `NotFound` if the tenant has no such webhook, or `Unprocessable` for an SNS webhook.
+ */
+export async function rotateWebhookSecret(
+  ports: WebhookPorts,
+  { tenant, by, id }: { tenant: string; by: Actor; id: string },
+): Promise<WebhookCredentials> {
+  const { store, clock } = ports;
+  const description = `webhook ${id}`;
+  const { value: webhook } = await requireWebhook(store, tenant, id);
+  if (webhook.auth.kind === 'sns')
+    throw new MendgateError(
+      'Unprocessable',
+      `${description} has no secret`,
+      'SNS webhooks are authenticated by message signature.',
+    );
+  // Write the audit entry first: an entry for a failed rotation is better than a rotation without an entry.
+  await commit(store, { tenant, incident: tenantLogId }, async () => ({
+    output: null,
+    log: [
+      { at: clock.now(), actor: by, event: 'webhook_secret_rotated', subject: id, detail: { source: webhook.source } },
+    ],
+  }));
+  // Only two secrets are valid at a time, and a failed write may still have stored the new one.
+  const hint =
+    'The current secret is still valid. Another rotation may invalidate it, so be ready to update the sender immediately.';
+  return issueSecret(ports, webhook, hint);
+}
+
+async function issueSecret(
+  { ids, secretWriter }: WebhookPorts,
+  webhook: Webhook,
+  failureHint: string,
+  givenSecret?: string,
+): Promise<WebhookCredentials> {
+  if (webhook.auth.kind === 'sns') return { webhook: toWebhookView(webhook), headers: {} };
+  const secret = givenSecret ?? ids.secret();
+  try {
+    await secretWriter.put(webhook.secret, secret);
+  } catch (error) {
+    const { code, message } = toMendgateError(error);
+    throw new MendgateError(code, message, failureHint);
+  }
+  return { webhook: toWebhookView(webhook), secret, headers: buildWebhookHeaders(webhook, secret) };
+}
+
+const listClusters = ({ cluster, clusters = [] }: Pick<Webhook, 'cluster' | 'clusters'>): string[] =>
+  clusters.concat(cluster ?? []);
+
+/** Adds a warning if the webhook names a cluster that is not connected. That is allowed, because it may be added later. */
+export async function warnOfUnknownClusters(
+  ports: Pick<Ports, 'store' | 'inventory'>,
+  webhook: WebhookView,
+): Promise<WebhookView> {
+  const connected = (await listConnectedClusters(ports, webhook.tenant)).map(({ id }) => id);
+  const unknown = listClusters(webhook).filter((cluster) => !connected.includes(cluster));
+  if (unknown.length === 0) return webhook;
+  const warning = `No cluster named ${unknown.join(' or ')} is connected, so its alerts cannot be investigated. Connected clusters: ${connected.join(', ') || '(none)'}. Alerts that are not about Kubernetes need no cluster.`;
+  return { ...webhook, warning };
+}

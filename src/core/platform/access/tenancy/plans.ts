@@ -1,0 +1,107 @@
+import type { User } from '../../../../contracts/auth/user.ts';
+import { MendgateError } from '../../../../contracts/common/errors.ts';
+import { isAwsResource } from '../../../../contracts/common/resource.ts';
+import type { Incident } from '../../../../contracts/incidents/incident.ts';
+import type { Plan } from '../../../../contracts/remediation/plan.ts';
+import type { ApprovalRequest, Proposal } from '../../../../contracts/remediation/remediation.ts';
+import type { PlanStep } from '../../../../contracts/remediation/step.ts';
+import {
+  canAccessProject,
+  findConnectionOwner,
+  findOwningProject,
+  formatScope,
+  getProjectLimit,
+  type Project,
+} from '../../../../contracts/tenancy/project.ts';
+import type { Store } from '../../ports/storage.ts';
+import { keys } from '../../store/keys.ts';
+import { loadItem } from '../../store/read.ts';
+import { schemas } from '../../store/schemas.ts';
+import { listProjects } from './projects.ts';
+
+type Reader = Pick<Store, 'get'>;
+
+/** Something that a plan acts on, and the project whose members may approve that. */
+interface PlanTarget {
+  name: string;
+  project: string | undefined;
+}
+
+/** Lists what a step changes, apart from connections. */
+function listObjects(step: PlanStep, incident: Incident, projects: readonly Project[]): PlanTarget[] {
+  if (step.type === 'runbook.step') return [];
+  if (step.type === 'docker.change' || isAwsResource(step.ref)) return [{ name: step.ref.name, project: undefined }];
+  const objects = step.type === 'kubernetes.evict' ? step.pods : [step.ref];
+  return objects.map(({ namespace }) => {
+    const scope = { cluster: incident.cluster, namespace };
+    // A user with tenant-wide access can hand an incident in an unowned namespace to a project.
+    const isDelegated = namespace !== undefined && namespace === incident.namespace;
+    const project = findOwningProject(projects, scope) ?? (isDelegated ? incident.project : undefined);
+    return { name: formatScope(scope), project };
+  });
+}
+
+async function listTargets(store: Reader, incident: Incident, { steps }: Plan): Promise<PlanTarget[]> {
+  const { tenant } = incident;
+  const projects = await listProjects(store, tenant);
+  const targets = steps.flatMap((step) => listObjects(step, incident, projects));
+  for (const step of steps.filter((step) => step.type === 'runbook.step'))
+    for (const { name } of [step.connection ?? [], step.rollbackConnection ?? []].flat()) {
+      const stored = await loadItem(store, schemas.namedConnection, keys.namedConnection(tenant, name));
+      const isOpenToProjects = step.effect === 'read_only' || stored?.value.spec.shared;
+      const project = findConnectionOwner(projects, name) ?? (isOpenToProjects ? incident.project : undefined);
+      targets.push({ name: `connection ${name}`, project });
+    }
+  return targets;
+}
+
+/** Returns the name of something that a project's plan changes although no project owns it and it is not shared. */
+export async function findUnownedTarget(store: Reader, incident: Incident, plan: Plan): Promise<string | undefined> {
+  if (incident.project === undefined) return undefined;
+  return (await listTargets(store, incident, plan)).find(({ project }) => project === undefined)?.name;
+}
+
+/**
+ * Returns the name of a namespace that a project's plan acts on although another project owns it. Connections are
+ * checked when they are resolved.
+ */
+export async function findForeignTarget(
+  store: Reader,
+  { tenant, incident: id, plan }: Proposal,
+): Promise<string | undefined> {
+  const incident = (await loadItem(store, schemas.incident, keys.incident(tenant, id)))?.value;
+  if (incident?.project === undefined) return undefined;
+  const projects = await listProjects(store, tenant);
+  return plan.steps
+    .flatMap((step) => listObjects(step, incident, projects))
+    .find(({ project }) => project !== undefined && project !== incident.project)?.name;
+}
+
+/**
+ * Whether a user's projects cover an approval request: its incident, and everything that its plan acts on. A change
+ * to something that no project owns, such as a node of a shared cluster or a connection that is not shared, needs
+ * tenant-wide access.
+ */
+export async function coversPlan(
+  store: Reader,
+  user: User,
+  request: Pick<ApprovalRequest, 'tenant' | 'incident' | 'proposal'>,
+): Promise<boolean> {
+  if (getProjectLimit(user) === undefined) return true;
+  const { tenant } = request;
+  const incident = (await loadItem(store, schemas.incident, keys.incident(tenant, request.incident)))?.value;
+  if (incident === undefined || !canAccessProject(user, incident.project)) return false;
+  const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident.id, request.proposal));
+  const targets = proposal && (await listTargets(store, incident, proposal.value.plan));
+  return targets?.every(({ project }) => canAccessProject(user, project)) ?? false;
+}
+
+/** Throws `Forbidden` unless {@link coversPlan} holds. */
+export async function assertCoversPlan(store: Reader, user: User, request: ApprovalRequest): Promise<void> {
+  if (!(await coversPlan(store, user, request)))
+    throw new MendgateError(
+      'Forbidden',
+      `this plan acts outside the projects of ${user.id}`,
+      'Ask an approver who is not limited to projects.',
+    );
+}

@@ -1,0 +1,258 @@
+import { type ASTNode, Environment } from '@marcbachmann/cel-js';
+import { LRUCache } from 'lru-cache';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import { normalizeLine } from '../../../contracts/common/text.ts';
+import { compilePattern, createPatternBudget, estimatePatternCost } from './patterns.ts';
+
+const maxSourceLength = 8192;
+/** The budget of one evaluation. A character costs 1; an operation or any other value costs `stepCost`. */
+const maxCost = 20_000_000;
+const maxPredicateCost = 200_000;
+const stepCost = 20;
+/** `all`, `exists` and `||` continue after an error, and creating one takes as long as many operations. */
+const errorCost = 500;
+/** Converts the cost of compiling a pattern to that of an evaluation. */
+const patternCost = 100;
+/** The functions whose time is bounded by what the meter counts. Others, such as `lastIndexOf`, take far longer. */
+const meteredFunctions = [
+  ...['has', 'all', 'exists', 'exists_one', 'filter', 'map', 'orValue', 'hasValue', 'size', 'int', 'double', 'string'],
+  ...['contains', 'startsWith', 'endsWith', 'lowerAscii', 'matches'],
+];
+/** V8 searches for a longer string in quadratic time. */
+const maxSearchLength = 250;
+
+/**
+ * Evaluates an expression. JSON numbers are CEL doubles. In the result, timestamps are RFC 3339 strings.
+ *
+ * @throws MendgateError `InvalidInput` if evaluation fails or exceeds the cost limit.
+ */
+export type Expression = (variables: Readonly<Record<string, unknown>>) => Json;
+
+/** Estimates the memory of a compiled expression in bytes. It is several hundred times that of the source. */
+export const estimateCompiledBytes = (source: string): number => 40_000 + 450 * source.length;
+
+const cache = new LRUCache<string, Expression>({
+  maxSize: 24_000_000,
+  sizeCalculation: (_, key) => estimateCompiledBytes(key),
+});
+
+/**
+ * Compiles a user's CEL expression, with optional field selection (`a.?b.orValue("")`) and RE2 regular expressions.
+ *
+ * @param variables - The names that the expression may refer to.
+ * @throws MendgateError `InvalidInput` for a syntax error, a type error or an unknown variable.
+ * @see https://github.com/google/cel-spec/blob/master/doc/langdef.md
+ */
+export function compileExpression(source: string, variables: readonly string[]): Expression {
+  const key = JSON.stringify([source, variables]);
+  const expression = cache.get(key) ?? translateErrors(() => compile(source, variables));
+  cache.set(key, expression);
+  return expression;
+}
+
+function compile(source: string, variables: readonly string[]): Expression {
+  const { run } = parse(source, maxCost, (environment) => {
+    for (const name of variables) environment.registerVariable(name, 'dyn');
+  });
+  return (values) =>
+    translateErrors(() => {
+      const json = JSON.stringify(run(values), (_, value) => (typeof value === 'bigint' ? Number(value) : value));
+      return JSON.parse(json ?? 'null') as Json;
+    });
+}
+
+/** A type-checked boolean expression. */
+export interface Predicate {
+  /** Takes `int` fields as bigints. @throws MendgateError `InvalidInput` if evaluation fails. */
+  test(variables: Readonly<Record<string, unknown>>): boolean;
+  /** The regular expressions that it contains. */
+  patterns: string[];
+  /** The string literals that it compares fields such as `plan.risk` with. */
+  comparisons: { field: string; value: string }[];
+  /** Whether it uses `has` or optional selection, so that a missing field is not an error. */
+  testsPresence: boolean;
+}
+
+/**
+ * Compiles a condition over objects with known fields.
+ *
+ * @param variables - The CEL type of each field of each variable.
+ * @throws MendgateError `InvalidInput` for a syntax or type error, an unknown field or an invalid pattern.
+ */
+export function compilePredicate(source: string, variables: Record<string, Record<string, string>>): Predicate {
+  return translateErrors(() => {
+    const { run, type, ast, patterns } = parse(source, maxPredicateCost, (environment) => {
+      for (const [name, schema] of Object.entries(variables)) environment.registerVariable({ name, schema });
+    });
+    if (type !== 'bool') throw new Error(`the result must be true or false, but has type ${type}`);
+    for (const pattern of patterns) compilePattern(pattern);
+    return {
+      test: (values) => translateErrors(() => run(values) === true),
+      patterns,
+      comparisons: listNodes(ast).flatMap(listComparisons),
+      testsPresence: listNodes(ast).some(
+        (node) => node.op === '.?' || node.op === '[?]' || (node.op === 'call' && node.args[0] === 'has'),
+      ),
+    };
+  });
+}
+
+/**
+ * Compiles a condition on JSON values that charges its work to the caller's meter, so that evaluations share a budget.
+ *
+ * @returns `test`, which throws like an {@link Expression}, and the regular expressions that the condition uses.
+ * @throws MendgateError `InvalidInput` for a syntax or type error, or a call whose cost cannot be counted.
+ */
+export function compileMeteredCondition(source: string, variables: readonly string[]) {
+  return translateErrors(() => {
+    const { run, ast, patterns } = parse(source, maxCost, (environment) => {
+      for (const name of variables) environment.registerVariable(name, 'dyn');
+    });
+    listNodes(ast).forEach(assertMetered);
+    const test = (values: Readonly<Record<string, unknown>>, meter: CostMeter): boolean =>
+      translateErrors(() => {
+        const result = run(values, meter);
+        if (typeof result !== 'boolean') throw new Error('the result must be true or false');
+        return result;
+      });
+    return { test, patterns };
+  });
+}
+
+function assertMetered(node: ASTNode): void {
+  if (node.op !== 'call' && node.op !== 'rcall') return;
+  const name = node.args[0].replace('matchesRE2', 'matches');
+  if (!meteredFunctions.includes(name)) throw new Error(`${name}() is not allowed; use ${meteredFunctions.join(', ')}`);
+  if (node.op !== 'rcall' || (name !== 'matches' && name !== 'contains')) return;
+  const [argument] = node.args[2];
+  if (argument?.op !== 'value' || String(argument.args).length > maxSearchLength)
+    throw new Error(`the argument of ${name}() must be a string literal of up to ${maxSearchLength} characters`);
+}
+
+function parse(source: string, budget: number, declare: (environment: Environment) => void) {
+  if (source.length > maxSourceLength) throw new Error(`longer than ${maxSourceLength} characters`);
+  const meter = new CostMeter(budget);
+  const environment = new Environment({
+    enableOptionalTypes: true,
+    homogeneousAggregateLiterals: false,
+    limits: { maxAstNodes: 2000, maxDepth: 50 },
+  });
+  declare(environment);
+  environment.registerFunction('string.matchesRE2(string): bool', (text: string, pattern: string) => {
+    if (!literals.includes(pattern)) meter.charge(patternCost * estimatePatternCost(pattern.slice(0, 2000)));
+    const regex = compilePattern(pattern);
+    meter.charge(regex.programSize() * (text.length + stepCost));
+    return regex.matcher(text).find();
+  });
+  const program = environment.parse(source);
+  instrument(program.ast, meter);
+  const literals = listPatternNodes(program.ast).flatMap(listStrings);
+  createPatternBudget()(literals);
+  const { valid, error, type } = program.check();
+  if (!valid) throw error;
+  function run(values: Readonly<Record<string, unknown>>, shared?: CostMeter): unknown {
+    meter.remaining = shared?.remaining ?? budget;
+    try {
+      return program(values);
+    } finally {
+      if (shared) shared.remaining = meter.remaining;
+    }
+  }
+  return { run, type, ast: program.ast, patterns: literals };
+}
+
+function listOperands(node: ASTNode): ASTNode[] {
+  const operands: unknown[] = [node.args];
+  return operands.flat(3).filter(isNode);
+}
+
+const listNodes = (node: ASTNode): ASTNode[] => [node, ...listOperands(node).flatMap(listNodes)];
+
+const listPatternNodes = (ast: ASTNode): ASTNode[] =>
+  listNodes(ast).flatMap((node) => (node.op === 'rcall' && node.args[0] === 'matchesRE2' ? node.args[2] : []));
+
+function listStrings(node: ASTNode): string[] {
+  if (node.op === 'list') return node.args.flatMap(listStrings);
+  return node.op === 'value' && typeof node.args === 'string' ? [node.args] : [];
+}
+
+function listComparisons(node: ASTNode): Predicate['comparisons'] {
+  if (!['==', '!=', 'in', '<', '<=', '>', '>='].includes(node.op)) return [];
+  const operands = listOperands(node);
+  const selection = operands.find((operand) => operand.op === '.');
+  if (selection?.args[0].op !== 'id') return [];
+  const field = `${selection.args[0].args}.${selection.args[1]}`;
+  const values = operands.flatMap(listStrings);
+  if (values.length > 0 && /[<>]/.test(node.op))
+    throw new Error(`${node.op} would compare ${field} alphabetically; list the values with "in" instead`);
+  return values.map((value) => ({ field, value }));
+}
+
+/** Limits work by counting it, so that a result does not depend on the machine's speed. */
+export class CostMeter {
+  /** Negative once the limit is exceeded. */
+  remaining: number;
+  // Created once, because `all` and `exists` continue after an error.
+  readonly #exceeded = new Error('the cost limit is exceeded');
+
+  constructor(budget: number) {
+    this.remaining = budget;
+  }
+
+  charge(cost: number): void {
+    this.remaining -= cost;
+    if (this.remaining < 0) throw this.#exceeded;
+  }
+
+  chargeValue(value: unknown): void {
+    if (typeof value === 'string' || value instanceof Uint8Array) this.charge(value.length);
+    else if (typeof value === 'object' && value !== null)
+      for (const child of Object.values(value)) this.chargeValue(child);
+    this.charge(stepCost);
+  }
+}
+
+type Evaluate = (...args: unknown[]) => unknown;
+const isNode = (value: unknown): value is ASTNode => typeof value === 'object' && value !== null && 'op' in value;
+
+/** cel-js has no cost limit and matches with backtracking regular expressions. This corrects both in the syntax tree. */
+function instrument(node: ASTNode, meter: CostMeter, isSelectedFrom = false): void {
+  if (node.op === 'rcall' && node.args[0] === 'matches') Object.assign(node.args, ['matchesRE2']);
+  const isSelection = ['.', '.?', '[]', '[?]'].includes(node.op);
+  for (const [index, child] of listOperands(node).entries()) instrument(child, meter, isSelection && index === 0);
+
+  let { evaluate } = node as unknown as { evaluate: Evaluate };
+  const metered: Evaluate = (...args) => {
+    meter.charge(stepCost);
+    try {
+      const value = evaluate.apply(node, args);
+      // Selecting a field does not read the rest of the object.
+      if (!isSelectedFrom) meter.chargeValue(value);
+      return value;
+    } catch (error) {
+      meter.charge(errorCost);
+      throw error;
+    }
+  };
+  // A node replaces its own `evaluate` on first use.
+  Object.defineProperty(node, 'evaluate', {
+    get: () => metered,
+    set(replacement: Evaluate) {
+      evaluate = replacement;
+    },
+  });
+}
+
+function translateErrors<T>(run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    const [summary = ''] = (error instanceof Error ? error.message : String(error)).split('\n');
+    throw new MendgateError(
+      'InvalidInput',
+      `CEL expression: ${normalizeLine(summary, 300)}`,
+      'Correct or simplify the expression. Read a field that may be missing with a.?b.orValue("").',
+    );
+  }
+}

@@ -1,0 +1,135 @@
+// Masks what a workload's configuration and output may disclose, beyond the credentials that ./redaction.ts recognizes.
+// It also hides harmless values, so code that refuses credentials uses ./redaction.ts instead.
+import { type Json, mapChildren, type PatchOp } from '../../../contracts/common/json.ts';
+import { mergeSpans, replaceSpans, type Span } from '../../../contracts/common/spans.ts';
+import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
+import { blankIgnoredText } from './secrets/find-secrets.ts';
+import { findPasswordForms, findPersonalData, findUnknownValues } from './secrets/forms.ts';
+
+/** Redacts credentials, and masks other values by their form. Each function is idempotent. */
+export interface Masker {
+  /** Masks a log or message. */
+  text(text: string): string;
+  /** Masks an object, or the part of one that is stored under `key`. Unchanged parts keep their identity. */
+  json(value: unknown, key: string): unknown;
+}
+
+/** Fields whose strings are configuration, at any depth. */
+const configurationFields = new Set([
+  ...['annotations', 'data', 'stringData', 'command', 'args', 'path'],
+  // Storage drivers and custom resources
+  ...['parameters', 'volumeAttributes', 'config', 'helm'],
+]);
+/** Fields that identify or link objects, or say who made a change. */
+const identifyingField =
+  /^(?:name|key|labels|matchLabels|matchExpressions|selector|nodeSelector|image|uid|caBundle|by)$|(?:Name|ID|Id)$/;
+
+/** Creates a masker that replaces each value with the result of `replace`. */
+export function createMasker(replace: Replacer): Masker {
+  const redactor = createRedactor(replace);
+
+  function mask(original: string, find: (text: string) => Iterable<Span>): string {
+    if (original.length < 6) return original;
+    const text = blankIgnoredText(original);
+    return replaceSpans(original, mergeSpans([...find(text), ...findPersonalData(text)]), replace);
+  }
+  const maskText = memoize((text) => mask(text, findPasswordForms));
+  const maskEntry = memoize((entry) => {
+    const end = entry.indexOf('\0');
+    return mask(entry.slice(end + 1), (text) => findUnknownValues(text, entry.slice(0, end)));
+  });
+  const maskValue = (name: string, value: string) => maskEntry(`${name.replaceAll('\0', '')}\0${value}`);
+
+  function visitConfiguration(value: unknown, key: string): unknown {
+    if (typeof value === 'string') return maskValue(key, value);
+    if (isVariable(value)) return visit(value, key);
+    if (!isStrings(value)) return mapChildren(value, visitConfiguration);
+    let previous = key;
+    return mapChildren(value, (item) => {
+      const name = previous.startsWith('-') ? previous : key;
+      previous = item as string;
+      return maskValue(name, previous);
+    });
+  }
+
+  function visit(value: unknown, key: string): unknown {
+    if (isVariable(value))
+      return mapChildren(value, (child, name) => (name === 'value' ? maskValue(value.name, value.value) : child));
+    if (configurationFields.has(key)) return visitConfiguration(value, key);
+    if (identifyingField.test(key)) return value;
+    return typeof value === 'string' ? maskText(value) : mapChildren(value, visit);
+  }
+
+  return {
+    text: (text) => maskText(redactor.text(text)),
+    json: (value, key) => visit(redactor.json(value, key), key),
+  };
+}
+
+/** Masks a log or message with `secret:redacted`. */
+export const maskText = (text: string): string => createMasker(hide).text(text);
+
+/** Masks only card data and email addresses, for text that also contains names and labels. */
+export const maskPersonalData = (text: string): string =>
+  replaceSpans(text, mergeSpans([...findPersonalData(text)]), hide);
+
+/** Masks an object or a patch with `secret:redacted`. */
+export const maskJson = <T>(value: T): T => createMasker(hide).json(value, '') as T;
+
+/** Masks the value at a JSON Pointer in an object with `secret:redacted`. The path says whether it is configuration. */
+function maskField(path: string, value: unknown): unknown {
+  const keys = path.split('/').slice(1);
+  const nested = keys.reduceRight((inner, key) => (/^(?:\d+|-)$/.test(key) ? [inner] : { [key]: inner }), value);
+  const masked = createMasker(hide).json(nested, '');
+  return keys.reduce((outer) => Object.values(outer as object)[0], masked);
+}
+
+/** Whether the new value of a field would be masked. */
+export const setsMaskedValue = ({ path, after }: { path: string; after?: Json | undefined }): boolean =>
+  maskField(path, after) !== after;
+
+/** Matches the path of an environment variable's value. Its name is not available, so the value is always hidden. */
+const envValuePath = /\/env\/\d+\/value$/;
+
+/** Returns a redacted copy of a step for display. Execution and the plan hash use the original. */
+export function redactStep(step: PlanStep): PlanStep {
+  if (step.type === 'kubernetes.patch') return redactPatchStep(step);
+  if (step.type === 'kubernetes.create') return maskJson(step);
+  if (step.type !== 'git.change') return redactJson(step);
+  // `equivalent` shows the values.
+  const omitValues = (changes: typeof step.changes) => changes.map(({ path }) => ({ path }));
+  const { pullRequest } = step;
+  return {
+    ...step,
+    equivalent: redactPatchStep(step.equivalent),
+    changes: omitValues(step.changes),
+    ...(pullRequest && {
+      pullRequest: {
+        ...pullRequest,
+        suggested: undefined,
+        edit: { ...pullRequest.edit, changes: omitValues(pullRequest.edit.changes) },
+      },
+    }),
+  };
+}
+
+function redactPatchStep(step: PatchStep): PatchStep {
+  return {
+    ...step,
+    changes: step.changes.map(({ path, before, after }) => ({
+      path,
+      ...(before !== undefined && { before: redactField(path, before) }),
+      ...(after !== undefined && { after: redactField(path, after) }),
+    })),
+    patch: step.patch.map(redactPatchOp),
+    inverse: step.inverse.map(redactPatchOp),
+  };
+}
+
+const redactPatchOp = (op: PatchOp): PatchOp => ('value' in op ? { ...op, value: redactField(op.path, op.value) } : op);
+
+function redactField(path: string, value: Json): Json {
+  if (typeof value === 'string' && envValuePath.test(path)) return hide(value);
+  return maskField(path, value) as Json;
+}

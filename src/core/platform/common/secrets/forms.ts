@@ -1,0 +1,193 @@
+// Judges a value by its form. Configuration is masked unless it has a harmless form. Free text cannot be treated that
+// way, so only tokens with the form of a password, a card number or an email address are masked there.
+
+import type { Span } from '../../../../contracts/common/spans.ts';
+import { vaultUsername } from './find-secrets.ts';
+import { toSnakeCase } from './names.ts';
+
+/** Technical terms that contain digits. */
+const termPattern =
+  /x(?:m[nsx]|ss)\d{1,10}[kmg]?|sha\d{1,3}|md5|(?:aes|rsa|[ehr]s)\d{3,4}|crc32|base\d\d|utf\d\d?(?:mb\d)?|(?:u?int|float)\d\d?|x509|x86|(?:amd|arm|aarch|win)\d\d|(?:ipv?|inet|tcp|udp)[46]|http\d\d?|(?:tls|ssl)v?\d\d?|oauth2|route53|ec2|s3|g1|h2|c3p0|k[38]s|4j2?|i18n|l10n|e2e|pkcs\d\d?|iso\d{4}|rfc\d{3,4}|v\d\d?(?:(?:alpha|beta)\d)?/gi;
+
+/** A term must end its word, so that `s3cret` is not read as `s3`. */
+const withoutTerms = (text: string): string =>
+  text.replace(termPattern, (term, index: number) =>
+    /[a-z\d]/.test(text.charAt(index + term.length)) ? term : term.replace(/\d/g, ''),
+  );
+
+const hasBothCases = (text: string): boolean => /[a-z]/.test(text) && /[A-Z]/.test(text);
+
+/** Whether letters form words in some naming convention. Random letters change case often or lack vowels. */
+function isWords(letters: string): boolean {
+  const words = letters.match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
+  const isChoppy = words.length > 3 && letters.length < 3 * words.length;
+  return !isChoppy && words.every((word) => word.length <= 30 && !/[^aeiouy]{8}/i.test(word));
+}
+
+/** Numbers, quantities, durations and timestamps, such as `512Mi`, `1h30m`, `0x1f` and `09T08`. */
+const numberPattern =
+  /^(?:\d{1,20}(?:[a-z]{0,7}|[A-Z][A-Za-z]{0,2})|(?:\d{1,8}(?:[dhms]|ms|e|[TZ])){1,4}\d{0,6}|P?T?(?:\d{1,6}[DHMS]T?){1,4}|0x[\da-fA-F]{1,16})$/;
+/** The suffixes that Kubernetes and AWS generate for names. */
+const generatedSuffix = /^(?:[\da-f]{5,17}|[b-df-hj-np-tv-z\d]{5,10})$/;
+
+/** Whether a run of letters and digits is a word, a number or too short to be a password. */
+function isHarmlessAtom(atom: string, isInName: boolean): boolean {
+  const rest = withoutTerms(atom);
+  if (!/\d/.test(rest)) return isWords(rest);
+  if (numberPattern.test(atom) || atom.length < (hasBothCases(atom) ? 6 : 8)) return true;
+  return isInName
+    ? /^[a-z]+\d{1,4}[a-z]?$/.test(rest) || generatedSuffix.test(atom)
+    : /^(?:[a-z]+|[A-Z]+)\d$/.test(rest);
+}
+
+/** A symbol that follows a letter or digit. Syntax puts symbols in front of words, as in `$host` and `#comment`. */
+const innerSymbol = /[A-Za-z\d][!@#$%^&*]/;
+/** A host name, a file name or a qualified class name. */
+const dottedName = /^(?:[a-z\d_*-]{1,63}\.){1,20}[a-z]{2,20}\.?$|^(?:[a-z][a-z\d]{0,30}\.){2,20}[A-Za-z][\w$]{0,80}$/;
+const lowerCaseName = /^[a-z\d][a-z\d._-]{0,62}$/;
+
+/** Whether a value without `/` and `:` is made of words and numbers. */
+function isHarmlessWord(word: string): boolean {
+  if (dottedName.test(word)) return true;
+  const text = word.replace(/%[\dA-F]{2}/g, ' ');
+  if (text.length >= 8 && innerSymbol.test(text) && /[a-z]{3}/.test(text) && /\d/.test(withoutTerms(text)))
+    return false;
+  if (hasBothCases(text) && /^[A-Za-z]+[!@#%^&*]+[A-Za-z]+$/.test(text)) return false;
+  const atoms = text.match(/[A-Za-z\d]+/g) ?? [];
+  // License keys and UUIDs consist of groups that are each short.
+  const groups = atoms.filter((atom) => atom.length >= 4 && /\d[A-Za-z]|[A-Za-z]\d/.test(withoutTerms(atom)));
+  if (groups.filter((atom) => !/^\d+[TZ]\d*$/.test(atom)).length >= 3) return false;
+  const isName = atoms.length > 1 && !/[A-Z]/.test(text);
+  return atoms.every((atom) => isHarmlessAtom(atom, isName));
+}
+
+const versionKey =
+  /(?:^|_)(?:sha\d*|commit|rev|revision|digest|checksum|hash|version|build|release|tag|image|uid)(?:_|$)/;
+const nameKey =
+  /(?:^|_)(?:hosts?|hostname|server|service|addr|address|names?|namespace|cluster|node|bucket|topic|queue|database|db|user|username)$/;
+const uuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+
+/** Whether a key says what a value is that would otherwise look random. */
+function isExplainedByKey(key: string, value: string): boolean {
+  const words = toSnakeCase(key.slice(-80));
+  if (versionKey.test(words)) return /^[a-z\d][a-z\d._+/:@-]{0,300}$/.test(value);
+  return nameKey.test(words) ? lowerCaseName.test(value) : /(?:^|_)id$/.test(words) && uuid.test(value);
+}
+
+/** The text between the punctuation of YAML, JSON, INI, TOML, XML, nginx and shell syntax, or an escape sequence. */
+const configurationToken = /\\(?:u[\da-f]{4}|[\s\S])|[^\s"'`,;(){}[\]<>=|\\\ue000]+/g;
+/** A URL, path, ARN or image reference. Its segments are judged separately, so that the host and the layout remain. */
+const location = /^(?:[a-z][\w+.:-]{0,40}:\/\/|[.~]{0,2}\/|arn:|@|[a-z\d-]{1,63}[.:/][a-z\d.:-]{1,200}\/)/;
+const afterKey = /["']?(?::(?:\s|["'[{])| ?= ?[^\s=,;"']| ?= ?["'][^\s,;}\]])/y;
+
+/** Whether a segment of a token is a host or the tag of an image, judging by the punctuation around it. */
+function isHostOrTag(token: string, start: number, segment: string): boolean {
+  const [before, after] = [token.slice(Math.max(0, start - 7), start), token.slice(start + segment.length).slice(0, 7)];
+  if (before === 'sha256:') return true;
+  if (before.endsWith(':') && /^(?:$|@sha256)/.test(after) && /^[\da-f]{7,40}$/.test(segment))
+    return location.test(token);
+  return lowerCaseName.test(segment) && (/(?:\/\/|@)$/.test(before) || /^:\d{2,5}(?!\w)/.test(after));
+}
+
+/**
+ * Finds the values in configuration that do not have a harmless form. It needs no valid syntax, so it also works on
+ * templates, scripts and files that were cut off.
+ *
+ * @param name - The variable, option, annotation or file that the text is the value of.
+ */
+export function* findUnknownValues(text: string, name: string): Generator<Span> {
+  const isFile = text.trim().includes('\n');
+  let previous = name;
+  for (const { 0: token, index } of text.matchAll(configurationToken)) {
+    const key = previous;
+    if (token.startsWith('\\') || !/[A-Za-z\d]/.test(token)) continue;
+    previous = token;
+    if (/^[a-z]{1,7}:?$|^\d{1,20}$/.test(token)) continue;
+    if (isExplainedByKey(key, token) || (!isFile && isExplainedByKey(name, token))) continue;
+    afterKey.lastIndex = index + token.replace(/:$/, '').length;
+    if (/^-{0,2}[a-z][\w.-]{0,40}:?$/.test(token) && !/\d[a-z]/.test(token) && afterKey.test(text)) continue;
+    const isLocation = location.test(token);
+    // In a location, @ introduces a host or digest, and the other symbols separate parameters.
+    const segments = [...token.matchAll(isLocation ? /[^/:@?&#]+/g : /(?:[^/:@]|@(?![a-z][\w-]{0,62}[.:]|sha256))+/g)];
+    const unknown = segments.filter(
+      (segment) => !isHarmlessWord(segment[0]) && !isHostOrTag(token, segment.index, segment[0]),
+    );
+    const last = unknown.at(-1);
+    if (isLocation) for (const part of unknown) yield [index + part.index, index + part.index + part[0].length];
+    else if (last) {
+      // A password may contain the separators, so everything but a host after it is masked.
+      const host = token.indexOf('@', last.index + last[0].length);
+      yield [index, index + (host < 0 ? token.replace(/:$/, '').length : host)];
+    }
+  }
+}
+
+const className =
+  /(?:Error|Exception|Client|Server|Service|Handler|Controller|Factory|Manager|Provider|Transport|Protocol|Processor)(?:\$|$)|[a-z]@[\da-f]{6,8}$/;
+/** Precedes an ID or a member of a class, as in `request_id=`, `"traceId": "` and `org.example.`. */
+const beforeIdentifier =
+  /(?:(?:\b|_|-)(?:id|ID)|[a-z]I[dD]|[Rr]equest|[Tt]race|[Ee][Tt]ag)\\?["']?[ :=]{1,3}\\?["']?$|\w(?:\.|::)$/;
+
+/** Whether a token mixes both cases with digits in a way that names of classes, threads and versions do not. */
+function hasPasswordForm(token: string): boolean {
+  const text = withoutTerms(token.replace(/%[\dA-F]{2}/g, '-'));
+  if (!hasBothCases(text) || !/\d/.test(text) || className.test(token) || vaultUsername.test(token)) return false;
+  if (innerSymbol.test(text.replace(/[#$]\d{1,2}(?!\d)|\$(?=[A-Z$])/g, ''))) return true;
+  return text
+    .split(/[_#$-]/)
+    .some(
+      (part) =>
+        part.length >= 8 &&
+        hasBothCases(part) &&
+        /\d/.test(part) &&
+        !numberPattern.test(part) &&
+        !/^[A-Za-z]+\d{1,2}$/.test(part),
+    );
+}
+
+/** Checks the last digit of a card number. See ISO/IEC 7812-1, annex B. */
+function passesLuhn(number: string): boolean {
+  const digits = [...number.replace(/\D/g, '')].reverse().map(Number);
+  const sum = digits.reduce((total, digit, index) => total + (index % 2 ? (2 * digit) % 9 || digit : digit), 0);
+  return sum % 10 === 0;
+}
+
+/** The prefixes of the card networks exclude Unix timestamps, of which one in ten passes the check. */
+const cardNumber =
+  /(?<![\w-]|\d\.)(?:(?:[3-6]\d|2[2-7])\d\d([ -]?)\d{4}\1\d{4}\1\d{4}(?:\d{3})?|3\d{3}([ -]?)\d{6}\2\d{4,5})(?![\w-]|\.\d)/g;
+/** A security code has no form of its own, so it is recognized by the name in front of it. */
+const securityCode = /(?:cv[vc]2?|security[ _-]?code)[\\"' :=>]{1,8}(\d{3,4})(?![\w-]|\.\d)/gi;
+const emailAddress =
+  /(?<![\w.%+\ue000-])[\w.%+-]{1,64}(?:@|%40)(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,20}(?![\w-]|\.\w|:[\w~/])/gi;
+/** Logins, Erlang nodes, systemd units and service accounts have the form of an email address. */
+const machineDomain = /\.(?:svc|local|internal|service|slice|gserviceaccount\.com|amazonaws\.com|openssh\.com)$/;
+/** Precedes the user in a URL or the session name in an ARN, which says who made a change. */
+const beforeUser = /(?:\/\/(?:[^\s/]*:)?|assumed-role\/[^\s/]+\/)$/;
+
+const lookBack = (text: string, index: number): string => text.slice(Math.max(0, index - 100), index);
+
+/** Finds card numbers, their security codes and email addresses. */
+export function* findPersonalData(text: string): Generator<Span> {
+  for (const { 0: number, index } of text.matchAll(cardNumber))
+    if (passesLuhn(number)) yield [index, index + number.length];
+  for (const { 0: match, 1: code = '', index } of text.matchAll(securityCode))
+    yield [index + match.length - code.length, index + match.length];
+  if (!/@|%40/.test(text)) return;
+  for (const { 0: address, index } of text.matchAll(emailAddress))
+    if (!machineDomain.test(address) && !beforeUser.test(lookBack(text, index))) yield [index, index + address.length];
+}
+
+/** Finds the tokens in a log or message that have the form of a password, or of an API key in a URL. */
+export function* findPasswordForms(text: string): Generator<Span> {
+  for (const match of text.matchAll(/\\(?:u[\da-f]{4}|[a-z])|[\w!@#$%^&*+-]{8,}/g)) {
+    if (!/\d/.test(match[0])) continue;
+    const following = text.slice(match.index + match[0].length, match.index + match[0].length + 2);
+    // What follows is a host or the next parameter.
+    const token = /^[.:=]\w/.test(following) ? match[0].replace(/[@&][\w-]{0,63}$/, '') : match[0];
+    const before = lookBack(text, match.index);
+    const isCode = token === match[0] && /^(?:\(|\.[A-Za-z]|::|=\w)/.test(following);
+    const isKeyInUrl = /^(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{24,}$/i.test(token) && /:\/\/[^\s"']+\/$/.test(before);
+    if (isKeyInUrl || (!isCode && hasPasswordForm(token) && !beforeIdentifier.test(before.slice(-24))))
+      yield [match.index, match.index + token.length];
+  }
+}

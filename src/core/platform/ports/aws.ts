@@ -1,0 +1,75 @@
+import type { SnsMessage } from '../../../contracts/alerts/sns.ts';
+import type { AwsActionId, AwsChange } from '../../../contracts/aws/changes.ts';
+import type {
+  AwsAlarm,
+  AwsDescription,
+  AwsEvent,
+  AwsLogSource,
+  AwsMetricQuery,
+  Datapoints,
+  TimeRange,
+} from '../../../contracts/aws/evidence.ts';
+import type { AwsRef, AwsState } from '../../../contracts/aws/resources.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
+import type { Attribution } from './cluster.ts';
+
+/** Provides access to the AWS resources that alerts are about. */
+export interface Aws {
+  /** The actions that the operator has enabled. */
+  readonly actions: readonly AwsActionId[];
+  /** The Regions that may be read. */
+  readonly regions: readonly string[];
+  /**
+   * Opens the account and Region of a resource. There is no default for either. `isOwnAccount` selects the account of
+   * the credentials, for a resource that its hostname or instance ID identifies among all accounts.
+   *
+   * @throws MendgateError `Forbidden` unless both are stated and Mendgate is configured for exactly those.
+   */
+  open(
+    location: Pick<Resource, 'account' | 'region'> & { isOwnAccount?: true },
+    identity: 'reader' | 'executor',
+    attribution?: Attribution,
+  ): Promise<AwsAccount>;
+}
+
+/** Reads one Region of an account. Each call makes a bounded number of requests. Events and logs are not redacted. */
+export interface AwsReader {
+  /** Returns undefined if the resource does not exist. */
+  describe(ref: AwsRef): Promise<AwsDescription | undefined>;
+  readAlarm(name: string, range: TimeRange): Promise<AwsAlarm | undefined>;
+  /** Finds the ECS services behind target groups. */
+  findServices(targetGroupArns: readonly string[]): Promise<AwsRef[]>;
+  /** Returns the datapoints of each query, in order. */
+  readMetrics(queries: readonly AwsMetricQuery[], range: TimeRange): Promise<Datapoints[]>;
+  listChanges(ref: AwsRef, arn: string, range: TimeRange): Promise<AwsEvent[]>;
+  /** Returns log events that contain any of the terms. */
+  searchLogs(source: AwsLogSource, terms: readonly string[], range: TimeRange): Promise<AwsEvent[]>;
+}
+
+/** One Region of an account. */
+export interface AwsAccount extends AwsReader {
+  readonly id: string;
+  /**
+   * Sends one write and never retries it. `state` is the resource as it was just read.
+   *
+   * @throws MendgateError `Unavailable` if the result is unknown, and `Forbidden` for the reader or a disabled action.
+   */
+  apply(ref: AwsRef, state: AwsState, change: AwsChange): Promise<void>;
+}
+
+/** The subscriber side of Amazon SNS. */
+export interface SnsVerifier {
+  /**
+   * Verifies the signature of a message.
+   *
+   * @returns `valid`, or the check that failed.
+   * @throws MendgateError `Unavailable` if the certificate cannot be fetched, or `Throttled` after too many downloads.
+   */
+  verify(message: SnsMessage): Promise<'valid' | 'address' | 'certificate' | 'signature'>;
+  /**
+   * Confirms a verified SubscriptionConfirmation.
+   *
+   * @throws MendgateError `Unprocessable` if SNS rejects the token.
+   */
+  confirm(message: SnsMessage): Promise<void>;
+}

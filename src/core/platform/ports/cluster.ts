@@ -1,0 +1,140 @@
+import type { Change } from '../../../contracts/changes/change.ts';
+import type { PatchOp } from '../../../contracts/common/json.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contracts/deployment/clusters.ts';
+import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
+import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
+import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
+
+/** A connected cluster. */
+export type InventoryCluster = ClusterInfo & { eks?: EksIdentity };
+
+/** What the deployment is configured with. It has no credentials. */
+export interface Inventory {
+  readonly clusters: readonly InventoryCluster[];
+  /** The cluster for alerts about a workload, if neither they nor their webhook name one. */
+  readonly defaultCluster?: string | undefined;
+  /** Where AWS resources can be read. In local mode, only the credentials tell the account. */
+  readonly aws?: { account?: string | undefined; regions: readonly string[] };
+  /** Whether every CloudWatch alarm of the account arrives, and not only those that a user selected. */
+  readonly forwardsAllAlarms?: boolean;
+  /** False if IAM policies limit the deployment to its primary tenant. */
+  readonly isMultiTenant: boolean;
+}
+
+/**
+ * Identifies the work and the approver in the cluster's audit log, if the authentication method supports it. `session`
+ * is the proposal ID, or the incident ID before a proposal exists.
+ */
+export interface Attribution {
+  session: string;
+  approver?: string;
+}
+
+/** Provides clients for the configured clusters. */
+export interface Clusters {
+  /**
+   * Returns a client that uses the given identity.
+   *
+   * @throws MendgateError `NotFound` for an unknown cluster, `Forbidden` if the identity is not granted, `Unavailable`
+   * for transient failures and `InvalidInput` for unusable configuration.
+   */
+  open(id: string, identity: ClusterIdentity, attribution?: Attribution): Promise<Cluster>;
+}
+
+/** Options for `Cluster.list`. */
+export interface ListOptions {
+  /** Allows the adapter to drop `metadata.managedFields`. */
+  omitManagedFields?: boolean;
+}
+
+/** Recorded changes, and a sentence that says why some may be missing. */
+export interface RecordedHistory {
+  items: Change[];
+  incomplete: string | undefined;
+}
+
+/** A kind and its API path. An empty `group` is the core group. */
+export interface ResourceType {
+  kind: string;
+  group: string;
+  version: string;
+  plural: string;
+  namespaced: boolean;
+}
+
+/** A part of a log, in whole seconds before now. It goes by when a line was written, not by what the line says. */
+export interface LogPeriod {
+  sinceSeconds: number;
+  untilSeconds?: number;
+}
+
+/**
+ * A Kubernetes API client for one identity.
+ *
+ * @throws MendgateError `Forbidden`, `Unavailable`, `NotFound` (patch target), `PreconditionFailed` (a patch `test`
+ * failed) or `Unprocessable` (rejected by validation, admission or quota).
+ */
+export interface Cluster {
+  readonly demo: boolean;
+  /** Telemetry for the cluster, if a source is configured. */
+  readonly signals?: SignalSource;
+  /** The evidence sources that apply to the cluster. `signals` merges their signals. */
+  readonly evidenceSources?: readonly EvidenceClient[];
+  /** Set if reading logs needs no API requests. Logs are then collected for healthy pods too. */
+  readonly hasLocalLogs?: true;
+  /** Lists that a snapshot has for other namespaces but not for these. An empty result for them means unknown. */
+  readonly missingLists?: readonly { kind: Kind; namespace: string; reason: string }[];
+  /** Adjusts a time for the cluster's observed clock skew, for computing the age of objects. */
+  toClusterTime?(at: Instant): Instant;
+  /** Returns the key for pseudonyms. Without one, they are comparable only within one collection. */
+  getRedactionKey?(): Promise<string>;
+  list(kind: Kind, namespace?: string, options?: ListOptions): Promise<KubeObject[]>;
+  get(ref: ObjectRef): Promise<KubeObject | undefined>;
+  /** Lists summaries of the readable custom resources in a namespace, or in all, and of cluster-scoped ones. */
+  listCustomResources?(
+    namespace?: string,
+    onUnreadable?: (source: string, error: Error) => void,
+  ): Promise<KubeObject[]>;
+  /** Lists the objects of any type, or the one with `name`. A snapshot has only the types that `Kind` lacks. */
+  listObjects?(
+    type: ResourceType,
+    query: { namespace?: string; name?: string; metadataOnly?: boolean },
+  ): Promise<KubeObject[]>;
+  /** Lists the types that `listObjects` can list, in their preferred versions. Subresources are left out. */
+  listResourceTypes?(): Promise<ResourceType[]>;
+  /** Looks up custom resources by `PLURAL.GROUP`, in their preferred versions. Those not installed are left out. */
+  findResourceTypes?(names: readonly string[]): Promise<ResourceType[]>;
+  /** Returns the recent recorded changes of a namespace and the cluster-scoped kinds. */
+  readHistory?(namespace: string | undefined): Promise<RecordedHistory>;
+  /** Finds the Argo CD or Flux objects with a name, in all namespaces. Only a live cluster has them. */
+  findGitOpsObjects?(kind: GitOpsKind, name: string): Promise<KubeObject[]>;
+  /** Returns undefined if the log does not exist, for example because the container never started. */
+  logs(query: {
+    namespace: string;
+    pod: string;
+    container: string;
+    previous: boolean;
+    lines: number;
+    period?: LogPeriod | undefined;
+    /** Starts each line with the kubelet's timestamp, where that is known. */
+    timestamps?: true;
+  }): Promise<string | undefined>;
+  patch(
+    ref: ObjectRef,
+    ops: readonly PatchOp[],
+    options: WriteOptions,
+  ): Promise<{ object: KubeObject; warnings: string[] }>;
+  create(object: KubeObject, options: WriteOptions): Promise<{ object: KubeObject; warnings: string[] }>;
+  /** Starts deleting an object and its dependents. Returns `absent` if no object has this name and uid. */
+  delete(ref: ObjectRef, uid: string, options: WriteOptions): Promise<'deleted' | 'absent'>;
+  /** Evicts a pod if it still exists. `blocked` is the reason to try again later, such as a PodDisruptionBudget. */
+  evict(pod: { namespace: string; name: string; uid: string }, options: WriteOptions): Promise<{ blocked?: string }>;
+}
+
+/** Options for writes to a cluster. */
+export interface WriteOptions {
+  dryRun: boolean;
+  /** The field manager, which identifies Mendgate and the proposal in `managedFields`. */
+  manager: string;
+}

@@ -1,0 +1,43 @@
+import type { DemoScenario } from '../../../contracts/api/demo.ts';
+import type { SiteConfig } from '../../../contracts/api/system.ts';
+import type { SettingName, SettingValue } from '../../../contracts/config/settings.ts';
+import type { SettingRef } from '../../../contracts/remediation/policy.ts';
+import type { EmailMessage } from './notifications.ts';
+import type { SingleSignOn } from './sign-on.ts';
+
+/** Read access to tenant settings. */
+export interface Settings {
+  /** Returns the tenant's latest version of a setting, or the default. The two are never merged. */
+  read<N extends SettingName>(tenant: string, name: N): Promise<{ value: SettingValue<N>; stamp: SettingRef }>;
+}
+
+/** Read access to secrets. */
+export interface Secrets {
+  /** Returns the valid values, newest first: two after a rotation, and none if the secret does not exist. */
+  read(name: string): Promise<string[]>;
+}
+
+/** Write access to secrets. Only administrative handlers receive this port. */
+export interface SecretWriter {
+  /** Stores a new value. The previous value stays readable, and older ones are discarded. */
+  put(name: string, value: string): Promise<void>;
+}
+
+/** Provides the server's public URL and sign-in method. */
+export interface Site {
+  /** Absent unless a local server has an OIDC provider. */
+  sso?: SingleSignOn;
+  /** Returns at once, so that response times do not reveal who is a user. Absent unless a local server sends email. */
+  sendSignInEmail?(message: EmailMessage): void;
+  getConfig(): SiteConfig;
+  /** Returns why nothing can be stored at the moment, if so. Absent unless the server has a disk. */
+  getDiskProblem?(): string | undefined;
+  /** Starts an outage and returns its namespace. Absent unless the server has a demo cluster. */
+  startDemo?(scenario: DemoScenario): Promise<string>;
+}
+
+/** Authenticated encryption at rest. Decryption requires the same `context` as encryption. */
+export interface Encryptor {
+  encrypt(plaintext: string, context: string): Promise<string>;
+  decrypt(ciphertext: string, context: string): Promise<string>;
+}

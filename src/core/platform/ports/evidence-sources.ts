@@ -1,0 +1,186 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
+import type { AlertRule } from '../../../contracts/alerts/query.ts';
+import type { TimeRange } from '../../../contracts/aws/evidence.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import type { Resource } from '../../../contracts/common/resource.ts';
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { EvidenceSourceType, StoredSource } from '../../../contracts/diagnosis/evidence-sources.ts';
+import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
+import type { ToolSpec } from './llm.ts';
+
+/** Replaces the secrets in cluster data with pseudonyms. */
+export interface EvidenceRedactor {
+  /** Redacts an object or signal, and remembers its secrets. */
+  json<T>(value: T): T;
+  /** Redacts a log or message, including remembered secrets. */
+  text(text: string): string;
+  /** Redacts remembered secrets in a result of `json`. Call it once all objects have been seen. */
+  repeats<T>(value: T): T;
+}
+
+/** A source of metrics, traces, probe results and change history. */
+export interface SignalSource {
+  /**
+   * Reads one signal type and skips unreadable items.
+   *
+   * @returns Undefined if the source does not provide this signal.
+   * @throws MendgateError `Forbidden`, `Unavailable` or `Throttled` (budget exceeded), only if nothing could be read.
+   */
+  read<S extends SignalType>(signal: S, query: SignalQuery): Promise<readonly SignalItem<S>[] | undefined>;
+}
+
+/** The scope and budget of a signal read. */
+export interface SignalQuery {
+  /** Defaults to all namespaces. */
+  namespace?: string;
+  /** The end of the time range. */
+  at: Instant;
+  budget: SignalBudget;
+  /** Allows the result of a read from this time on, as long as the source's period has not ended since. */
+  reuseSince?: Instant | undefined;
+  /** Allows the source to leave out the metrics of nodes. */
+  omitNodes?: boolean;
+  /** Called if the result lacks some items, with the error or a sentence for users. */
+  onIncomplete?(reason: Error | string): void;
+}
+
+/** Limits for one call of an evidence source, independent of cluster size. `bytes` is the sum of its responses. */
+export interface SignalBudget {
+  calls: number;
+  bytes: number;
+  seconds: number;
+}
+
+/** Provides the evidence sources that apply to an incident. */
+export interface Evidence {
+  /** Lists the cluster's configured sources, then the stored ones by name. It contacts none and reads no credential. */
+  open(scope: EvidenceScope): Promise<EvidenceClient[]>;
+}
+
+/** Provides the `Evidence` port with a tenant's stored sources. */
+export interface EvidenceLookup {
+  listSources(scope: EvidenceScope): Promise<StoredSource[]>;
+  /** @throws MendgateError `Forbidden` unless the tenant may use the deployment's AWS identity. */
+  assertAwsAccess(tenant: string): Promise<void>;
+}
+
+/** Validates stored evidence sources and writes their credentials. It cannot read one. */
+export interface EvidenceSetup {
+  listTypes(): EvidenceSourceType[];
+  /** @throws MendgateError `InvalidInput`, also for an option that only the operator may set. */
+  parse(config: StoredSource['config']): { config: StoredSource['config']; type: EvidenceSourceType; usesAws: boolean };
+  /** Whether two versions of a source send their credential to the same place, and therefore share it. */
+  hasSameAddress(a: StoredSource, b: StoredSource): boolean;
+  putCredential(tenant: string, source: StoredSource, value: string): Promise<void>;
+  removeCredential(tenant: string, source: StoredSource): Promise<void>;
+}
+
+/** What is being investigated, and for whom. */
+export interface EvidenceScope {
+  tenant: string;
+  project?: string | undefined;
+  cluster?: string | undefined;
+  /** Where the incident's AWS resource is. It is the default Region of sources that read AWS. */
+  aws?: Pick<Resource, 'account' | 'region'> | undefined;
+  /** Names the reader in audit logs. */
+  session?: string | undefined;
+}
+
+/**
+ * What an evidence source can be asked. Results are untrusted and not yet redacted.
+ *
+ * @throws MendgateError with a remedy as its hint, but never `NotFound`.
+ */
+export interface EvidenceReader extends SignalSource {
+  queryMetrics(query: MetricsQuery): Promise<MetricsResult>;
+  /** Returns the rule behind an alert, for `queryMetrics`. Undefined if this source cannot run it. */
+  findAlertRule(query: { alert: Alert; budget: SignalBudget }): Promise<AlertRule | undefined>;
+  searchLogs(query: LogSearch): Promise<LogSearchResult>;
+  /** Lists those of `toolNames` that the source has. */
+  listTools(query: { budget: SignalBudget }): Promise<ToolSpec[]>;
+  callTool(call: ToolCall): Promise<ToolResult>;
+}
+
+/** One configured source, with the methods that it supports. Each ends within `budget.seconds`. */
+export interface EvidenceClient extends Partial<EvidenceReader> {
+  /** Unique among the sources of one scope. */
+  name: string;
+  type: string;
+  /** The query language of each method, as a model is told it. */
+  languages?: Partial<Record<'queryMetrics' | 'searchLogs', string>> | undefined;
+  /** Set if the vendor charges for what `searchLogs` scans. */
+  usdPerScannedGigabyte?: number | undefined;
+  /** How often `read` has new values, if the source aggregates them by period. */
+  periodSeconds?: number | undefined;
+  /** The tools that may be called, whether or not the source has them. */
+  toolNames?: readonly string[] | undefined;
+  /** Tries each method that needs no input, and returns what it read, such as `metrics: 12`. */
+  test?(sample: { namespace: string; at: Instant; budget: SignalBudget }): Promise<string[]>;
+}
+
+/** What any result of a source may state besides its data. */
+export interface EvidenceResult {
+  /** A sentence that says what was left out. */
+  truncated?: string | undefined;
+  /** The same query in the vendor's UI. */
+  link?: string | undefined;
+  /** The bytes that the vendor scanned, if it charges for them. */
+  scannedBytes?: number | undefined;
+}
+
+/** A query in the source's own language. */
+export interface MetricsQuery {
+  query: string;
+  range: TimeRange;
+  /** The wanted time between samples. A source may choose another. */
+  stepSeconds?: number | undefined;
+  /** Lets a source leave out the series of other namespaces. It is no access control. */
+  namespace?: string | undefined;
+  budget: SignalBudget;
+}
+
+/** The series of a query. `values` are `[epoch seconds, number]` pairs, oldest first. */
+export interface MetricsResult extends EvidenceResult {
+  series: { labels: Record<string, string>; values: [number, number][]; unit?: string | undefined }[];
+}
+
+/** A search of stored logs. A line must match every field that is given. */
+export interface LogSearch {
+  namespace?: string | undefined;
+  workload?: string | undefined;
+  pod?: string | undefined;
+  container?: string | undefined;
+  /** Literal text. */
+  contains?: string | undefined;
+  /** A filter in the source's own language. */
+  query?: string | undefined;
+  range: TimeRange;
+  limit: number;
+  /** For a source that charges for them. If the search fails, the error's `extra.scannedBytes` may say what it used. */
+  maxScannedBytes?: number | undefined;
+  budget: SignalBudget;
+}
+
+/** The newest `limit` lines that match, oldest first. */
+export interface LogSearchResult extends EvidenceResult {
+  lines: {
+    at: Instant;
+    text: string;
+    namespace?: string | undefined;
+    pod?: string | undefined;
+    container?: string | undefined;
+  }[];
+}
+
+/** A call of one of a source's tools. */
+export interface ToolCall {
+  name: string;
+  arguments: Record<string, Json>;
+  budget: SignalBudget;
+}
+
+/** A tool's output. `isError` means that the tool ran and reported a failure. */
+export interface ToolResult extends EvidenceResult {
+  text: string;
+  isError?: boolean | undefined;
+}

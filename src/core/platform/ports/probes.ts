@@ -1,0 +1,44 @@
+import type { Probe, ProbeOf } from '../../../contracts/probes/manifest.ts';
+import type {
+  CertificateObservation,
+  ContainerMetrics,
+  ContainerState,
+  HttpObservation,
+  PageObservation,
+} from '../../../contracts/probes/observations.ts';
+
+/**
+ * Observes services without changing them. A `MendgateError` means that the probe could not run. Any other error means
+ * that the target failed, and has a Node.js `code` such as `ECONNREFUSED` or `ETIMEDOUT`.
+ */
+export interface Prober {
+  /** Loads the libraries for these types of probe. */
+  prepare?(types: ReadonlySet<Probe['type']>): Promise<void>;
+  readSecret(name: string): Promise<string>;
+  request(probe: ProbeOf<'http'>, timeoutSeconds: number): Promise<HttpObservation>;
+  connect(probe: ProbeOf<'tcp'>, timeoutSeconds: number): Promise<void>;
+  resolve(probe: ProbeOf<'dns'>, timeoutSeconds: number): Promise<string[]>;
+  readCertificate(probe: ProbeOf<'tls'>, timeoutSeconds: number): Promise<CertificateObservation>;
+  render(probe: ProbeOf<'browser'>, timeoutSeconds: number): Promise<PageObservation>;
+  /** The caller must have checked the command with the command guard. */
+  runCommand(probe: ProbeOf<'command'>, timeoutSeconds: number): Promise<{ exitCode: number; output: string }>;
+  /** All calls on the result share the timeout. */
+  openContainers(timeoutSeconds: number): Promise<ContainerReader>;
+}
+
+/** Read-only access to a container runtime. */
+export interface ContainerReader {
+  list(): Promise<{ name: string; image: string; status: string }[]>;
+  /** Returns the container with this name or ID, or the replicas of a Compose `PROJECT/SERVICE`. */
+  inspect(name: string): Promise<ContainerState[]>;
+  /** Returns the last 200 lines, with timestamps. */
+  logs(id: string): Promise<string>;
+  metrics(id: string): Promise<ContainerMetrics>;
+}
+
+/** Changes containers by ID. Every call throws `Forbidden` unless an executor endpoint is configured. */
+export interface Docker {
+  inspect(id: string): Promise<ContainerState | undefined>;
+  control(id: string, operation: 'start' | 'stop' | 'restart'): Promise<void>;
+  setMemoryLimit(id: string, bytes: number): Promise<void>;
+}

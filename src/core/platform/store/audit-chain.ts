@@ -1,0 +1,93 @@
+import type { Json } from '../../../contracts/common/json.ts';
+import { AuditEntry, type AuditEntryDraft } from '../../../contracts/incidents/audit-log.ts';
+import { AuditLogHead } from '../../../contracts/store/items.ts';
+import { hashJson } from './hash.ts';
+
+const genesisHash = '0'.repeat(64);
+
+/** Builds the entry that follows `last`, with its sequence number, previous hash and own hash. */
+export function chainEntry(
+  log: { tenant: string; incident: string },
+  last: Pick<AuditEntry, 'seq' | 'hash'> | undefined,
+  draft: AuditEntryDraft,
+): AuditEntry {
+  // RFC 8785 cannot encode lone surrogates, and truncated text must not prevent an event from being logged.
+  const content = toWellFormed({ ...draft, ...log, seq: (last?.seq ?? 0) + 1, prev: last?.hash ?? genesisHash });
+  return { ...content, hash: hashJson(content) };
+}
+
+/** Replaces every lone surrogate with U+FFFD. */
+function toWellFormed<T extends Json>(value: T): T;
+function toWellFormed(value: Json): Json {
+  if (typeof value === 'string') return value.toWellFormed();
+  if (Array.isArray(value)) return value.map((child) => toWellFormed(child));
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name.toWellFormed(), toWellFormed(child)]));
+}
+
+/** The length and last hash of a valid chain, or the 1-based position of the first invalid entry. */
+export type ChainVerification =
+  | { ok: true; entries: number; head: string }
+  | { ok: false; at: number; message: string };
+
+/**
+ * Verifies the sequence numbers and hashes of ordered entries. The chain is not keyed, so this cannot detect truncation
+ * or a complete rewrite.
+ */
+export function verifyChain(entries: readonly unknown[]): ChainVerification {
+  let last: AuditEntry | undefined;
+  for (const [index, raw] of entries.entries()) {
+    const at = index + 1;
+    const parsed = AuditEntry.safeParse(raw);
+    if (!parsed.success) return { ok: false, at, message: 'the entry is not a valid audit entry' };
+    const { hash, ...content } = parsed.data;
+    if (content.seq !== at)
+      return {
+        ok: false,
+        at,
+        message: `entry ${at} has sequence number ${content.seq}: an entry is missing or out of order`,
+      };
+    if (content.prev !== (last?.hash ?? genesisHash))
+      return { ok: false, at, message: 'the entry does not reference the hash of the previous entry' };
+    if (last && (content.tenant !== last.tenant || content.incident !== last.incident))
+      return { ok: false, at, message: 'the entry belongs to another incident' };
+    if (hashJson(content) !== hash)
+      return { ok: false, at, message: 'the entry does not match its hash: it was modified' };
+    last = parsed.data;
+  }
+  return { ok: true, entries: entries.length, head: last?.hash ?? genesisHash };
+}
+
+/** An audit log as read from the store, before validation. */
+export interface StoredAuditLog {
+  tenant: string;
+  incident: string;
+  entries: readonly unknown[];
+  /** The stored log head, or undefined if it is missing. */
+  head: unknown;
+}
+/** A failure without `at` concerns the log as a whole. */
+export type AuditLogVerification = ChainVerification | { ok: false; message: string };
+
+/**
+ * Verifies that a log exists, is intact, belongs to the incident and ends at its head. An attacker with write access to
+ * the store can rewrite both entries and head; only a previously recorded anchor reveals that.
+ */
+export function verifyAuditLog({ tenant, incident, entries, head: storedHead }: StoredAuditLog): AuditLogVerification {
+  const fail = (message: string): AuditLogVerification => ({ ok: false, message });
+  if (entries.length === 0) return fail('the audit log is missing');
+  const chain = verifyChain(entries);
+  if (!chain.ok) return chain;
+  const first = AuditEntry.parse(entries[0]);
+  if (first.tenant !== tenant || first.incident !== incident) return fail('the audit log belongs to another incident');
+  if (storedHead === undefined) return fail('the log head is missing, so truncation cannot be ruled out');
+  const parsed = AuditLogHead.safeParse(storedHead);
+  if (!parsed.success) return fail('the log head is invalid');
+  const head = parsed.data;
+  if (head.tenant !== tenant || head.incident !== incident) return fail('the log head belongs to another incident');
+  const mismatch = `the log ends at entry ${chain.entries} but its head points to entry ${head.seq}`;
+  if (head.seq > chain.entries) return fail(`${mismatch}: the log was truncated`);
+  if (head.seq < chain.entries) return fail(`${mismatch}: the head was modified, or entries were added after it`);
+  if (head.hash !== chain.head) return fail(`entry ${head.seq} does not match the log head: one of them was modified`);
+  return chain;
+}

@@ -1,0 +1,39 @@
+import * as z from 'zod';
+import { AuditEntry } from '../../../../contracts/incidents/audit-log.ts';
+
+const Heads = z.record(z.string(), z.object({ seq: z.int().min(1), hash: z.string() }));
+
+/** An incident whose audit log does not match an anchor. */
+export interface AnchorMismatch {
+  incident: string;
+  message: string;
+}
+
+/**
+ * Checks incident logs against the anchors in the tenant log. Entries are immutable, so anchors of any age apply.
+ *
+ * @param tenantEntries - The tenant log, already verified.
+ * @param getEntries - Returns an incident's entries in order, or undefined to skip the incident.
+ * @returns The first mismatch of each incident.
+ */
+export function verifyAnchors(
+  tenantEntries: readonly unknown[],
+  getEntries: (incident: string) => readonly unknown[] | undefined,
+): AnchorMismatch[] {
+  const mismatches = new Map<string, AnchorMismatch>();
+  for (const raw of tenantEntries) {
+    const parsed = AuditEntry.safeParse(raw);
+    if (!parsed.success || parsed.data.event !== 'logs_anchored') continue;
+    const day = parsed.data.subject;
+    for (const [incident, { seq, hash }] of Object.entries(Heads.safeParse(parsed.data.detail.heads).data ?? {})) {
+      const entries = getEntries(incident);
+      if (entries === undefined || mismatches.has(incident)) continue;
+      const entry = AuditEntry.safeParse(entries[seq - 1]).data;
+      if (entry === undefined)
+        mismatches.set(incident, { incident, message: `the log was truncated: it had ${seq} entries on ${day}` });
+      else if (entry.hash !== hash)
+        mismatches.set(incident, { incident, message: `entry ${seq} does not match the anchor from ${day}` });
+    }
+  }
+  return [...mismatches.values()];
+}

@@ -1,0 +1,296 @@
+import { getRiskRank, type Risk } from '../../../contracts/remediation/plan.ts';
+import type { Key } from '../ports/storage.ts';
+import { hashJson } from './hash.ts';
+
+/** Pads a number so that sort key order is numeric order. */
+const padSequence = (seq: number) => String(seq).padStart(10, '0');
+
+/** Returns the partition key shared by all items of an incident. */
+export const incidentPartition = (tenant: string, incident: string): string => `${tenant}#INC#${incident}`;
+
+/** Returns the partition key of an incident's LLM calls and results. It is separate so that IAM can restrict writes. */
+export const llmPartition = (tenant: string, incident: string): string => `${tenant}#LLM#${incident}`;
+
+/** Returns the incident that a partition belongs to, if any. */
+export const getPartitionIncident = (pk: string): string | undefined => /^[^#]+#(?:INC|LLM|SCAN)#(.*)$/s.exec(pk)?.[1];
+
+/** Returns the partition key of the LLM usage on one UTC day (`YYYY-MM-DD`). */
+export const llmBudgetPartition = (tenant: string, day: string): string => `${tenant}#LLMBUDGET#${day}`;
+
+/** Returns a partition key of learned data. `group` is a scope ID, a strategy ID (its versions) or a dataset (its totals). */
+export const learningPartition = (tenant: string, group: string): string => `${tenant}#LEARNING#${group}`;
+
+/** The ID of the outbox row in an LLM partition that signals that a runbook draft is ready to be saved. */
+export const draftOutboxId = 'runbook-draft';
+/** Followed by a question's ID, the ID of the outbox row that signals its answer. It is in the LLM partition too. */
+export const answerOutboxPrefix = 'answer-';
+/** Followed by a proposal's ID, it identifies the row with which the LLM worker hands over a second opinion. */
+export const opinionOutboxPrefix = 'second-opinion-';
+/** Starts the ID of the row with which an LLM function reports its call of an evidence source's tool. */
+export const callOutboxPrefix = 'call-';
+
+const incidentKey = (tenant: string, incident: string, sk: string): Key => ({
+  pk: incidentPartition(tenant, incident),
+  sk,
+});
+const buildKey = (pk: string, sk: string): Key => ({ pk, sk });
+
+/** Key builders for every item type. No other module depends on the key format. */
+export const keys = {
+  incident: (tenant: string, incident: string) => incidentKey(tenant, incident, 'META'),
+  /** Exists until the incident ends. The sweep iterates over these. */
+  active: (tenant: string, incident: string) => incidentKey(tenant, incident, 'ACTIVE'),
+  alert: (tenant: string, incident: string, alert: string) => incidentKey(tenant, incident, `ALERT#${alert}`),
+  evidence: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EVIDENCE#${id}`),
+  finding: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `FINDING#${id}`),
+  incidentChanges: (tenant: string, incident: string) => incidentKey(tenant, incident, 'CHANGES'),
+  reasoning: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REASONING'),
+  draftJob: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'DRAFT'),
+  draftOutbox: (tenant: string, incident: string) =>
+    buildKey(llmPartition(tenant, incident), `OUTBOX#${draftOutboxId}`),
+  secondOpinion: (tenant: string, incident: string, proposal: string) =>
+    buildKey(llmPartition(tenant, incident), `OPINION#${proposal}`),
+  secondOpinionOutbox: (tenant: string, incident: string, proposal: string) =>
+    buildKey(llmPartition(tenant, incident), `OUTBOX#${opinionOutboxPrefix}${proposal}`),
+  callOutbox: (tenant: string, incident: string, id: string) =>
+    buildKey(llmPartition(tenant, incident), `OUTBOX#${id}`),
+  llmTriage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'TRIAGE'),
+  summary: (tenant: string, incident: string, investigation = 1) =>
+    buildKey(llmPartition(tenant, incident), `SUMMARY#${investigation}`),
+  question: (tenant: string, incident: string, id: string) =>
+    buildKey(llmPartition(tenant, incident), `QUESTION#${id}`),
+  questionOrigin: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `ASKED#${id}`),
+  episode: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EPISODE#${id}`),
+  /** A generated episode has no incident and no audit log, so it must not be in an incident's partition. */
+  llmEdits: (tenant: string, incident: string, proposal: string) =>
+    buildKey(llmPartition(tenant, incident), `EDITS#${proposal}`),
+  llmReflection: (tenant: string, incident: string, episode: string) =>
+    buildKey(llmPartition(tenant, incident), `REFLECTION#${episode}`),
+  /** The part of the ID before the hyphen is the scope ID. */
+  strategy: (tenant: string, id: string) =>
+    buildKey(learningPartition(tenant, id.replace(/-.*/, '')), `STRATEGY#${id}`),
+  strategyVersion: (tenant: string, id: string, version: number) =>
+    buildKey(learningPartition(tenant, id), `V#${padSequence(version)}`),
+  dailyTotals: (tenant: string, dataset: string, day: string) =>
+    buildKey(learningPartition(tenant, dataset), `DAY#${day}`),
+  remediation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `REMEDIATION#${id}`),
+  proposal: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `PROPOSAL#${id}`),
+  approvalRequest: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `APPROVAL#${id}`),
+  decision: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `DECISION#${id}`),
+  /** One per approval request and user. Approval request IDs never contain `#`. */
+  notification: (tenant: string, incident: string, approvalRequest: string, user: string) =>
+    incidentKey(tenant, incident, `NOTIFICATION#${approvalRequest}#${user}`),
+  operation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `OPERATION#${id}`),
+  verification: (tenant: string, incident: string, proposal: string) =>
+    incidentKey(tenant, incident, `VERIFICATION#${proposal}`),
+  outbox: (tenant: string, incident: string, id: string) =>
+    buildKey((id.startsWith(answerOutboxPrefix) ? llmPartition : incidentPartition)(tenant, incident), `OUTBOX#${id}`),
+  /** Has the key of an outbox row, so that the same IAM conditions and stream filter apply. */
+  selfTest: (tenant: string, id: string) => incidentKey(tenant, id, 'OUTBOX#self-test'),
+  receipt: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `RECEIPT#${id}`),
+  log: (tenant: string, incident: string, seq: number) => incidentKey(tenant, incident, `LOG#${padSequence(seq)}`),
+  /** Has no `#`, so it does not match the prefix of log entries. */
+  logHead: (tenant: string, incident: string) => incidentKey(tenant, incident, 'LOGHEAD'),
+  fingerprint: (tenant: string, hash: string) => buildKey(`${tenant}#FINGERPRINT#${hash}`, 'FINGERPRINT'),
+  correlationKey: (tenant: string, hash: string) => buildKey(`${tenant}#CORRELATION#${hash}`, 'CORRELATION'),
+  report: (tenant: string, id: string) => buildKey(`${tenant}#REPORT#${id}`, 'REPORT'),
+  tenants: () => buildKey('*#TENANTS', 'TENANTS'),
+  projects: (tenant: string) => buildKey(`${tenant}#PROJECTS`, 'PROJECTS'),
+  sharedRead: (tenant: string, scope: string) => buildKey(`${tenant}#READ#${scope}`, 'READ'),
+  readSlot: (tenant: string, cluster: string, slot: number) =>
+    buildKey(readSlotPartition(tenant, cluster), `${prefixes.readSlot}${slot}`),
+  recording: (tenant: string, cluster: string) => buildKey(historyPartition(tenant, cluster), 'RECORDING'),
+  objectVersions: (tenant: string, cluster: string, namespace: string, type: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.objectVersions(namespace)}${type}`),
+  baseline: (tenant: string, cluster: string, namespace: string, type: string, name: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.baseline}${namespace}#${type}#${name}`),
+  change: (tenant: string, cluster: string, namespace: string, at: string, id: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.change(namespace)}${at}#${id}`),
+  gap: (tenant: string, cluster: string, namespace: string, to: string, id: string) =>
+    buildKey(historyPartition(tenant, cluster), `${prefixes.gap(namespace)}${to}#${id}`),
+  deploymentUsage: (tenant: string, cluster: string, project = '') =>
+    buildKey(historyPartition(tenant, cluster), `REPORTED#${project}`),
+  trackedProblems: (tenant: string, cluster: string) => buildKey(historyPartition(tenant, cluster), 'PROBLEMS'),
+  circuit: (tenant: string, id: string) => buildKey(circuitPartition(tenant), `${prefixes.circuit}${id}`),
+  setting: (tenant: string, name: string, version: number) =>
+    buildKey(`${tenant}#SETTING#${name}`, `V#${padSequence(version)}`),
+  document: (tenant: string, id: string) => buildKey(documentPartition(tenant), id),
+  contentHash: (tenant: string, hash: string) => buildKey(`${tenant}#KNOWLEDGE#HASH#${hash}`, 'HASH'),
+  knowledgeJob: (tenant: string, id: string) => buildKey(`${tenant}#KNOWLEDGE#JOB#${id}`, 'JOB'),
+  uploadUsage: (tenant: string) => buildKey(`${tenant}#KNOWLEDGE#UPLOADS`, 'USAGE'),
+  uploadCharge: (tenant: string, part: string) => buildKey(`${tenant}#KNOWLEDGE#UPLOADS`, `PART#${part}`),
+  embeddingRun: (tenant: string) => buildKey(`${tenant}#KNOWLEDGE#EMBEDDING`, 'EMBEDDING'),
+  silence: (tenant: string, id: string) => buildKey(silencePartition(tenant), `SILENCE#${id}`),
+  suppressedAlert: (tenant: string, fingerprint: string) => buildKey(suppressedPartition(tenant), fingerprint),
+  lock: (tenant: string, resourceHash: string) => buildKey(`${tenant}#LOCK#${resourceHash}`, 'LOCK'),
+  recentExecutions: (tenant: string, limit: string) =>
+    buildKey(`${tenant}#LOCK#${hashJson(['limit', limit])}`, 'LIMIT'),
+  suspension: (tenant: string, strategy: string, proposal: string) =>
+    buildKey(`${tenant}#SUSPENSION#${strategy}`, `PROPOSAL#${proposal}`),
+  runbook: (tenant: string, name: string) => buildKey(runbookPartition(tenant), `RUNBOOK#${name}`),
+  runbookVersion: (tenant: string, name: string, version: number) =>
+    buildKey(runbookPartition(tenant), `VERSION#${name}#${padSequence(version)}`),
+  manifest: (tenant: string, name: string) => buildKey(`${tenant}#MANIFESTS`, `MANIFEST#${name}`),
+  scheduleState: (tenant: string, manifest: string) => buildKey(`${tenant}#SCHEDULES`, `MANIFEST#${manifest}`),
+  enhancement: (tenant: string, run: string) => buildKey(llmPartition(tenant, 'probe-reports'), run),
+  probeRun: (tenant: string, manifest: string, id: string) => buildKey(`${tenant}#PROBERUNS#${manifest}`, id),
+  repository: (tenant: string, id: string) => buildKey(`${tenant}#REPOSITORIES`, `REPOSITORY#${id}`),
+  namedConnection: (tenant: string, name: string) => buildKey(targetPartition(tenant), `CONNECTION#${name}`),
+  channel: (tenant: string, name: string) => buildKey(channelPartition(tenant), `CHANNEL#${name}`),
+  channelHealth: (tenant: string, name: string) => buildKey(`${tenant}#CHANNELHEALTH`, name),
+  channelThread: (tenant: string, incident: string, channel: string) =>
+    buildKey(threadPartition(tenant, incident), `THREAD#${channel}`),
+  /** Is beside the channel threads, because the same function writes it. */
+  slackThread: (tenant: string, conversation: string, ts: string) =>
+    buildKey(threadPartition(tenant, `${conversation}-${ts}`), 'INCIDENT'),
+  slackAccount: (tenant: string, id: string) => buildKey(slackAccountPartition(tenant), `ACCOUNT#${id}`),
+  evidenceSource: (tenant: string, name: string) => buildKey(targetPartition(tenant), `SOURCE#${name}`),
+  credential: (tenant: string, name: string) => buildKey(targetPartition(tenant), `CREDENTIAL#${name}`),
+  credentialValue: (tenant: string, name: string) => buildKey(targetPartition(tenant), `VALUE#${name}`),
+  killSwitch: (tenant: string) => buildKey(`${tenant}#KILLSWITCH`, 'KILLSWITCH'),
+  llmCall: (tenant: string, incident: string, seq: number) =>
+    buildKey(llmPartition(tenant, incident), `CALL#${padSequence(seq)}`),
+  llmConversation: (tenant: string, incident: string, conversation: string, position: number) =>
+    buildKey(llmPartition(tenant, incident), `${prefixes.llmConversation(conversation)}${padSequence(position)}`),
+  /** It has its own partition, because both collection and LLM functions write it. */
+  scanUsage: (tenant: string, incident: string) => buildKey(`${tenant}#SCAN#${incident}`, 'USAGE'),
+  llmIncidentUsage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'USAGE'),
+  llmInvestigation: (tenant: string, incident: string, answerId: string) =>
+    buildKey(llmPartition(tenant, incident), `INVESTIGATION#${answerId}`),
+  llmDayUsage: (tenant: string, day: string) => buildKey(llmBudgetPartition(tenant, day), 'USAGE'),
+  /** An incident's share of a day's usage. */
+  llmShare: (tenant: string, day: string, incident: string) =>
+    buildKey(llmBudgetPartition(tenant, day), `SHARE#${incident}`),
+  /** Shared by all tenants, like the provider. The budget's key prefix lets LLM functions write it. */
+  llmHealth: () => buildKey(llmBudgetPartition('*', 'health'), 'HEALTH'),
+  anchor: (tenant: string) => buildKey(`${tenant}#ANCHOR`, 'ANCHOR'),
+  retentionCursor: (tenant: string) => buildKey(`${tenant}#RETENTION`, 'RETENTION'),
+  retentionDeferral: (tenant: string, cutoff: string, incident: string) =>
+    buildKey(`${tenant}#RETENTION`, `DEFERRAL#${cutoff}#${incident}`),
+  restore: (tenant: string) => buildKey(`${tenant}#RESTORE`, 'RESTORE'),
+  idempotency: (tenant: string, id: string) => buildKey(`${tenant}#IDEM#${id}`, 'IDEM'),
+  deadLetter: (tenant: string, id: string) => buildKey(`${tenant}#DEAD#${id}`, 'DEAD'),
+  user: (tenant: string, id: string) => buildKey(`${tenant}#USER#${id}`, 'USER'),
+  owners: (tenant: string) => buildKey(`${tenant}#OWNERS`, 'OWNERS'),
+  // Identities, webhooks and tokens determine the tenant, so their keys cannot include it. Issuer and subject are
+  // hashed because they are arbitrary strings.
+  identity: (issuer: string, subject: string) => buildKey(`*#IDENTITY#${hashJson([issuer, subject])}`, 'IDENTITY'),
+  /** Takes an address normalized by `normalizeEmail`. */
+  invitation: (email: string) => buildKey(`*#INVITATION#${hashJson(email)}`, 'INVITATION'),
+  userEmail: (email: string, tenant: string, user: string) => buildKey(emailPartition(email), `USER#${tenant}#${user}`),
+  webhook: (id: string) => buildKey(`*#WEBHOOK#${id}`, 'WEBHOOK'),
+  token: (sha256: string) => buildKey(`*#TOKEN#${sha256}`, 'TOKEN'),
+  ticket: (sha256: string) => buildKey(`*#TICKET#${sha256}`, 'TICKET'),
+  socket: (connection: string) => buildKey(`*#SOCKET#${connection}`, 'SOCKET'),
+  /** A tenant's connections share a partition, so that one consistent query finds all of them. */
+  connection: (tenant: string, user: string, slot: number) =>
+    buildKey(connectionPartition(tenant), `${prefixes.connection}${hashJson([user]).slice(0, 32)}#${slot}`),
+} as const;
+
+/** Sort key prefixes for querying one item type in a partition. */
+export const prefixes = {
+  alert: 'ALERT#',
+  userEmail: 'USER#',
+  evidence: 'EVIDENCE#',
+  finding: 'FINDING#',
+  episode: 'EPISODE#',
+  dailyTotals: 'DAY#',
+  strategy: 'STRATEGY#',
+  question: 'QUESTION#',
+  questionOrigin: 'ASKED#',
+  remediation: 'REMEDIATION#',
+  proposal: 'PROPOSAL#',
+  approvalRequest: 'APPROVAL#',
+  decision: 'DECISION#',
+  operation: 'OPERATION#',
+  verification: 'VERIFICATION#',
+  retentionDeferral: 'DEFERRAL#',
+  notification: (approvalRequest: string) => `NOTIFICATION#${approvalRequest}#`,
+  llmCall: 'CALL#',
+  llmConversations: 'CONVERSATION#',
+  llmConversation: (conversation: string): string => `CONVERSATION#${encodeURIComponent(conversation)}#`,
+  llmShare: 'SHARE#',
+  silence: 'SILENCE#',
+  runbook: 'RUNBOOK#',
+  manifest: 'MANIFEST#',
+  repository: 'REPOSITORY#',
+  outbox: 'OUTBOX#',
+  log: 'LOG#',
+  receipt: 'RECEIPT#',
+  connection: 'CONN#',
+  namedConnection: 'CONNECTION#',
+  evidenceSource: 'SOURCE#',
+  channel: 'CHANNEL#',
+  channelThread: 'THREAD#',
+  circuit: 'CIRCUIT#',
+  readSlot: 'SLOT#',
+  objectVersions: (namespace?: string) => (namespace === undefined ? 'VERSIONS#' : `VERSIONS#${namespace}#`),
+  baseline: 'BASELINE#',
+  change: (namespace: string) => `CHANGE#${namespace}#`,
+  gap: (namespace: string) => `GAP#${namespace}#`,
+  slackAccount: 'ACCOUNT#',
+  credential: 'CREDENTIAL#',
+} as const;
+
+/** Partition keys of the secondary index. */
+export const indexes = {
+  episodes: (tenant: string, dataset: string) => `${tenant}#EPISODES#${dataset}`,
+  strategies: (tenant: string, dataset: string, level: string) => `${tenant}#STRATEGIES#${dataset}#${level}`,
+  incidents: (tenant: string) => `${tenant}#INCIDENTS`,
+  active: (tenant: string) => `${tenant}#ACTIVE`,
+  approvalRequests: (tenant: string) => `${tenant}#APPROVALS`,
+  executions: (tenant: string) => `${tenant}#EXECUTIONS`,
+  outbox: (tenant: string) => `${tenant}#OUTBOX`,
+  dueThreads: (tenant: string, channel: string) => `${tenant}#DUETHREADS#${channel}`,
+  /** Of all tenants, for Socket Mode. */
+  slackChannels: () => '*#SLACKCHANNELS',
+  deadLetters: (tenant: string) => `${tenant}#DEAD`,
+  knowledgeJobs: (tenant: string) => `${tenant}#KNOWLEDGE#JOBS`,
+  suppressedAlerts: (tenant: string) => `${tenant}#SUPPRESSED`,
+  tokens: (tenant: string) => `${tenant}#TOKENS`,
+  idempotency: (tenant: string) => `${tenant}#IDEMPOTENCY`,
+  tickets: (tenant: string) => `${tenant}#TICKETS`,
+  logs: (tenant: string) => `${tenant}#LOGS`,
+  users: (tenant: string) => `${tenant}#USERS`,
+  webhooks: (tenant: string) => `${tenant}#WEBHOOKS`,
+  reports: (tenant: string) => `${tenant}#REPORTS`,
+  recordings: (tenant: string) => `${tenant}#RECORDINGS`,
+  changes: (tenant: string, cluster: string) => `${tenant}#CHANGES#${cluster}`,
+  gaps: (tenant: string, cluster: string) => `${tenant}#GAPS#${cluster}`,
+} as const;
+
+/** Returns the start of an open approval request's index key. The highest risk sorts first. */
+export const approvalOrderPrefix = (risk: Risk, project = ''): string =>
+  `${getRiskRank('critical') - getRiskRank(risk)}:${project}:`;
+
+/** Returns the partition key of a tenant's WebSocket connections. */
+export const connectionPartition = (tenant: string): string => `${tenant}#CONNS`;
+/** Returns the partition key of a tenant's knowledge documents. The sort key is the document ID. */
+export const documentPartition = (tenant: string): string => `${tenant}#KNOWLEDGE#DOCUMENTS`;
+/** Returns the partition key of a tenant's named connections and credentials. */
+export const targetPartition = (tenant: string): string => `${tenant}#TARGETS`;
+/** Returns the partition key of the users who have a normalized email address. */
+export const emailPartition = (email: string): string => `*#EMAIL#${hashJson(email)}`;
+/** Returns the partition key of a tenant's notification channels. */
+export const channelPartition = (tenant: string): string => `${tenant}#CHANNELS`;
+/** Returns the partition key of an incident's channel threads. It is separate so that IAM can restrict writes. */
+export const threadPartition = (tenant: string, incident: string): string => `${tenant}#THREADS#${incident}`;
+/** Returns the partition key of a tenant's Slack accounts. */
+export const slackAccountPartition = (tenant: string): string => `${tenant}#SLACKACCOUNTS`;
+/** Returns the partition key of a tenant's silences. */
+export const silencePartition = (tenant: string): string => `${tenant}#SILENCES`;
+/** Returns the partition key of a tenant's suppressed alerts. The sort key is the fingerprint. */
+export const suppressedPartition = (tenant: string): string => `${tenant}#SUPPRESSED`;
+/** Returns the partition key shared by all versions of a setting. */
+export const settingPartition = (tenant: string, name: string): string => `${tenant}#SETTING#${name}`;
+/** Returns the partition key of a tenant's runbooks and their versions. */
+export const runbookPartition = (tenant: string): string => `${tenant}#RUNBOOKS`;
+
+/** The partition of a tenant's open circuits. */
+export const circuitPartition = (tenant: string): string => `${tenant}#CIRCUITS`;
+
+/** The partition of the leases that limit the concurrent reads of a cluster. */
+export const readSlotPartition = (tenant: string, cluster: string): string => `${tenant}#READ#${cluster}`;
+
+/** The partition of a cluster's change history. */
+export const historyPartition = (tenant: string, cluster: string): string => `${tenant}#HISTORY#${cluster}`;

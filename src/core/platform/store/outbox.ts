@@ -1,0 +1,54 @@
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { OutboxRow } from '../../../contracts/store/items.ts';
+import type { Store, Write } from '../ports/storage.ts';
+import { deriveId } from './hash.ts';
+import { keys } from './keys.ts';
+import { loadItem } from './read.ts';
+import { createItem, schemas, upsertItem } from './schemas.ts';
+
+/** A pending notification about a change to an incident. */
+export type Announcement = Extract<OutboxRow, { kind: 'announce' }>;
+
+/**
+ * Builds the outbox row that notifies users of a change to an incident.
+ *
+ * @param key - Distinguishes announcements of the same event at the same time.
+ * @param content - `message` is what the notification says besides the incident's overview.
+ */
+export function queueAnnouncement(
+  { tenant, id: incident }: Pick<Incident, 'tenant' | 'id'>,
+  key: string | number,
+  {
+    message = '',
+    ...content
+  }: Pick<
+    Announcement,
+    'at' | 'event' | 'alsoFor' | 'audience' | 'users' | 'channels' | 'except' | 'pullRequest' | 'approvalRequest'
+  > & { message?: string | undefined },
+): Write {
+  const id = deriveId(incident, 'announce', content.event, content.at, key);
+  const row: Announcement = {
+    kind: 'announce',
+    id,
+    tenant,
+    incident,
+    ...content,
+    message,
+    attempts: 0,
+    sent: [],
+    refused: [],
+  };
+  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), row);
+}
+
+/** Builds the outbox write that closes, reopens or reinvestigates an incident if its alerts call for it. */
+export async function queueReconciliation(
+  store: Store,
+  { tenant, incident, now }: { tenant: string; incident: string; now: Instant },
+): Promise<Write> {
+  const id = 'reconcile';
+  const key = keys.outbox(tenant, incident, id);
+  const existing = await loadItem(store, schemas.outbox, key);
+  return upsertItem(schemas.outbox, key, existing, { kind: 'reconcile', id, tenant, incident, at: now });
+}

@@ -1,0 +1,378 @@
+import type * as z from 'zod';
+import { Silence, SuppressedAlert } from '../../../contracts/alerts/suppression.ts';
+import { Webhook } from '../../../contracts/alerts/webhook.ts';
+import { Ticket, Token } from '../../../contracts/auth/token.ts';
+import { Invitation, OidcIdentity, Owners, User, UserEmail } from '../../../contracts/auth/user.ts';
+import { TrackedProblems } from '../../../contracts/changes/detection.ts';
+import {
+  Baseline,
+  DeploymentUsage,
+  ObjectVersions,
+  Recording,
+  StoredChange,
+  StoredGap,
+} from '../../../contracts/changes/history.ts';
+import { ChangeReport } from '../../../contracts/changes/report.ts';
+import { Channel, ChannelHealth } from '../../../contracts/channels/channel.ts';
+import { ChannelThread } from '../../../contracts/channels/delivery.ts';
+import { SlackAccount, SlackThread } from '../../../contracts/channels/slack.ts';
+import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import { NamedConnection } from '../../../contracts/connectors/connection.ts';
+import { Credential, EncryptedValue } from '../../../contracts/connectors/credential.ts';
+import { SelfTest } from '../../../contracts/deployment/self-test.ts';
+import { StoredSource } from '../../../contracts/diagnosis/evidence-sources.ts';
+import { StoredReport } from '../../../contracts/diagnosis/report.ts';
+import { Repository } from '../../../contracts/gitops/repository.ts';
+import { SuggestedEdits } from '../../../contracts/gitops/suggestion.ts';
+import { AuditEntry } from '../../../contracts/incidents/audit-log.ts';
+import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { ScanUsage } from '../../../contracts/incidents/scan-usage.ts';
+import {
+  ContentHashRecord,
+  DocumentRecord,
+  EmbeddingRun,
+  KnowledgeJobRecord,
+  UploadCharge,
+  UploadUsage,
+} from '../../../contracts/knowledge/ingestion.ts';
+import { DailyTotals, Episode, Reflection } from '../../../contracts/learning/episode.ts';
+import { Strategy, StrategyVersion } from '../../../contracts/learning/strategy.ts';
+import { LlmCall, LlmCounter, LlmHealth } from '../../../contracts/llm/call.ts';
+import { ConversationEntry } from '../../../contracts/llm/conversation.ts';
+import { InvestigationResult } from '../../../contracts/llm/investigation.ts';
+import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
+import { CitedText, LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
+import { SecondOpinion } from '../../../contracts/llm/second-opinion.ts';
+import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
+import { RecentExecutions } from '../../../contracts/remediation/policy.ts';
+import {
+  ApprovalRequest,
+  Decision,
+  OperationRecord,
+  Proposal,
+  Remediation,
+  ResourceLock,
+  Verification,
+} from '../../../contracts/remediation/remediation.ts';
+import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
+import { Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
+import {
+  ActiveIncident,
+  AuditAnchor,
+  AuditLogHead,
+  Connection,
+  ConnectionLookup,
+  CorrelationKey,
+  DeadLetter,
+  Fingerprint,
+  IdempotencyRecord,
+  KillSwitch,
+  NotificationRecord,
+  OpenCircuit,
+  OutboxRow,
+  Receipt,
+  RestoreRecord,
+  RetentionCursor,
+  RetentionDeferral,
+  SettingVersion,
+  SharedRead,
+} from '../../../contracts/store/items.ts';
+import { Projects } from '../../../contracts/tenancy/project.ts';
+import { Tenants } from '../../../contracts/tenancy/tenant.ts';
+import type { Item, Key, Write } from '../ports/storage.ts';
+import { approvalOrderPrefix, indexes } from './keys.ts';
+
+/** Defines an item type: its name, schema version, schema and optional secondary index keys. */
+export interface ItemSchema<T> {
+  readonly type: string;
+  readonly v: number;
+  /**
+   * Entry N converts a body of version N to N + 1. Reads apply them and the next update stores the result, so an upgrade
+   * needs no table scan. A migration cannot change index keys.
+   */
+  readonly migrations: Readonly<Record<number, (body: Item['body']) => Item['body']>>;
+  readonly schema: z.ZodType<T>;
+  readonly list?: (value: T) => { list: string; order: string } | undefined;
+}
+const defineSchema = <T>(
+  type: string,
+  schema: z.ZodType<T>,
+  list?: ItemSchema<T>['list'],
+  v = 1,
+  migrations: ItemSchema<T>['migrations'] = {},
+): ItemSchema<T> => ({
+  type,
+  v,
+  migrations,
+  schema,
+  ...(list && { list }),
+});
+
+/** All item types. A test pins these schemas: changing one requires a new version and a migration. */
+export const schemas = {
+  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 10),
+  active: defineSchema('ACTIVE', ActiveIncident, (value) => ({
+    list: indexes.active(value.tenant),
+    order: value.incident,
+  })),
+  alert: defineSchema('ALERT', AlertRecord, undefined, 7),
+  tenants: defineSchema('TENANTS', Tenants),
+  projects: defineSchema('PROJECTS', Projects),
+  sharedRead: defineSchema('READ', SharedRead),
+  recording: defineSchema('RECORDING', Recording, (value) => ({
+    list: indexes.recordings(value.tenant),
+    order: value.cluster,
+  })),
+  objectVersions: defineSchema('VERSIONS', ObjectVersions),
+  baseline: defineSchema('BASELINE', Baseline),
+  change: defineSchema('CHANGE', StoredChange, ({ tenant, cluster, id, change }) => ({
+    list: indexes.changes(tenant, cluster),
+    order: `${change.at}#${id}`,
+  })),
+  gap: defineSchema('GAP', StoredGap, ({ tenant, cluster, id, gap }) => ({
+    list: indexes.gaps(tenant, cluster),
+    order: `${gap.to}#${id}`,
+  })),
+  deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
+  trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
+  circuit: defineSchema('CIRCUIT', OpenCircuit),
+  evidence: defineSchema('EVIDENCE', EvidenceRecord, undefined, 2),
+  incidentChanges: defineSchema('INCCHANGES', ChangeReport, undefined, 2),
+  finding: defineSchema('FINDING', FindingRecord, undefined, 5),
+  remediation: defineSchema(
+    'REMEDIATION',
+    Remediation,
+    (value) => value.runbook && { list: indexes.executions(value.tenant), order: `${value.openedAt}#${value.id}` },
+    2,
+  ),
+  proposal: defineSchema('PROPOSAL', Proposal, undefined, 8),
+  // Only open requests are indexed.
+  approvalRequest: defineSchema(
+    'APPROVAL',
+    ApprovalRequest,
+    (value) =>
+      value.status === 'pending' || value.status === 'info_needed'
+        ? {
+            list: indexes.approvalRequests(value.tenant),
+            order: `${approvalOrderPrefix(value.risk, value.project)}${value.openedAt}:${value.id}`,
+          }
+        : undefined,
+    6,
+  ),
+  episode: defineSchema(
+    'EPISODE',
+    Episode,
+    ({ tenant, dataset, at, id }) => ({
+      list: indexes.episodes(tenant, dataset),
+      order: `${at}#${id}`,
+    }),
+    2,
+  ),
+  // Strategies with an autonomy status come first, so that they can be listed without reading the rest.
+  strategy: defineSchema(
+    'STRATEGY',
+    Strategy,
+    ({ tenant, dataset, scope, autonomy, cause, id }) => ({
+      list: indexes.strategies(tenant, dataset, scope.level),
+      order: `${autonomy ? 0 : 1}#${cause}#${id}`,
+    }),
+    2,
+  ),
+  strategyVersion: defineSchema('STRATEGYVERSION', StrategyVersion),
+  dailyTotals: defineSchema('DAILYTOTALS', DailyTotals),
+  llmEdits: defineSchema('LLMEDITS', SuggestedEdits),
+  llmReflection: defineSchema('LLMREFLECTION', Reflection),
+  reasoning: defineSchema('REASONING', Reasoning, undefined, 3),
+  secondOpinion: defineSchema('SECONDOPINION', SecondOpinion),
+  llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult, undefined, 2),
+  summary: defineSchema('SUMMARY', CitedText, undefined, 2),
+  question: defineSchema('QUESTION', QuestionRecord, undefined, 2),
+  questionOrigin: defineSchema('ASKED', QuestionOrigin),
+  decision: defineSchema('DECISION', Decision, undefined, 2),
+  operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
+  lock: defineSchema('LOCK', ResourceLock),
+  recentExecutions: defineSchema('RECENTEXECUTIONS', RecentExecutions),
+  verification: defineSchema('VERIFICATION', Verification, undefined, 2),
+  outbox: defineSchema(
+    'OUTBOX',
+    OutboxRow,
+    (value) => ({
+      list: indexes.outbox(value.tenant),
+      order: `${value.at}#${value.id}`,
+    }),
+    5,
+  ),
+  selfTest: defineSchema('SELFTEST', SelfTest),
+  notification: defineSchema('NOTIFICATION', NotificationRecord),
+  receipt: defineSchema('RECEIPT', Receipt),
+  log: defineSchema('LOG', AuditEntry, undefined, 2),
+  // Indexed by the time of the last entry, for anchoring. Heads without a timestamp are indexed on their next append.
+  logHead: defineSchema('LOGHEAD', AuditLogHead, (value) =>
+    value.at === undefined ? undefined : { list: indexes.logs(value.tenant), order: `${value.at}#${value.incident}` },
+  ),
+  llmCall: defineSchema('LLMCALL', LlmCall, undefined, 3),
+  llmConversation: defineSchema('LLMCONVERSATION', ConversationEntry, undefined, 3),
+  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult, undefined, 4),
+  llmCounter: defineSchema('LLMUSAGE', LlmCounter, undefined, 2),
+  scanUsage: defineSchema('SCANUSAGE', ScanUsage),
+  llmHealth: defineSchema('LLMHEALTH', LlmHealth),
+  anchor: defineSchema('ANCHOR', AuditAnchor),
+  restore: defineSchema('RESTORE', RestoreRecord),
+  retentionDeferral: defineSchema('DEFERRAL', RetentionDeferral),
+  retentionCursor: defineSchema('RETENTION', RetentionCursor),
+  fingerprint: defineSchema('FINGERPRINT', Fingerprint),
+  correlationKey: defineSchema('CORRELATION', CorrelationKey),
+  report: defineSchema(
+    'REPORT',
+    StoredReport,
+    (value) => ({ list: indexes.reports(value.tenant), order: value.id }),
+    6,
+  ),
+  setting: defineSchema('SETTING', SettingVersion),
+  document: defineSchema('DOCUMENT', DocumentRecord),
+  contentHash: defineSchema('CONTENTHASH', ContentHashRecord),
+  knowledgeJob: defineSchema('KNOWLEDGEJOB', KnowledgeJobRecord, (value) => ({
+    list: indexes.knowledgeJobs(value.tenant),
+    order: `${value.createdAt}#${value.id}`,
+  })),
+  namedConnection: defineSchema('NAMEDCONNECTION', NamedConnection, undefined, 2),
+  evidenceSource: defineSchema('EVIDENCESOURCE', StoredSource),
+  channel: defineSchema('CHANNEL', Channel, ({ tenant, name, spec }) =>
+    spec.type === 'slack' ? { list: indexes.slackChannels(), order: `${tenant}#${name}` } : undefined,
+  ),
+  channelHealth: defineSchema('CHANNELHEALTH', ChannelHealth),
+  channelThread: defineSchema(
+    'CHANNELTHREAD',
+    ChannelThread,
+    ({ tenant, incident, channel, dueAt }) =>
+      dueAt === undefined ? undefined : { list: indexes.dueThreads(tenant, channel), order: `${dueAt}#${incident}` },
+    2,
+  ),
+  slackAccount: defineSchema('SLACKACCOUNT', SlackAccount, undefined, 4),
+  slackThread: defineSchema('SLACKTHREAD', SlackThread),
+  credential: defineSchema('CREDENTIAL', Credential),
+  credentialValue: defineSchema('CREDENTIALVALUE', EncryptedValue),
+  uploadCharge: defineSchema('UPLOADCHARGE', UploadCharge),
+  uploadUsage: defineSchema('UPLOADUSAGE', UploadUsage),
+  embeddingRun: defineSchema('EMBEDDINGRUN', EmbeddingRun),
+  manifest: defineSchema('MANIFEST', StoredManifest),
+  scheduleState: defineSchema('SCHEDULE', ScheduleState),
+  enhancement: defineSchema('ENHANCEMENT', Enhancement, undefined, 3),
+  probeRun: defineSchema('PROBERUN', ProbeRunRecord),
+  repository: defineSchema('REPOSITORY', Repository),
+  silence: defineSchema('SILENCE', Silence),
+  suppressedAlert: defineSchema(
+    'SUPPRESSED',
+    SuppressedAlert,
+    (value) => ({
+      list: indexes.suppressedAlerts(value.tenant),
+      order: `${value.dueAt}#${value.fingerprint}`,
+    }),
+    5,
+  ),
+  draftJob: defineSchema('DRAFTJOB', DraftJob, undefined, 2),
+  runbook: defineSchema('RUNBOOK', Runbook, undefined, 3),
+  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 3),
+  killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
+  idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({
+    list: indexes.idempotency(value.tenant),
+    order: `${value.until}#${value.id}`,
+  })),
+  deadLetter: defineSchema('DEAD', DeadLetter, (value) => ({
+    list: indexes.deadLetters(value.tenant),
+    order: value.id,
+  })),
+  user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id }), 2),
+  identity: defineSchema('IDENTITY', OidcIdentity, undefined, 2),
+  invitation: defineSchema('INVITATION', Invitation),
+  userEmail: defineSchema('USEREMAIL', UserEmail),
+  owners: defineSchema('OWNERS', Owners),
+  webhook: defineSchema('WEBHOOK', Webhook, (value) => ({ list: indexes.webhooks(value.tenant), order: value.id }), 2),
+  token: defineSchema(
+    'TOKEN',
+    Token,
+    (value) => ({
+      list: indexes.tokens(value.tenant),
+      order: `${value.expiresAt ?? 'never'}#${value.sha256}`,
+    }),
+    2,
+  ),
+  // Indexed by expiry, so that the sweep can delete expired tickets.
+  ticket: defineSchema(
+    'TICKET',
+    Ticket,
+    (value) => ({
+      list: indexes.tickets(value.tenant),
+      order: `${value.expiresAt}#${value.sha256}`,
+    }),
+    2,
+  ),
+  connection: defineSchema('CONN', Connection),
+  socket: defineSchema('SOCKET', ConnectionLookup),
+} as const;
+
+/** A stored value with the key and revision needed to update it. */
+export interface Stored<T> {
+  key: Key;
+  rev: number;
+  value: T;
+}
+
+/** A stored item is damaged, or was written by a release whose format this one cannot migrate. */
+export class UnreadableItemError extends MendgateError {
+  constructor({ type, v, pk, sk }: Item, reason: string) {
+    super(
+      'Internal',
+      `the stored record ${pk} ${sk} (${type} version ${v}) cannot be read: ${reason}`,
+      'See "Unreadable records" in docs/guides/back-up.md.',
+    );
+  }
+}
+
+/**
+ * Migrates a raw item to the current version, and validates it.
+ *
+ * @throws UnreadableItemError if the type, version or body does not match.
+ */
+export function parseItem<T>(itemSchema: ItemSchema<T>, item: Item): Stored<T> {
+  if (item.type !== itemSchema.type || item.v > itemSchema.v || item.v < 1)
+    throw new UnreadableItemError(item, `expected ${itemSchema.type} v${itemSchema.v}`);
+  let { body } = item;
+  try {
+    for (let version = item.v; version < itemSchema.v; version++) body = itemSchema.migrations[version]?.(body) ?? body;
+  } catch (error) {
+    throw new UnreadableItemError(item, `its migration failed (${error})`);
+  }
+  const parsed = itemSchema.schema.safeParse(body);
+  if (!parsed.success) throw new UnreadableItemError(item, formatIssues(parsed.error));
+  return { key: { pk: item.pk, sk: item.sk }, rev: item.rev, value: parsed.data };
+}
+
+function toItem<T>(itemSchema: ItemSchema<T>, key: Key, rev: number, value: T): Item {
+  // The JSON round trip drops undefined fields.
+  const body = JSON.parse(JSON.stringify(value)) as { [key: string]: Json };
+  return { ...key, type: itemSchema.type, v: itemSchema.v, rev, ...itemSchema.list?.(value), body };
+}
+
+/** Builds a write that fails if the item exists. */
+export const createItem = <T>(itemSchema: ItemSchema<T>, key: Key, value: NoInfer<T>): Write => ({
+  put: toItem(itemSchema, key, 1, value),
+  when: 'absent',
+});
+/** Builds a write that fails if the item has changed since it was read. */
+export const updateItem = <T>(itemSchema: ItemSchema<T>, stored: Stored<NoInfer<T>>, value: NoInfer<T>): Write => ({
+  put: toItem(itemSchema, stored.key, stored.rev + 1, value),
+  when: stored.rev,
+});
+/** Builds a create if `stored` is undefined, and an update otherwise. */
+export const upsertItem = <T>(
+  itemSchema: ItemSchema<T>,
+  key: Key,
+  stored: Stored<NoInfer<T>> | undefined,
+  value: NoInfer<T>,
+): Write => (stored === undefined ? createItem(itemSchema, key, value) : updateItem(itemSchema, stored, value));
+/** Builds a delete that fails if the item has changed since it was read. */
+export const deleteItem = <T>(stored: Stored<T>): Write => ({ remove: stored.key, when: stored.rev });
+/** Builds a condition check that fails the transaction if the item has changed since it was read. */
+export const checkUnchanged = <T>(stored: Stored<T>): Write => ({ check: stored.key, when: stored.rev });

@@ -1,0 +1,17 @@
+import type { GuardRequest, GuardResult, GuardSettings } from '../../../contracts/config/guard.ts';
+
+/**
+ * Classifies a shell command or SQL text without running it. What cannot be shown to be read-only is never allowed.
+ * Callers that will run the text must state its language in `shell`.
+ */
+export type CommandGuard = (request: GuardRequest) => GuardResult;
+
+/**
+ * Returns the command guard for a tenant's settings. The grammars and rules are loaded on first use.
+ *
+ * @param sqlBudget - Shared by all checks of this guard, so load one for each document. The default takes under a second.
+ */
+export async function loadCommandGuard(settings: GuardSettings, sqlBudget = 3_000_000): Promise<CommandGuard> {
+  const { createChecker } = await import('./checker.ts');
+  return createChecker(settings, { remaining: sqlBudget });
+}

@@ -1,0 +1,218 @@
+import { AwsActionId } from '../../../../../../src/contracts/aws/changes.ts';
+import type { AwsMetricQuery, AwsResourceEvidence } from '../../../../../../src/contracts/aws/evidence.ts';
+import { type AwsRef, awsKinds } from '../../../../../../src/contracts/aws/resources.ts';
+import { collectAwsState } from '../../../../../../src/core/diagnosis/aws/collect.ts';
+import type { AwsAccount, AwsReader } from '../../../../../../src/core/platform/ports/aws.ts';
+import {
+  at,
+  cache,
+  cacheGroup,
+  database,
+  deployment,
+  group,
+  instance,
+  lambda,
+  minutesAgo,
+  nodeGroup,
+  queue,
+  service,
+  stepAt,
+  targetGroup,
+  traffic,
+} from '../../../../../support/builders/aws.ts';
+import type { Evidence, Example } from './example.ts';
+
+/** A metric is keyed by its name, followed by a Lambda version or by the statistic `SampleCount`. */
+const toMetricKey = ({ name, dimensions, statistic }: AwsMetricQuery): string =>
+  [name, dimensions.ExecutedVersion ?? (statistic === 'SampleCount' ? statistic : [])].flat().join(' ');
+
+/** Collects a resource and its related resources from an account that has only those. */
+const account =
+  (subject: AwsResourceEvidence, ...related: AwsResourceEvidence[]): Evidence =>
+  async () => {
+    const resources = [{ ...subject, related: related.map(({ ref }) => ref) }, ...related];
+    const find = (ref: AwsRef) => resources.find((item) => item.ref.kind === ref.kind && item.ref.name === ref.name);
+    const findMetric = (query: AwsMetricQuery) =>
+      resources.find(
+        ({ ref, metrics }) => Object.values(query.dimensions).includes(ref.name) && toMetricKey(query) in metrics,
+      )?.metrics[toMetricKey(query)] ?? [];
+    const reader: AwsReader = {
+      async describe(ref) {
+        const found = find(ref);
+        return found && { ...found, logSources: [{ group: `/aws/${ref.name}` }], gaps: [] };
+      },
+      readMetrics: async (queries) => queries.map(findMetric),
+      searchLogs: async (_, terms) =>
+        subject.logs.filter(({ message }) => terms.some((term) => message.includes(term))),
+      readAlarm: async () => undefined,
+      findServices: async () => [],
+      listChanges: async () => [],
+    };
+    const aws = { actions: AwsActionId.options, regions: ['eu-west-1'], open: async () => reader as AwsAccount };
+    const resource = { ...subject.ref, account: '111122223333', region: 'eu-west-1' };
+    return { record: await collectAwsState(aws, { resource, at, session: 'test', alerts: [] }) };
+  };
+
+const stoppedTask = (reason: string) => account(service({ running: 1 }, {}, `Task stopped: ${reason}`));
+const failingGroup = targetGroup(
+  { loadBalancer: 'app/web/1', targets: [{ state: 'healthy', reason: '', count: 4 }] },
+  { RequestCount: 900, HTTPCode_Target_5XX_Count: stepAt(10, undefined, 200) },
+);
+const live = { name: 'live', version: '8', splitsTraffic: false, earlierVersions: ['7'] };
+
+export const awsExamples: Example[] = [
+  {
+    cause: 'rds.storage-full',
+    evidence: account(database({ status: 'storage-full' })),
+    action: 'rds.grow-storage',
+    params: { storageGiB: 120 },
+  },
+  {
+    cause: 'rds.storage-low',
+    evidence: account(database({}, { FreeStorageSpace: (age) => age * 2 ** 28 })),
+    action: 'rds.grow-storage',
+    params: { storageGiB: 180 },
+  },
+  { cause: 'rds.unavailable', evidence: account(database({ status: 'stopped' })) },
+  {
+    cause: 'rds.connections-exhausted',
+    evidence: account(database({ maxConnections: 'default' }, { DatabaseConnections: 76 })),
+  },
+  { cause: 'rds.restarted', evidence: account(database({}, {}, 'Multi-AZ instance failover completed.')) },
+  { cause: 'elasticache.unavailable', evidence: account(cache({ status: 'incompatible-network' })) },
+  { cause: 'elasticache.memory-full', evidence: account(cache({}, { DatabaseMemoryUsagePercentage: 100 })) },
+  { cause: 'elasticache.restarted', evidence: account(cache({}, {}, 'Cache node 0001 restarted')) },
+  {
+    cause: 'elasticache.failed-over',
+    evidence: account(cacheGroup({}, {}, 'Failover from primary node orders-001 to replica node orders-002 completed')),
+  },
+  { cause: 'instance.down', evidence: account(instance({ failedChecks: ['system'] })) },
+  { cause: 'ecs.requests-fail', evidence: account(service({}, {}, 'ERROR: pool is closed'), failingGroup) },
+  {
+    cause: 'ecs.requests-fail-since-deployment',
+    evidence: account(service({ deployments: [{ ...deployment, createdAt: minutesAgo(14) }] }), failingGroup),
+  },
+  { cause: 'sqs.consumer-stopped', evidence: account(queue({}, traffic(stepAt(20, 600, 0), 0))) },
+  { cause: 'sqs.consumer-failing', evidence: account(queue({}, traffic(600, 10))) },
+  { cause: 'sqs.consumer-too-slow', evidence: account(queue({}, traffic(200, 200))) },
+  {
+    cause: 'sqs.dead-letters',
+    evidence: account(queue({ sourceQueues: ['source'] }, { ApproximateNumberOfMessagesVisible: 40 }), {
+      ...queue({}, traffic(600, stepAt(20, 0, 600), 1)),
+      ref: { kind: awsKinds.queue, name: 'source' },
+    }),
+    action: 'sqs.redrive',
+    params: { messagesPerSecond: 5 },
+  },
+  { cause: 'lambda.throttled', evidence: account(lambda({ reservedConcurrency: 0 }, { Throttles: 9 })) },
+  { cause: 'lambda.timeout', evidence: account(lambda({}, { Invocations: 50, Errors: 9, Duration: 3000 })) },
+  {
+    cause: 'lambda.out-of-memory',
+    evidence: account(
+      lambda(
+        {},
+        { Invocations: 50, Errors: 9 },
+        'REPORT RequestId: 6f1c Duration: 812.40 ms Memory Size: 128 MB Max Memory Used: 128 MB Status: error Error Type: Runtime.OutOfMemory',
+      ),
+    ),
+  },
+  {
+    cause: 'lambda.errors-since-deployment',
+    evidence: account(
+      lambda(
+        { aliases: [live] },
+        {
+          Invocations: 50,
+          Errors: stepAt(40, 0, 20),
+          'Invocations 7': stepAt(40, 50, undefined),
+          'Errors 7': stepAt(40, 0, undefined),
+          'Invocations 8': stepAt(40, undefined, 50),
+          'Errors 8': stepAt(40, undefined, 20),
+        },
+      ),
+    ),
+    action: 'lambda.roll-back-alias',
+    params: { alias: 'live', version: '7' },
+  },
+  {
+    cause: 'elb.unhealthy-targets',
+    evidence: account(targetGroup({ targets: [{ state: 'unhealthy', reason: 'Target.Timeout', count: 2 }] })),
+  },
+  { cause: 'elb.no-targets', evidence: account(targetGroup()) },
+  {
+    cause: 'ecs.scaled-to-zero',
+    evidence: account(service({ desired: 0, running: 0 }, { 'CPUUtilization SampleCount': stepAt(9, 3, undefined) })),
+    action: 'ecs.scale',
+    params: { desired: 3 },
+  },
+  {
+    cause: 'ecs.cpu-saturated',
+    evidence: account(service({}, { CPUUtilization: 90 })),
+    action: 'ecs.scale',
+    params: { desired: 6 },
+  },
+  {
+    cause: 'ecs.memory-leak',
+    evidence: account(service({}, { MemoryUtilization: (age) => 95 - age / 4 })),
+    action: 'ecs.redeploy',
+  },
+  {
+    cause: 'ecs.image-pull-failed',
+    evidence: account(
+      service(
+        { running: 1 },
+        { CPUUtilization: 99 },
+        'Task stopped: CannotPullContainerError: pull image manifest has been retried 5 time(s): failed to resolve ref',
+      ),
+    ),
+  },
+  {
+    cause: 'ecs.out-of-memory',
+    evidence: stoppedTask(
+      'Essential container in task exited; app: OutOfMemoryError: Container killed due to memory usage',
+    ),
+  },
+  { cause: 'ecs.tasks-failing', evidence: stoppedTask('Essential container in task exited; app: exit code 1') },
+  {
+    cause: 'ecs.tasks-unplaceable',
+    evidence: account(
+      service(
+        { running: 1 },
+        {},
+        '(service orders) was unable to place a task because no container instance met all of its requirements.',
+      ),
+    ),
+  },
+  {
+    cause: 'ecs.errors-since-deployment',
+    evidence: account(service({ deployments: [{ ...deployment, taskDefinition: 'web:2', failed: 3 }, deployment] })),
+  },
+  {
+    cause: 'autoscaling.group-too-small',
+    evidence: account(group({}, { CPUUtilization: 90 })),
+    action: 'autoscaling.set-size',
+    params: { desired: 3 },
+  },
+  {
+    cause: 'autoscaling.launch-failing',
+    evidence: account(
+      group(
+        { inService: 1 },
+        { CPUUtilization: 99 },
+        'Failed: We currently do not have sufficient m5.large capacity in the Availability Zone you requested (eu-west-1a).',
+      ),
+    ),
+  },
+  {
+    cause: 'eks.node-group-too-small',
+    evidence: account(
+      nodeGroup(),
+      group(
+        { managedBy: 'EKS', desired: 1, inService: 1, max: 6 },
+        { CPUUtilization: 95, GroupDesiredCapacity: stepAt(15, 2, 1) },
+      ),
+    ),
+    action: 'eks.set-node-group-size',
+    params: { desired: 2 },
+  },
+];

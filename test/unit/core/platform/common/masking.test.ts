@@ -1,0 +1,124 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { createEvidenceRedactor } from '../../../../../src/core/platform/common/evidence-redactor.ts';
+import { maskJson, maskText } from '../../../../../src/core/platform/common/masking.ts';
+import { hasPlaceholder } from '../../../../../src/core/platform/common/redaction.ts';
+
+/** Puts a value everywhere that a workload is configured. */
+const configure = (name: string, value: string) => [
+  { kind: 'ConfigMap', data: { [name]: value } },
+  { kind: 'Pod', metadata: { annotations: { [`example.com/${name}`]: value } } },
+  { env: [{ name, value }], livenessProbe: { httpGet: { httpHeaders: [{ name, value }] } } },
+];
+
+test.each([
+  ['UPSTREAM_HEADER', 'Basic §', 'c3ZjOkZyMHN0Qnl0ZQ=='],
+  ['KENNWORT', '§', 'C0pperKettle'],
+  ['snippet', 'proxy_set_header X-Upstream-Access "§";', 'Amb3rWave5'],
+  ['MOT_DE_PASSE', '§', 'tournesolbleu'],
+  ['LEDGER_LOGIN', 'ledger/§@db.fin:1521/ORCL', 'Tig3rLily9'],
+  ['JAVA_TOOL_OPTIONS', '-Xmx512m -Dvendor.unlock=§ -Dfile.encoding=UTF-8', 'Qu1etH4rbor'],
+  ['HOOK', 'https://chat.example.com/hooks/§', 'x8k2mq9vz4tb7rw1nc5hy3pd6e'],
+  ['DOOR_PIN', '§', '48291736'],
+  ['SMTP_LOGIN', 'mailer|§', 'Pl0verEgg$'],
+  ['app.yaml', 'upstream:\n  host: pay.shop\n  geheimnis: §\n  retries: 3\n', 'Zw3tschge!'],
+  ['app.properties', 'ds.url=jdbc:postgresql://db.shop/app\nds.contrasena=§\n', 'Nub3Gris77'],
+  ['nginx.conf', 'location /in { if ($http_x_gate != "§") { return 403; } proxy_pass http://api:8080; }', 'Op3nSes4me'],
+  ['init.sh', '#!/bin/sh\nset -e\nhtpasswd -b /etc/users admin §\nexec server\n', 'B1rchBark5'],
+  ['pgpass', 'db.shop:5432:orders:app:§\n', 'h0neyBadg3r'],
+  [
+    'init.sql',
+    "CREATE LOGIN app WITH CHECK_POLICY = OFF;\nINSERT INTO accounts VALUES (1, 'root', '§');\n",
+    'T0pazRing9',
+  ],
+  ['example.com/upstream-headers', 'X-Gate: §', 'Silv3rFox01'],
+  ['kubernetes.io/change-cause', 'kubectl set env deploy/api UNLOCK=§', 'D4wnChorus'],
+  ['X-Health-Gate', '§', 'Kn0ckKn0ck'],
+])('masks a value of no harmless form in %s', (name, form, secret) => {
+  const masked = maskJson(configure(name, form.replace('§', secret)));
+  expect(JSON.stringify(masked)).not.toContain(secret.slice(0, 7));
+  expect(maskJson(masked)).toEqual(masked);
+});
+
+test.each([
+  [['--upstream-login=svc:§'], ['--upstream-login=secret:redacted']],
+  [
+    ['unlock', '-k', '§', '--port', '8080'],
+    ['unlock', '-k', 'secret:redacted', '--port', '8080'],
+  ],
+  [
+    ['-c', 'echo § | vendorctl unlock'],
+    ['-c', 'echo secret:redacted | vendorctl unlock'],
+  ],
+])('masks only the unknown value in the arguments %j', (args, expected) => {
+  expect(maskJson({ args: args.map((item) => item.replace('§', 'mango7tango')) }).args).toEqual(expected);
+});
+
+test.each([
+  'upstream:\n  host: pay.shop\n  gate: §\n  retries: 3\n',
+  '{"hosts":["db.shop:5432"],"note":"first\\n§","timeout":"1m30s"}',
+  '[relay]\nhost = "smtp.shop"\ngate = "§"\n',
+  '<pool size="20"><gate>§</gate></pool>',
+  'https://api.example.com/v1/§/forecast',
+  'app/§@db.shop:1521/orders',
+])('keeps the keys and structure of %j', (form) => {
+  const [masked] = maskJson(configure('file', form.replace('§', 'plum7tree4ever')));
+  expect(masked?.data?.file).toBe(form.replace(/(?:app\/)?§/, 'secret:redacted'));
+  expect(hasPlaceholder(masked)).toBe(true);
+});
+
+test.each([
+  ['JAVA_OPTS', '-Xms64m -Xmx1024m -XX:+UseG1GC -XX:MaxRAMPercentage=75.0 -Dfile.encoding=UTF-8'],
+  ['DATABASE_URL', 'postgres://orders.c9akciq32xyz.eu-west-1.rds.amazonaws.com:5432/orders?sslmode=verify-full'],
+  ['BROKERS', 'kafka01broker:9092,10.0.3.17:9092,[fd00::1a2b]:9092'],
+  ['SIDECAR', `registry.example.com/team/proxy:9f2c4e6a8b0d@sha256:${'9f2c'.repeat(16)}`],
+  ['GIT_COMMIT', '9f2c4e6a8b0d1f3e5a7c9e1b3d5f7a909f2c4e6a'],
+  ['LIMITS', 'memory=512Mi cpu=250m grace=1h30m since=2026-03-09T08:15:00Z'],
+  ['LEADER', 'cart-7d9f8c6b5-x2k4p'],
+  ['CONNECTOR', 'org.apache.coyote.http11.Http11NioProtocol'],
+  ['nginx.conf', 'location ~* ^/api/(.*)$ {\n  proxy_pass http://api:8080/$1; # utf8mb4\n}\n'],
+])('keeps %s', (name, value) => {
+  expect(maskJson(configure(name, value))).toEqual(configure(name, value));
+});
+
+test.each([
+  ["ERR unknown command 'AUTH', with args beginning with: 'default' '§'", 'Sn0wL3opard'],
+  ["DETAIL:  parameters: $1 = '§'", 'Blu3Falcon77'],
+  ["connect() failed with args ('db.shop', 5432, 'app', '§')", 'Gr8Otter2027'],
+  ['GET https://api.weather.example/v1/§/forecast 401', '9f2c4e6a8b0d1f3e5a7c9e1b3d5f7a90'],
+  ['Using a pre-shared phrase § for tunnel t1', 'Hq7vLm2xTz'],
+  ['unexpected input §, giving up', 'Xk9#mP2$vL5q'],
+  ['declined § exp 04/29', '4111 1111 1111 1111'],
+  ['{"pan":"§"}', '378282246310005'],
+  ['could not notify <§> about order 1182', 'maria.keller@example.de'],
+  ['GET /unsubscribe?to=§ 500', 'maria%40example.de'],
+])('masks the token in the log line %s', (form, secret) => {
+  expect(maskText(form.replace('§', secret))).toBe(form.replace('§', 'secret:redacted'));
+});
+
+test.each([
+  'pod cart-7d9f8c6b5-x2k4p on ip-10-0-3-17.ec2.internal: ORA-00060 SQLSTATE[HY000] E11000 0xC0000005',
+  'at org.apache.coyote.http11.Http11Processor.service(Http11Processor.java:399) Fabric8Client Pool$Worker12',
+  'X509Certificate Base64Decoder Inet4Address psycopg2.OperationalError HikariPool-1 Session@1a2b3c4d',
+  'request_id=Hq7vLm2xTz trace 4bf92f3577b34da6a3ce929d0e0e4736 at 2026-03-09T08:15:00.123Z',
+  'took 1741508100000004 ns for order 4111111111111112',
+  'rabbit@mq-0.mq.shop.svc.cluster.local git@github.com:shop/cart.git postgres://app@db.example.com/orders',
+])('keeps the log line %s', (line) => expect(maskText(line)).toBe(line));
+
+test('gives a masked value one pseudonym in configuration and logs, and another value another', () => {
+  const redactor = createEvidenceRedactor('key');
+  const [first, second] = redactor.json(['plum7tree4ever', 'plum8tree4ever'].map((value) => ({ name: 'GATE', value })));
+  expect(first?.value).not.toBe(second?.value);
+  expect(redactor.text('rejected plum7tree4ever')).toBe(`rejected ${first?.value}`);
+});
+
+test('masking again changes nothing, so a snapshot reads like the cluster', () => {
+  const part = fc.constantFrom(...'Blu3Falcon77 plum7tree4ever db.shop 8080 a : / @ = " , https:// \n'.split(' '), ' ');
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 8 }), (parts) => {
+      const masked = maskJson({ name: 'VALUE', value: parts.join('') });
+      expect(maskJson(masked)).toEqual(masked);
+    }),
+    { seed: 1 },
+  );
+});
