@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
-import type { AnalysisResult, Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
+import type { AnalysisResult, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
@@ -189,22 +189,14 @@ export const filterPlannable = (suggestions: readonly SuggestedAction[]): Source
     );
 
 /** Returns the record that plans for a finding are built from. */
-export const toFindingRecord = (finding: AnalyzedFinding): Omit<FindingRecord, 'id'> => ({
-  rank: finding.rank,
-  analysis: { ...finding.analysis, cause: finding.cause },
-  ...toPlanningFields(finding),
-});
-
-/** Returns what planning needs from a finding besides its analysis result. */
-export function toPlanningFields(
-  finding: Finding | undefined,
-): Pick<FindingRecord, 'actions' | 'affected' | 'otherFaults' | 'refusal'> {
-  const { actions = [], affected = [], otherFaults } = finding ?? {};
+export function toFindingRecord(finding: AnalyzedFinding): Omit<FindingRecord, 'id'> {
+  const { rank, analysis, cause, actions, affected, otherFaults } = finding;
   // This becomes the reason of an escalation, which is where a user expects the advice of their own rule.
-  const advice =
-    finding && isRuleCause(finding.cause.id) ? `${finding.cause.title}: ${actions[0]?.message}` : undefined;
+  const advice = isRuleCause(cause.id) ? `${cause.title}: ${actions[0]?.message}` : undefined;
   const refusal = advice ?? actions.find((action) => action.refusal !== undefined)?.refusal;
   return {
+    rank,
+    analysis: { ...analysis, cause },
     actions: filterPlannable(actions),
     ...(affected.length > 0 && { affected }),
     ...(otherFaults && { otherFaults }),

@@ -63,8 +63,8 @@ test('selected commands keep the order of the page, and get a checkpoint and par
 test.each([
   ['is refused', 'rm -rf /var/lib/billing'],
   ['needs a terminal', 'kubectl edit deployment billing'],
-  ['has an expression', `touch /tmp/\${{ alert.title }}`],
-  ['was shortened', `touch ${'/tmp/file '.repeat(400)}`],
+  ['has an expression', `touch /srv/\${{ alert.title }}`],
+  ['was shortened', `touch ${'/srv/file '.repeat(400)}`],
 ])('a selected command that %s is a manual step', (_name, command) => {
   expect(select(code(command), 1).steps[0]).toHaveProperty('manual');
 });
