@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import type { FieldChange } from '../../../../src/contracts/remediation/step.ts';
+import { listCausesFixedBy } from '../../../../src/core/diagnosis/causes/derive.ts';
 import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
 import { buildPodFromTemplate } from '../../../../src/core/planning/dry-run.ts';
 import {
@@ -24,9 +25,9 @@ const paused: KubeObject = { ...deployment(), spec: { ...(deployment().spec as o
 
 function check(action: string): (...args: Case) => void {
   return (_, params, objects, expected) => {
-    const analysis = { ...outOfMemory(), analyzer: 'llm' };
+    const [cause = ''] = listCausesFixedBy(action);
     const result = buildPlan({
-      analysis,
+      analysis: { ...outOfMemory(), analyzer: cause, cause: { id: cause, title: cause } },
       action: { id: action, params, risk: 'low', source: 'human' },
       cluster: toState(...objects),
       guardrails,
