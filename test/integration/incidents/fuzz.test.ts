@@ -5,6 +5,7 @@ import { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import { Kind, KubeObject, kinds, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Target } from '../../../src/contracts/remediation/plan.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import { findPodProblem } from '../../../src/core/evidence/cluster/pods/health.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import {
@@ -138,7 +139,7 @@ test('returns a valid diagnosis for corrupted evidence and never reports unhealt
       const { replay, objects } = await corruptIncident(loadIncident(incidentsFolder, name), corruption);
       const record = await collectIncident(replay);
       const diagnosis = diagnose(record, {});
-      expect(Diagnosis.safeParse(diagnosis).error).toBeUndefined();
+      expect(Diagnosis.safeParse(toDiagnosis(diagnosis)).error).toBeUndefined();
       // An analyzer that throws is reported as an evidence gap.
       expect(
         diagnosis.evidenceGaps.filter(

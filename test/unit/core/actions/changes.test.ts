@@ -25,9 +25,11 @@ const paused: KubeObject = { ...deployment(), spec: { ...(deployment().spec as o
 
 function check(action: string): (...args: Case) => void {
   return (_, params, objects, expected) => {
-    const [cause = ''] = listCausesFixedBy(action);
+    const analysis = outOfMemory();
+    const causes = listCausesFixedBy(action);
+    const cause = causes.find((id) => id === analysis.cause.id) ?? causes[0] ?? '';
     const result = buildPlan({
-      analysis: { ...outOfMemory(), analyzer: cause, cause: { id: cause, title: cause } },
+      analysis: { ...analysis, analyzer: cause, cause: { id: cause, title: cause } },
       action: { id: action, params, risk: 'low', source: 'human' },
       cluster: toState(...objects),
       guardrails,

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { Diagnosis } from '../../../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../../../../../src/core/diagnosis/diagnose.ts';
+import { toDiagnosis } from '../../../../../../src/core/diagnosis/result.ts';
 import {
   controlPlane,
   scheduledPod,
@@ -77,7 +78,7 @@ test('tolerates any single malformed field in a node, pod, PVC or volume', { tag
   fc.assert(
     fc.property(fc.constantFrom(...fields), fc.jsonValue({ maxDepth: 2 }), ({ at, path }, value) => {
       const diagnosis = diagnose(storageCluster(withValue(at, path, value)), {});
-      expect(Diagnosis.safeParse(diagnosis).success).toBe(true);
+      expect(Diagnosis.safeParse(toDiagnosis(diagnosis)).success).toBe(true);
       expect(diagnosis.healthy).toBe(false);
     }),
     { numRuns: 150 },
