@@ -38,6 +38,7 @@ const shipped = [
   /^events\/[\w-]+\/[\w-]+\.json$/,
   /^examples\/knowledge\/[\w/-]+\.(md|html|txt|csv|json|log)$/,
   /^examples\/proposals\.yaml$/,
+  /^examples\/control-plane\/rules\.json$/,
   /^examples\/runbooks\/[\w-]+\.yaml$/,
   /^(README\.md|LICENSE|package\.json)$/,
 ];
@@ -106,7 +107,7 @@ describe('the bundle', () => {
   test('excludes tests and the code of the AWS deployment', () => {
     const excluded = [
       /^(test|tools|bench|lib|functions)\//,
-      /^src\/(adapters|runtime)\/aws\/(?!assume-role|errors|response-limit)/,
+      /^src\/(adapters|runtime)\/aws\/(?!assume-role|cloudtrail|errors|metric-data|response-limit)/,
       /^src\/adapters\/(eks\/|email\/ses|queue\/sqs\/|secrets\/(kms-|secrets-manager)|step-functions\/|store\/(dynamodb|s3)\/|websocket\/api-)/,
     ];
     expect(inputs.filter((path) => excluded.some((pattern) => pattern.test(path)))).toEqual([]);

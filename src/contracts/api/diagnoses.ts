@@ -69,7 +69,6 @@ export const diagnosisRoutes = defineRoutes(
       // Read-only, but viewers are excluded because a diagnosis adds load to a cluster that may already be degraded.
       access: { role: 'approver', scope: 'propose', projectMembers: true },
       body: CreateDiagnosisRequest,
-      maxBodyBytes: 1024 * 1024,
       idempotency: 'response',
       response: Report,
       statuses: [201],
