@@ -15,6 +15,8 @@ export interface ClusterState {
   readonly at: Instant;
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
+  /** The checks of nodes that were read. Nodes are in no namespace, so the read of any namespace has them all. */
+  readonly nodeChecks: readonly SignalItem<'checks'>[];
   /** Summaries of the custom resources that could be read. */
   listCustomResources(): readonly KubeObject[];
   /** Identical for all states with the same time and list results. Use it to cache values derived only from lists. */

@@ -134,8 +134,11 @@ export function createClusterState(
       : clusterWide;
   }
 
+  const [checks = []] = record.reads.flatMap(({ result }) => (result.is === 'checks' ? [result.items] : []));
+
   return {
     at: record.at,
+    nodeChecks: checks.filter(({ target }) => target.kind.toLowerCase() === 'node'),
     aws: record.aws,
     listCustomResources: () =>
       record.reads.flatMap(({ query, result }) =>

@@ -122,6 +122,13 @@ describe('what a workload runs on', () => {
     expect(evidenceGaps).toMatchObject([{ source: 'cause of deployment/shop/prices' }]);
   });
 
+  test('is found if only its namespace was read', () => {
+    const { query, result } = stopped('node-1', 'kube-proxy');
+    const record = clusterRecord(healthy, { reads: [{ query: { ...query, namespace: 'shop' }, result }] });
+    const { findings } = diagnose(record, { alerts: [{ namespace: 'shop', workload: 'front' }] });
+    expect(findings).toMatchObject([{ object: { name: 'node-1' }, cause: { id: 'node.daemon-stopped' } }]);
+  });
+
   test('is unrelated if a dependency has a cause', () => {
     const prices = crashingApp('prices', 'FATAL: listen tcp :8080: bind: address already in use');
     const objects = [...front, ...prices.objects, workerNode('node-1'), ...crashingDaemon('node-1', critical)];

@@ -3,7 +3,12 @@ import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import { isKubeProxy, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode, getNodeCondition } from '../../../evidence/cluster/nodes/node-view.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
-import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
+import {
+  filterFailingChecks,
+  listChecks,
+  listObjectChecks,
+  toCheckEvidence,
+} from '../../../evidence/cluster/probes/checks.ts';
 import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { pickOnly } from '../fix.ts';
@@ -79,7 +84,6 @@ export const nodeDaemonStopped = defineCause({
 });
 
 function isFailingOnAllNodes(cluster: Parameters<typeof listObjectChecks>[0], pattern: RegExp): boolean {
-  const checks = cluster.signals('checks', undefined);
-  const matching = checks.is === 'found' ? checks.items.filter((check) => pattern.test(getDaemonName(check))) : [];
+  const matching = listChecks(cluster, undefined).filter((check) => pattern.test(getDaemonName(check)));
   return new Set(matching.map(({ target }) => target.name)).size > 2 && matching.every(({ ok }) => !ok);
 }

@@ -31,13 +31,20 @@ export function listHostChecks(
   return index === undefined ? noChecks : hosts.flatMap((host) => index.byHost.get(host) ?? noChecks);
 }
 
-function getCheckIndex(cluster: ClusterState, namespace: string | undefined): CheckIndex | undefined {
+/** Lists the checks of a namespace, or of the cluster. If only a namespace was read, the latter are those of the nodes. */
+export function listChecks(cluster: ClusterState, namespace: string | undefined): readonly ExternalCheck[] {
   const checks = cluster.signals('checks', namespace);
-  if (checks.is !== 'found') return undefined;
-  let index = indexes.get(checks.items);
+  if (checks.is === 'found') return checks.items;
+  return namespace === undefined ? cluster.nodeChecks : noChecks;
+}
+
+function getCheckIndex(cluster: ClusterState, namespace: string | undefined): CheckIndex | undefined {
+  const checks = listChecks(cluster, namespace);
+  if (checks.length === 0) return undefined;
+  let index = indexes.get(checks);
   if (index === undefined) {
-    index = { byObject: Map.groupBy(checks.items, getTargetKey), byHost: Map.groupBy(checks.items, getTargetHost) };
-    indexes.set(checks.items, index);
+    index = { byObject: Map.groupBy(checks, getTargetKey), byHost: Map.groupBy(checks, getTargetHost) };
+    indexes.set(checks, index);
   }
   return index;
 }
