@@ -1,4 +1,5 @@
 import type { Diagnosis } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { isUnexplained } from '../../src/contracts/diagnosis/gaps.ts';
 import { type KubeObject, Pod } from '../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../src/core/diagnosis/result.ts';
@@ -47,10 +48,7 @@ export async function scoreDegraded(complete: Score, degradation: Degradation): 
 /** Lists the pods that the fault made unready and whose workload is not named as a cause, affected or starting. */
 function listUnreportedPods({ evidence, answer }: Recording, diagnosis: Diagnosis, starting: string[]): string[] {
   if (answer.findings.length === 0 || evidence.refused?.Pod !== undefined) return [];
-  const notes = [
-    ...starting,
-    ...diagnosis.evidenceGaps.map(({ source }) => source).filter((source) => source.startsWith('cause of')),
-  ];
+  const notes = [...starting, ...diagnosis.evidenceGaps.filter(isUnexplained).map(({ source }) => source)];
   const named = [
     ...diagnosis.findings.flatMap(({ object, affected }) => [object, ...affected]).map(({ name }) => name),
     ...notes.flatMap((note) => /\/([^/ ]+)(?: |$)/.exec(note)?.[1] ?? []),

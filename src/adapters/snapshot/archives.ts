@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGunzip, gunzipSync } from 'node:zlib';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { citeFile, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { byCodePoint, createMemoryFile, maxFiles, maxTotalBytes, type SnapshotFile } from './files.ts';
 import { findKindByFileName } from './kinds.ts';
 import { isContainerLog, maxLogBytes } from './logs.ts';
@@ -47,7 +48,7 @@ export async function expandArchives(
     const entries: SnapshotFile[] = [];
     let skipped = 0;
     const report = (reason: string) =>
-      void unreadable.push({ source: `file ${file.path}`, reason: `archive not read completely: ${reason}` });
+      void unreadable.push(toEvidenceGap(citeFile(file.path), `archive not read completely: ${reason}`));
     const skip: Collector['skip'] = (part, reason) => {
       if (++skipped <= maxReportedParts) report(`${part.slice(-200)}: ${reason}`);
     };

@@ -4,6 +4,7 @@ import { basename, join, sep } from 'node:path';
 import type { Readable } from 'node:stream';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { citeFile, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 
 /** A regular file in a snapshot directory or archive. */
 export interface SnapshotFile {
@@ -81,7 +82,7 @@ async function listDirectory(root: string): Promise<FileList> {
 
   async function walk(folder: string, parents: string[]): Promise<void> {
     const names = await readdir(folder).catch((error) => {
-      unreadable.push({ source: `folder ${parents.join('/') || '.'}`, reason: describeReadError(error) });
+      unreadable.push(toEvidenceGap(citeFile(parents.join('/') || '.', 'folder'), describeReadError(error)));
       return [];
     });
     for (const name of names.sort(byCodePoint)) {
@@ -96,7 +97,7 @@ async function listDirectory(root: string): Promise<FileList> {
     try {
       const realPath = await realpath(fullPath);
       if (!realPath.startsWith(root + sep)) {
-        unreadable.push({ source: `file ${path}`, reason: 'link points outside the snapshot: not followed' });
+        unreadable.push(toEvidenceGap(citeFile(path), 'link points outside the snapshot: not followed'));
         return;
       }
       const stats = await stat(realPath);
@@ -104,10 +105,10 @@ async function listDirectory(root: string): Promise<FileList> {
       else if (stats.isDirectory() && !seen.has(realPath)) {
         seen.add(realPath);
         if (segments.length < maxDepth) await walk(realPath, segments);
-        else unreadable.push({ source: `folder ${path}`, reason: `deeper than ${maxDepth} folders: not read` });
+        else unreadable.push(toEvidenceGap(citeFile(path, 'folder'), `deeper than ${maxDepth} folders: not read`));
       }
     } catch (error) {
-      unreadable.push({ source: `file ${path}`, reason: describeReadError(error) });
+      unreadable.push(toEvidenceGap(citeFile(path), describeReadError(error)));
     }
   }
 
@@ -115,6 +116,7 @@ async function listDirectory(root: string): Promise<FileList> {
   if (files.length >= maxFiles)
     unreadable.push({
       source: 'the whole snapshot',
+      ref: { type: 'file' },
       reason: `more than ${maxFiles} files: the remaining files were not read`,
     });
   return { files, unreadable };

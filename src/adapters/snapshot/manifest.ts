@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { Instant } from '../../contracts/common/time.ts';
+import { FailedRead } from '../../contracts/diagnosis/evidence.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 
 /** Marker file that exists until a snapshot is complete. */
@@ -63,6 +64,6 @@ export const SnapshotManifest = z.strictObject({
   /** Requested logs that did not exist, as `<ns>/<pod>/<container>[.previous]`. */
   noLogs: z.array(z.string()),
   /** Requests that failed. */
-  unreadable: z.array(z.strictObject({ source: z.string(), reason: z.string() })),
+  unreadable: z.array(FailedRead),
 });
 export type SnapshotManifest = z.infer<typeof SnapshotManifest>;

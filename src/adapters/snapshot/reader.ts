@@ -2,6 +2,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant } from '../../contracts/common/time.ts';
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { citeFile, citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts';
@@ -86,18 +87,22 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
   let total = 0;
 
   for (const file of files) {
-    const reject = (reason: string): void => void unreadable.push({ source: `file ${file.path}`, reason });
+    const reject = (reason: string): void => void unreadable.push(toEvidenceGap(citeFile(file.path), reason));
     if (!logs.add(file)) await readFile(file, reject).catch((error) => reject(describeReadError(error)));
   }
   for (const name of coverage.namespaces()) if (name !== '') namespaces.add(name);
   if (!Kind.options.some((kind) => coverage.has(kind, undefined)))
-    unreadable.push({ source: 'the whole snapshot', reason: 'no Kubernetes object or List was found in it' });
+    unreadable.push({
+      source: 'the whole snapshot',
+      ref: { type: 'file' },
+      reason: 'no Kubernetes object or List was found in it',
+    });
   const unlisted = coverage.findGaps([...namespaces].sort(byCodePoint));
   // A namespace with no data at all was excluded deliberately.
   const coveredNamespaces = new Set(coverage.namespaces());
   for (const { kind, namespace, reason } of unlisted)
     if (coveredNamespaces.has(namespace) || coverage.getError(kind, namespace) !== undefined)
-      unreadable.push({ source: formatQuery({ verb: 'list', kind, namespace }), reason });
+      unreadable.push(toEvidenceGap(citeQuery({ verb: 'list', kind, namespace }), reason));
   const sorted = [...objects].sort(([a], [b]) => byCodePoint(a, b)).map(([, object]) => object);
 
   return {
@@ -114,6 +119,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
     if (stored.path === inProgressFile) {
       unreadable.push({
         source: 'the whole snapshot',
+        ref: { type: 'file' },
         reason: 'incomplete: run the snapshot again with the same directory',
       });
       return;

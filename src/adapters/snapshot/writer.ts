@@ -3,8 +3,9 @@ import { dirname, join } from 'node:path';
 import pMap from 'p-map';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
 import { highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
@@ -21,7 +22,7 @@ export interface KindListing {
   namespaces: '*' | string[];
 }
 /** Runs a request. If it fails, records the error and returns undefined. */
-export type Attempt = <T>(source: string, fn: () => Promise<T>) => Promise<T | undefined>;
+export type Attempt = <T>(query: EvidenceQuery, fn: () => Promise<T>) => Promise<T | undefined>;
 
 /** Lists every readable kind. `namespaceFilter` applies only to namespaced kinds. */
 async function listAllKinds(
@@ -34,15 +35,14 @@ async function listAllKinds(
   const listKind = async (kind: Kind): Promise<void> => {
     const options = { omitManagedFields: highVolumeKinds.has(kind) };
     if (namespaceFilter === undefined || !kinds[kind].namespaced) {
-      const objects = await attempt(formatQuery({ verb: 'list', kind }), () => cluster.list(kind, undefined, options));
+      const objects = await attempt({ verb: 'list', kind }, () => cluster.list(kind, undefined, options));
       if (objects !== undefined) listings.set(kind, { objects, namespaces: '*' });
       return;
     }
     const listedNamespaces: string[] = [];
     const objects: KubeObject[] = [];
     for (const namespace of namespaceFilter) {
-      const source = formatQuery({ verb: 'list', kind, namespace });
-      const items = await attempt(source, () => cluster.list(kind, namespace, options));
+      const items = await attempt({ verb: 'list', kind, namespace }, () => cluster.list(kind, namespace, options));
       if (items === undefined) continue;
       listedNamespaces.push(namespace);
       objects.push(...items);
@@ -98,13 +98,13 @@ export async function writeSnapshot(
     noLogs: [],
     unreadable: [],
   };
-  const attempt: Attempt = async (source, fn) => {
+  const attempt: Attempt = async (query, fn) => {
     try {
       return await fn();
     } catch (error) {
       const failure = toMendgateError(error);
       if (failure.code === 'Internal') throw failure;
-      manifest.unreadable.push({ source, reason: redactor.text(failure.message) });
+      manifest.unreadable.push(toEvidenceGap(citeQuery(query), redactor.text(failure.message)));
       return undefined;
     }
   };
@@ -155,6 +155,7 @@ export async function writeSnapshot(
     const skip = (source: string, error: unknown): undefined => {
       manifest.unreadable.push({
         source,
+        ref: { type: 'custom-resources' },
         reason: error instanceof MendgateError ? error.code.toLowerCase() : 'failed',
       });
     };
@@ -215,7 +216,7 @@ export async function writeSnapshot(
     const source = formatQuery({ verb: 'logs', ...request });
     const found = logCache.has(source)
       ? { text: logCache.get(source) }
-      : await attempt(source, async () => ({
+      : await attempt({ verb: 'logs', ...request }, async () => ({
           text: await cluster.logs({ ...request, lines: logLines, timestamps: true }),
         }));
     if (found === undefined) return false;
@@ -234,7 +235,7 @@ export async function writeSnapshot(
 
   /** Includes all namespaces, because calls cross namespace boundaries. */
   async function writeSignals(signal: SignalType): Promise<void> {
-    const found = await attempt(formatQuery({ verb: 'signals', of: signal }), async () => ({
+    const found = await attempt({ verb: 'signals', of: signal }, async () => ({
       items: await cluster.signals?.read(signal, { at: options.at, budget: signalBudget }),
     }));
     const history = signal === 'changes' ? options.history : undefined;

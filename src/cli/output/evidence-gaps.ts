@@ -1,8 +1,7 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
 import { isUnexplained, parseGapReason, parseUnexplainedGap } from '../../contracts/diagnosis/gaps.ts';
-import { SignalType } from '../../contracts/diagnosis/signals.ts';
+import { refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type FormatOptions, formatEvidence, formatSection, formatTarget } from './finding.ts';
 import { colorize, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';
@@ -25,7 +24,10 @@ export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatO
           (line) => `   ${line}`,
         )),
     ...unexplained.flatMap(({ observations = [], ...gap }) => {
-      const details = node === undefined ? observations : observations.filter(({ from }) => from !== `node/${node}`);
+      const details =
+        node === undefined
+          ? observations
+          : observations.filter(({ ref }) => !refersTo(ref, { kind: 'Node', name: node }));
       const { object, symptoms } = parseUnexplainedGap(gap);
       return [
         `   ${formatTarget(object)}`,
@@ -40,7 +42,7 @@ export function formatUnexplained(gaps: readonly EvidenceGap[], options: FormatO
 function findSharedNode(unexplained: readonly EvidenceGap[]): string | undefined {
   const nodes = unexplained.map(
     ({ observations = [] }) =>
-      observations.map(({ from }) => parseEvidenceSource(from)).find(({ type }) => type === 'node')?.name,
+      observations.flatMap(({ ref }) => (ref?.type === 'object' && ref.kind === 'Node' ? ref.name : []))[0],
   );
   return unexplained.length > 1 && new Set(nodes).size === 1 ? nodes[0] : undefined;
 }
@@ -51,15 +53,15 @@ interface GapCategory {
   hint?: string;
 }
 
-function categorizeGap({ source, reason }: EvidenceGap): GapCategory {
+function categorizeGap({ ref, reason }: EvidenceGap): GapCategory {
   const { is } = parseGapReason(reason);
   if (is === 'forbidden' || is === 'unauthorized')
-    return SignalType.safeParse(source.split(' ')[0]).success
+    return ref?.type === 'signals'
       ? { label: 'refused by the evidence source', hint: "Check the source's credential, such as --prometheus-token." }
       : { label: 'permission denied', hint: 'Grant read access: mendgate clusters manifests | kubectl apply -f -' };
   if (is === 'uncollected')
     return { label: 'not in the snapshot', hint: 'Take a complete snapshot: mendgate snapshot DIR --context NAME' };
-  if (/^(?:file|folder) /.test(source)) return { label: 'unreadable files' };
+  if (ref?.type === 'file' && ref.path) return { label: 'unreadable files' };
   return { label: sanitizeLine(reason).slice(0, is === 'source_failed' ? 1000 : 200) };
 }
 
@@ -70,7 +72,7 @@ export function formatEvidenceGaps(gaps: readonly EvidenceGap[], options: Format
     const category = categorizeGap(item);
     const group = groups.get(category.label) ?? { category, items: [] };
     groups.set(category.label, group);
-    group.items.push(formatGap(item, category));
+    group.items.push(sanitizeLine(formatGap(item)));
   }
   if (groups.size === 0) return [];
   const lines = [colorize(['bold', 'yellow'], 'Evidence gaps')];
@@ -85,8 +87,7 @@ export function formatEvidenceGaps(gaps: readonly EvidenceGap[], options: Format
   return lines;
 }
 
-function formatGap({ source, reason }: EvidenceGap, { label }: GapCategory): string {
-  const list = /^list (\S+) in (.+)$/.exec(source);
-  if (list !== null) return sanitizeLine(`${list[1]}${list[2] === 'all namespaces' ? '' : ` in ${list[2]}`}`);
-  return sanitizeLine(label === 'unreadable files' ? `${source.replace(/^file /, '')} (${reason})` : source);
+function formatGap({ source, ref, reason }: EvidenceGap): string {
+  if (ref?.type === 'list') return ref.namespace === undefined ? ref.kind : `${ref.kind} in ${ref.namespace}`;
+  return ref?.type === 'file' && ref.path ? `${ref.path} (${reason})` : source;
 }

@@ -3,7 +3,8 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { formatVerdict } from '../../contracts/config/guard.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import { listCheckedCommands } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
+import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { colorize, riskStyle, wrap } from './terminal.ts';
@@ -19,7 +20,7 @@ export interface FormatOptions {
 }
 
 interface ResourceEvidence {
-  evidence: readonly { from: string; message: string }[];
+  evidence: readonly CitedLine[];
   object: Target;
 }
 
@@ -91,18 +92,15 @@ export const formatTarget = ({ kind, namespace, name }: Target, currentNamespace
 
 /** Formats evidence lines. Unless `verbose` is set, drops redundant lines and shortens the rest. */
 export function formatEvidence({ evidence, object }: ResourceEvidence, { at, verbose }: FormatOptions): string[] {
-  if (verbose) return evidence.map(({ from, message }) => `${sanitizeLine(from)}: ${formatMessage(from, message, at)}`);
+  if (verbose) return evidence.map((line) => `${sanitizeLine(line.from)}: ${formatMessage(line, at)}`);
   const distinct = evidence.filter(
-    ({ from, message }, index) =>
+    ({ ref, message }, index) =>
       !redundantEventPattern.test(message) &&
-      !(
-        parseEvidenceSource(from).type === 'event' &&
-        evidence.slice(0, index).some((item) => hasOverlap(message, item.message))
-      ),
+      !(isOfKind(ref, 'Event') && evidence.slice(0, index).some((item) => hasOverlap(message, item.message))),
   );
-  const visible = (distinct.length > 0 ? distinct : evidence).slice(0, maxEvidenceLines).map(({ from, message }) => {
-    const source = shortenSource(sanitizeLine(from), object);
-    const text = formatMessage(from, message, at)
+  const visible = (distinct.length > 0 ? distinct : evidence).slice(0, maxEvidenceLines).map((line) => {
+    const source = sanitizeLine(shortenSource(line, object));
+    const text = formatMessage(line, at)
       .replace(revisionDetailsPattern, '$1')
       .replace(ownerPrefixPattern, (match, name: string) => (source.includes(` ${name}-`) ? '' : match));
     return `${source === '' ? '' : `${source}: `}${changePattern.test(text) ? text : truncateMiddle(text)}`;
@@ -133,8 +131,8 @@ function hasOverlap(message: string, earlier: string): boolean {
 }
 
 /** Converts timestamps to ages, except in log lines, which are quoted verbatim. */
-const formatMessage = (from: string, message: string, at: Instant): string =>
-  sanitizeLine(parseEvidenceSource(from).isLog ? message : humanizeTimes(message, at));
+const formatMessage = ({ ref, message }: CitedLine, at: Instant): string =>
+  sanitizeLine(ref?.type === 'log' ? message : humanizeTimes(message, at));
 /** Events that repeat the container status. */
 const redundantEventPattern =
   /: (?:Back-off restarting failed container|Error: (?:ImagePullBackOff|ErrImagePull|CrashLoopBackOff))/;
@@ -145,14 +143,13 @@ const revisionDetailsPattern = /(began with revision .{1,100}? pods fail), .*$/;
 const ownerPrefixPattern = /^[a-z]{1,63}\/(?:[^/\s]{1,253}\/)?([^/\s:]{1,253}): /;
 
 /** Shortens an evidence source: `pod/shop/cart-7d-x2` becomes `cart-7d-x2`. */
-function shortenSource(from: string, object: Target): string {
-  const { isLog, isPrevious, type: kind, name = '' } = parseEvidenceSource(from);
-  if (isLog) return kind === 'pod' ? `${isPrevious ? 'previous ' : ''}log of ${name}` : from;
-  if (kind === 'event') return 'event';
-  if (kind === 'check' || kind === 'metrics') return '';
-  if (name === '' || kind.includes(' ')) return from;
-  if (kind === object.kind.toLowerCase() && name === object.name) return '';
-  return kind === 'pod' ? name : `${kind} ${name}`;
+function shortenSource({ from, ref }: CitedLine, object: Target): string {
+  if (ref?.type === 'log' && ref.kind === 'Pod') return `${ref.previous ? 'previous ' : ''}log of ${ref.name}`;
+  // The message of a signal names what was measured.
+  if (ref?.type === 'signals' || refersTo(ref, object)) return '';
+  if (ref?.type !== 'object') return from;
+  if (ref.kind === 'Event') return 'event';
+  return ref.kind === 'Pod' ? ref.name : `${ref.kind.toLowerCase()} ${ref.name}`;
 }
 
 function formatResolution({ resolution }: Finding, options: FormatOptions): string[] {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Measure } from '../alerts/query.ts';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
+import { CitedLine, FailedRead } from '../diagnosis/evidence.ts';
 import { AwsRef, AwsState } from './resources.ts';
 
 /** A service event, CloudTrail event or log line. */
@@ -30,8 +31,6 @@ export interface TimeRange {
 export const AwsLogSource = z.object({ group: z.string(), streamPrefix: z.string().optional() });
 export type AwsLogSource = z.infer<typeof AwsLogSource>;
 
-const Gap = z.object({ source: z.string(), reason: z.string() });
-
 /** What a resource's own service reports about it. */
 export const AwsDescription = z.object({
   state: AwsState,
@@ -39,7 +38,7 @@ export const AwsDescription = z.object({
   /** The resources that it consists of or depends on. */
   related: z.array(AwsRef).default([]),
   logSources: z.array(AwsLogSource).default([]),
-  gaps: z.array(Gap).default([]),
+  gaps: z.array(FailedRead).default([]),
 });
 export type AwsDescription = z.infer<typeof AwsDescription>;
 
@@ -80,13 +79,13 @@ export const AwsLink = z.object({
   resource: Resource,
   object: Resource,
   /** What shows the connection. */
-  proof: z.object({ from: z.string(), message: z.string() }),
+  proof: CitedLine,
   /** Set if only a log names the dependency. */
   isFromLog: z.literal(true).optional(),
   /** Set if the object is unhealthy or logs errors. */
   isFailing: z.literal(true).optional(),
   /** What the object logs about failed calls to the dependency. */
-  error: z.object({ from: z.string(), message: z.string() }).optional(),
+  error: CitedLine.optional(),
 });
 export type AwsLink = z.infer<typeof AwsLink>;
 
@@ -102,9 +101,9 @@ export const AwsEvidence = z.object({
   /** The subject is first. Empty if it could not be read. */
   resources: z.array(AwsResourceEvidence),
   links: z.array(AwsLink).optional(),
-  gaps: z.array(Gap),
+  gaps: z.array(FailedRead),
   /** What could not be read behind the failing objects of the cluster. It matters only to alerts about those. */
-  behind: z.object({ objects: z.array(Resource), gaps: z.array(Gap) }).optional(),
+  behind: z.object({ objects: z.array(Resource), gaps: z.array(FailedRead) }).optional(),
   /** The actions that the operator had enabled. */
   enabledActions: z.array(z.string()),
 });

@@ -6,7 +6,7 @@ import { Instant } from '../common/time.ts';
 import { Kind, KubeObject } from '../kubernetes/core.ts';
 import { ProbeEvidence } from '../probes/evidence.ts';
 import { Target } from '../remediation/plan.ts';
-import { LogStore } from './evidence.ts';
+import { FailedRead, LogStore } from './evidence.ts';
 import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts';
 import { UserRule } from './user-rules.ts';
 
@@ -35,7 +35,7 @@ export const QueryResult = z.discriminatedUnion('is', [
     is: z.literal('objects'),
     objects: z.array(KubeObject),
     /** The kinds of custom resources that are missing from `objects`. */
-    unreadable: z.array(z.strictObject({ source: z.string(), reason: z.string() })).optional(),
+    unreadable: z.array(FailedRead).optional(),
   }),
   z.strictObject({ is: z.literal('object'), object: KubeObject }),
   z.strictObject({
@@ -92,7 +92,7 @@ export const ClusterStateRecord = z.strictObject({
   storedLogs: z
     .strictObject({
       deletedPods: z.array(DeletedPod),
-      gaps: z.array(z.strictObject({ source: z.string(), reason: z.string() })),
+      gaps: z.array(FailedRead),
     })
     .optional(),
   /** The commits in the releases of the workloads that the incident is about. No rule reads them. */

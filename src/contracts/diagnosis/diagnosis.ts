@@ -6,7 +6,7 @@ import { Instant } from '../common/time.ts';
 import { GuardResult } from '../config/guard.ts';
 import { ActionCall, Origin, Risk, Target } from '../remediation/plan.ts';
 import { ValueSource } from '../remediation/value-source.ts';
-import { EvidenceLine, LogStore } from './evidence.ts';
+import { CitedLine, EvidenceLine, FailedRead, LogStore } from './evidence.ts';
 
 /** An action that may fix a finding. */
 export const SuggestedAction = z.strictObject({
@@ -79,12 +79,9 @@ nameSchema({ Finding }, 'A cause, the object to change and the affected workload
 
 /** Evidence that could not be collected or analyzed, and the reason. */
 export const EvidenceGap = z.strictObject({
-  source: z.string(),
-  reason: z.string(),
+  ...FailedRead.shape,
   /** For an unhealthy workload with no known cause: observed facts to start an investigation from. */
-  observations: z
-    .array(z.strictObject({ from: z.string(), message: z.string(), stored: LogStore.optional() }))
-    .optional(),
+  observations: z.array(CitedLine.extend({ stored: LogStore.optional() })).optional(),
 });
 export type EvidenceGap = z.infer<typeof EvidenceGap>;
 nameSchema({ EvidenceGap }, 'Evidence that could not be collected, and the reason.');

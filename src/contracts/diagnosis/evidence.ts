@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import { SignalType } from './signals.ts';
 
 /** Where a model's claim comes from: the digest of an observation, and the words that it quoted from it. */
 export const Quotation = z.strictObject({ observation: z.string(), quote: z.string() });
@@ -14,24 +15,37 @@ export const LogStore = z.strictObject({
 });
 export type LogStore = z.infer<typeof LogStore>;
 
-/** A numbered piece of evidence. `from` is the object, event or log it was read from. */
-export const EvidenceLine = z.strictObject({
-  id: z.string(),
-  from: z.string(),
-  message: z.string(),
-  quotation: Quotation.optional(),
-});
+const namespace = z.string().optional();
+const identity = { kind: z.string(), namespace, name: z.string() };
+
+/** What evidence was read from, or what a gap is about. The `cause` of an unhealthy object is a gap if it is unknown. */
+export const EvidenceRef = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('object'), ...identity }),
+  z.strictObject({ type: z.literal('cause'), ...identity }),
+  z.strictObject({ type: z.literal('list'), kind: z.string(), namespace }),
+  z.strictObject({
+    type: z.literal('log'),
+    ...identity,
+    container: z.string().optional(),
+    previous: z.boolean().optional(),
+  }),
+  z.strictObject({ type: z.literal('signals'), of: SignalType, namespace, name: z.string().optional() }),
+  z.strictObject({ type: z.literal('custom-resources'), namespace }),
+  /** Without a path, it stands for all files of a snapshot. */
+  z.strictObject({ type: z.literal('file'), path: z.string().optional() }),
+]);
+export type EvidenceRef = z.infer<typeof EvidenceRef>;
+nameSchema({ EvidenceRef }, 'What evidence was read from, or what a gap is about.');
+
+/** An observation. `from` tells people where it was read, and `ref` tells code. */
+export const CitedLine = z.strictObject({ from: z.string(), ref: EvidenceRef.optional(), message: z.string() });
+export type CitedLine = z.infer<typeof CitedLine>;
+
+/** A numbered piece of evidence. */
+export const EvidenceLine = z.strictObject({ id: z.string(), ...CitedLine.shape, quotation: Quotation.optional() });
 export type EvidenceLine = z.infer<typeof EvidenceLine>;
 nameSchema({ EvidenceLine }, 'An observation and its source.');
 
-/**
- * Parses the `from` of evidence: `TYPE/[NAMESPACE/]NAME`, such as `event/shop/cart.17`, or
- * `[previous ]logs of pod/[NAMESPACE/]NAME CONTAINER`. Free text has no `name`.
- */
-export function parseEvidenceSource(from: string) {
-  const [, previous, log, reference = ''] = /^(?:(previous )?(logs of ))?(.*)/s.exec(from) ?? [];
-  const [type = '', ...path] = reference.split('/');
-  const [last, namespace] = path.toReversed();
-  const [name, container] = /^pod(metrics)?$/.test(type) ? (last?.split(' ') ?? []) : [last];
-  return { isLog: log !== undefined, isPrevious: previous !== undefined, type, namespace, name, container };
-}
+/** What could not be read, and why. `source` names it for people, and `ref` for code. */
+export const FailedRead = z.strictObject({ source: z.string(), ref: EvidenceRef.optional(), reason: z.string() });
+export type FailedRead = z.infer<typeof FailedRead>;

@@ -1,5 +1,5 @@
-// An evidence gap is two strings in stored records, snapshots and the API. Only this file knows how they are encoded.
-import { Kind } from '../kubernetes/core.ts';
+// The reason of a gap is a string in stored records, snapshots and the API. Only this file knows its fixed prefixes.
+import { formatObjectRef } from '../kubernetes/core.ts';
 import type { Target } from '../remediation/plan.ts';
 import type { EvidenceGap } from './diagnosis.ts';
 
@@ -28,21 +28,23 @@ export const isSourceFailure = (reason: string): boolean => parseGapReason(reaso
 export const isFailedRead = (reason: string): boolean =>
   !['uncollected', 'not_served'].includes(parseGapReason(reason).is);
 
-const unexplained = { source: 'cause of ', reason: 'unhealthy, cause unknown: ' };
+const unexplainedPrefix = 'unhealthy, cause unknown: ';
+
+/** The gap for an unhealthy object that has no known cause. */
+type UnexplainedGap = EvidenceGap & { ref: { type: 'cause' } };
 
 /** Builds the gap for an unhealthy object that has no known cause. */
-export const buildUnexplainedGap = ({ kind, namespace = '', name }: Target, symptoms: string): EvidenceGap => ({
-  source: `${unexplained.source}${kind.toLowerCase()}/${namespace}/${name}`,
-  reason: unexplained.reason + symptoms,
+export const buildUnexplainedGap = ({ container: _, ...object }: Target, symptoms: string): EvidenceGap => ({
+  source: `cause of ${formatObjectRef(object)}`,
+  ref: { type: 'cause', ...object },
+  reason: unexplainedPrefix + symptoms,
 });
 
 /** Whether a gap is an unhealthy object with no known cause, as opposed to data that could not be read. */
-export const isUnexplained = ({ source }: EvidenceGap): boolean => source.startsWith(unexplained.source);
+export const isUnexplained = (gap: EvidenceGap): gap is UnexplainedGap => gap.ref?.type === 'cause';
 
-/** Reverses `buildUnexplainedGap`. The kind of a custom resource stays in lower case. */
-export function parseUnexplainedGap({ source, reason }: EvidenceGap): { object: Target; symptoms: string } {
-  const [type = '', ...path] = source.slice(unexplained.source.length).split('/');
-  const kind = Kind.options.find((item) => item.toLowerCase() === type) ?? type;
-  const [name = '', namespace] = path.toReversed();
-  return { object: { kind, ...(namespace && { namespace }), name }, symptoms: reason.replace(unexplained.reason, '') };
+/** Reverses `buildUnexplainedGap`. */
+export function parseUnexplainedGap({ ref, reason }: UnexplainedGap): { object: Target; symptoms: string } {
+  const { type: _, ...object } = ref;
+  return { object, symptoms: reason.replace(unexplainedPrefix, '') };
 }

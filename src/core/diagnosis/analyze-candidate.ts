@@ -1,14 +1,14 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { EvidenceQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
+import { citeObject, isOfKind, toCitedLine } from '../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { findAdvice } from '../evidence/cluster/controllers/advice.ts';
 import { listRelatedReports } from '../evidence/cluster/controllers/custom-resources.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
-import { formatObjectRef } from '../evidence/finding.ts';
+import { toGap } from '../evidence/state/cluster-state.ts';
 import { isUncollected } from '../evidence/state/uncollected.ts';
 import type { CauseResult, ClusterState } from '../evidence/types.ts';
 import type { Cause } from './causes/cause.ts';
@@ -66,7 +66,7 @@ export function analyzeCandidate(
   }
   for (const analyzer of analyzers) {
     const verdict = runAnalyzer(analyzer, cluster, candidate);
-    if (verdict.is === 'unknown') gaps.push({ source: verdict.source, reason: verdict.reason });
+    if (verdict.is === 'unknown') gaps.push(toGap(verdict));
     if (verdict.is !== 'finding') continue;
     if (analyzer.category === 'unknown') fallbacks.push(verdict);
     else analyses.push(link(verdict));
@@ -105,7 +105,8 @@ export function runAnalyzer(analyzer: Cause, cluster: ClusterState, candidate: K
     return analyzer.analyze(cluster, candidate);
   } catch (error) {
     const message = sanitizeLine(error instanceof Error ? error.message : String(error)).slice(0, 200);
-    return { is: 'unknown', source: `${analyzer.id} of ${formatObjectRef(candidate)}`, reason: `failed: ${message}` };
+    const { label, ref } = citeObject(candidate);
+    return { is: 'unknown', source: `${analyzer.id} of ${label}`, ref, reason: `failed: ${message}` };
   }
 }
 
@@ -129,15 +130,13 @@ function withControllerReports(
   analysis: AnalysisResult,
   view: WorkloadView | undefined,
 ): AnalysisResult {
-  const cited = new Set(
-    analysis.evidence.map(({ from }) => from).filter((from) => parseEvidenceSource(from).type === 'event'),
-  );
+  const cited = new Set(analysis.evidence.filter(({ ref }) => isOfKind(ref, 'Event')).map(({ from }) => from));
   const related = (view === undefined ? [] : listRelatedReports(cluster, view))
-    .filter(({ from }) => !cited.has(from))
+    .filter(({ from }) => !cited.has(from.label))
     .slice(0, maxRelatedReports);
-  const evidence = [...analysis.evidence, ...related.map(({ from, message }) => ({ from, message }))];
+  const evidence = [...analysis.evidence, ...related.map(toCitedLine)];
   // Application logs have their own analyzers, and the kubelet pulls images with the role of the node.
-  const reports = evidence.filter(({ from, message }) => !parseEvidenceSource(from).isLog && !/pull/i.test(message));
+  const reports = evidence.filter(({ ref, message }) => ref?.type !== 'log' && !/pull/i.test(message));
   const [advice] = reports.flatMap(({ message }) => findAdvice(message) ?? []);
   if (advice === undefined) return { ...analysis, evidence };
   const others = (analysis.recommendations ?? []).filter(({ id }) => id !== 'escalate');

@@ -1,4 +1,5 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { citeObject, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { type Kind, type KubeObject, kinds } from '../../contracts/kubernetes/core.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
 import { inferWorkloads } from '../evidence/cluster/workloads/inferred-workloads.ts';
@@ -7,6 +8,7 @@ import { normalizeWorkload } from '../evidence/cluster/workloads/normalize.ts';
 import { findOrphanedWorkloads } from '../evidence/cluster/workloads/orphaned-workloads.ts';
 import { workloadSelectsPod } from '../evidence/cluster/workloads/ownership.ts';
 import { listMissingServices } from '../evidence/graph/inferred-edges.ts';
+import { toGap } from '../evidence/state/cluster-state.ts';
 import { parsePods, parseReplicaSets } from '../evidence/state/parse.ts';
 import { isUncollected } from '../evidence/state/uncollected.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -26,7 +28,7 @@ export function findCandidates(
   const candidates: KubeObject[] = [];
   const gaps: EvidenceGap[] = [];
   const pods = cluster.list('Pod', namespace);
-  if (pods.is === 'unknown') gaps.push({ source: pods.source, reason: pods.reason });
+  if (pods.is === 'unknown') gaps.push(toGap(pods));
   const parsed = pods.is === 'unknown' ? { valid: [], invalid: [] } : parsePods(pods.objects);
   for (const kind of new Set<Kind>([...workloadKinds, ...additionalKinds])) {
     const listed = cluster.list(kind, namespace);
@@ -34,7 +36,7 @@ export function findCandidates(
       candidates.push(...filterTopLevel(listed.objects));
     } else {
       candidates.push(...inferWorkloads(cluster, kind, namespace));
-      if (isReportableGap(kind, listed.reason, namespace)) gaps.push({ source: listed.source, reason: listed.reason });
+      if (isReportableGap(kind, listed.reason, namespace)) gaps.push(toGap(listed));
     }
   }
   candidates.push(...listCustomWorkloads(cluster, namespace));
@@ -43,10 +45,7 @@ export function findCandidates(
     ...parsed.invalid,
     ...(replicaSets.is === 'found' ? parseReplicaSets(replicaSets.objects).invalid : []),
   ];
-  for (const { object, reason } of unparsable) {
-    const source = `${object.kind.toLowerCase()}/${object.metadata.namespace ?? ''}/${object.metadata.name}`;
-    gaps.push({ source, reason });
-  }
+  for (const { object, reason } of unparsable) gaps.push(toEvidenceGap(citeObject(object), reason));
   // A Service that is referenced but does not exist is also a candidate, because the fix is to create it.
   if (additionalKinds.includes('Service')) candidates.push(...listMissingServices(cluster, namespace));
   const reachable = excludeAdoptedPods(candidates);

@@ -1,7 +1,8 @@
 // Why a diagnosis without a finding is still not "healthy". These are evidence gaps, so nothing is planned for them.
-import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { isFailedRead, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
+import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { buildLogQueries, isReady } from '../evidence/cluster/pods/pod-state.ts';
@@ -10,6 +11,7 @@ import { getWorkloadView } from '../evidence/cluster/workloads/workload-view.ts'
 import { toTarget } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { findDependencyPath } from '../evidence/graph/dependency-path.ts';
+import { toGap } from '../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { listNewErrorGaps } from './attribution/observations.ts';
 import type { Selection } from './merge.ts';
@@ -42,7 +44,7 @@ function listLogGaps(cluster: ClusterState, workloads: readonly KubeObject[]): E
       .flatMap((pod) => buildLogQueries(pod, true))
       .map((query) => cluster.logs(query));
     const [failed] = logs.flatMap((log) => (log.is === 'unknown' && isFailedRead(log.reason) ? log : []));
-    if (failed && logs.every(({ is }) => is !== 'found')) return [{ source: failed.source, reason: failed.reason }];
+    if (failed && logs.every(({ is }) => is !== 'found')) return [toGap(failed)];
   }
   return [];
 }
@@ -52,6 +54,6 @@ function listHistoryGaps({ cluster, namespace }: Survey): EvidenceGap[] {
   const changes = cluster.signals('changes', namespace);
   const reason = changes.is === 'found' ? changes.incomplete : changes.is === 'unknown' ? changes.reason : undefined;
   return reason !== undefined && isFailedRead(reason) && parseGapReason(reason).is !== 'other'
-    ? [{ source: formatQuery({ verb: 'signals', of: 'changes', namespace }), reason }]
+    ? [toEvidenceGap(citeQuery({ verb: 'signals', of: 'changes', namespace }), reason)]
     : [];
 }

@@ -1,6 +1,6 @@
 import type { AnalysisResult, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import type { Evidence } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
 
 /** From most to least urgent. */
@@ -27,7 +27,7 @@ export interface Hypothesis {
   /** Whether another hypothesis only shows an effect of this one, which then replaces it. */
   explains?: (other: Hypothesis) => boolean;
   /** Set if nothing shows that it harms these `objects`. One that has a better cause gets `note` as evidence instead. */
-  unconfirmed?: { objects: readonly Target[]; note: Evidence; isBetterCause(other: Hypothesis): boolean };
+  unconfirmed?: { objects: readonly Target[]; note: CitedLine; isBetterCause(other: Hypothesis): boolean };
   /** Set if it only says where a failure shows. It is reported if there is no likely cause. */
   isLastResort?: true;
 }
@@ -57,7 +57,7 @@ export const isWeak = (hypothesis: Hypothesis): boolean =>
   hypothesis.isLastResort === true || isCircumstantial(hypothesis);
 
 /** Appends the lines that the evidence of a result does not have yet. */
-export function addEvidence(analysis: AnalysisResult, lines: readonly Evidence[]): AnalysisResult {
+export function addEvidence(analysis: AnalysisResult, lines: readonly CitedLine[]): AnalysisResult {
   const added = lines.filter(
     (line) => !analysis.evidence.some(({ from, message }) => from === line.from && message === line.message),
   );

@@ -1,11 +1,11 @@
-import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
+import { citeQuery, refersTo, toCitedLine } from '../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../contracts/kubernetes/core.ts';
 import { isSuspectContainer, listContainers } from '../evidence/cluster/pods/pod-state.ts';
 import { getContainerUsage } from '../evidence/cluster/pods/resources.ts';
 import type { WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatPodRef } from '../evidence/finding.ts';
+import type { Evidence } from '../evidence/finding.ts';
 import { listKnownEvents } from '../evidence/state/events.ts';
 import { parseEvents } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -16,13 +16,16 @@ import type { ClusterState } from '../evidence/types.ts';
  */
 export function withPodContext(cluster: ClusterState, analysis: AnalysisResult, view: WorkloadView): AnalysisResult {
   const citedSources = new Set(analysis.evidence.map((item) => item.from));
-  const pod = view.pods.find((item) => citedSources.has(formatPodRef(item))) ?? view.problems[0]?.pod ?? view.pods[0];
+  const pod =
+    view.pods.find((item) => analysis.evidence.some(({ ref }) => refersTo(ref, item))) ??
+    view.problems[0]?.pod ??
+    view.pods[0];
   if (pod === undefined) return analysis;
   const context = [
     ...describeLatestWarning(cluster, pod),
     ...describeLastLogLine(cluster, pod, analysis),
     ...describeResourceUsage(cluster, pod, analysis),
-  ];
+  ].map(toCitedLine);
   // Skip sources that are already cited as evidence.
   return { ...analysis, evidence: [...analysis.evidence, ...context.filter((item) => !citedSources.has(item.from))] };
 }
@@ -48,7 +51,7 @@ function describeLastLogLine(cluster: ClusterState, pod: Pod, analysis: Analysis
       const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name, previous };
       const log = cluster.logs(query);
       const line = log.is === 'found' ? log.text.trimEnd().split('\n').at(-1)?.trim() : undefined;
-      if (line) return [{ from: formatQuery({ verb: 'logs', ...query }), message: `last line: ${line.slice(0, 300)}` }];
+      if (line) return [{ from: citeQuery({ verb: 'logs', ...query }), message: `last line: ${line.slice(0, 300)}` }];
     }
   }
   return [];
@@ -61,10 +64,11 @@ const describeResourceUsage = (cluster: ClusterState, pod: Pod, analysis: Analys
   });
 
 /** Names the pod and container of evidence that comes from a pod's status, events, logs or metrics. */
-export function identifyPod(cluster: ClusterState, { from, message }: Evidence) {
-  const { type, namespace, name = '', container: logged } = parseEvidenceSource(from);
-  const named = (type === 'pod' || type === 'podmetrics') && namespace !== undefined ? name : undefined;
-  const subject = type === 'event' ? findEventSubject(cluster, namespace, name) : undefined;
+export function identifyPod(cluster: ClusterState, { ref, message }: CitedLine) {
+  if (ref?.type !== 'object' && ref?.type !== 'log') return {};
+  const named = ref.kind === 'Pod' || ref.kind === 'PodMetrics' ? ref.name : undefined;
+  const logged = ref.type === 'log' ? ref.container : undefined;
+  const subject = ref.kind === 'Event' ? findEventSubject(cluster, ref.namespace, ref.name) : undefined;
   const pod = subject?.kind === 'Pod' ? subject.name : named;
   if (pod === undefined) return {};
   const container =

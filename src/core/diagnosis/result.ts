@@ -94,9 +94,8 @@ function toFindings({ record, cluster }: Survey, { findings }: Selection, alerti
       confidence,
       // The facts of a connector probe are its fixes, which `actions` lists.
       ...(!record.probes && Object.keys(facts).length > 0 && { facts }),
-      evidence: analysis.evidence.map(({ from, message }) => {
+      evidence: analysis.evidence.map((line) => {
         evidenceCount += 1;
-        const line = { from, message };
         return withLogStore(cluster, { id: `e${evidenceCount}`, ...line, ...identifyPod(cluster, line) });
       }),
       affected: listAffected(hypothesis),
@@ -121,8 +120,14 @@ function listAlertGaps({ subjects, firing }: Alerting): EvidenceGap[] {
 
 /** For alerts, failed lists come first, because they may be why a resource was not found, and other objects last. */
 function orderGaps(surveyed: readonly EvidenceGap[], added: readonly EvidenceGap[], alerting: Alerting | undefined) {
-  const isFirst = ({ source }: EvidenceGap) =>
-    source.startsWith('list ') || alerting?.subjects.some(({ resource }) => source.includes(`/${resource.name}`));
+  const isFirst = ({ ref }: EvidenceGap) =>
+    ref?.type === 'list' ||
+    (ref &&
+      'name' in ref &&
+      alerting?.subjects.some(
+        ({ resource }) =>
+          ref.name?.startsWith(resource.name) || (resource.kind === 'Namespace' && ref.namespace === resource.name),
+      ));
   const { first = [], last = [] } = Object.groupBy(surveyed, (gap) => (alerting && isFirst(gap) ? 'first' : 'last'));
   return [...first, ...added, ...last];
 }

@@ -1,4 +1,5 @@
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { citeObject, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { selectsWorkload } from '../evidence/cluster/network/services.ts';
 import { isBuiltInKind } from '../evidence/cluster/workloads/kinds.ts';
@@ -52,13 +53,11 @@ export function createScopeFilter(
       matchesRequestedObject(cluster, requested, report),
   );
   const keys = new Set(matching.map((report) => toKey(toIdentity(report.candidate))));
-  const prefix = namespace === undefined ? '' : `${namespace}/`;
-  const missing = { source: `${requested.kind.toLowerCase()}/${prefix}${requested.name}`, reason: 'not found' };
+  const missing = toEvidenceGap(citeObject({ ...requested, namespace }), 'not found');
   return {
     has: (object) => keys.has(toKey(object)),
     // A failed list applies to every workload. An unreadable object applies only to its likely owner.
-    hasGap: (gap) =>
-      gap.source.startsWith('list ') || matching.some((report) => isOwnedSource(gap.source, report.candidate)),
+    hasGap: (gap) => gap.ref?.type === 'list' || matching.some((report) => isOwnedSource(gap, report.candidate)),
     missing: matching.length === 0 ? [missing] : [],
   };
 }
@@ -76,8 +75,10 @@ const toIdentity = ({ kind, metadata }: KubeObject): ObjectIdentity => ({
   name: metadata.name,
 });
 const toKey = (object: ObjectIdentity): string => `${object.kind}/${object.namespace ?? ''}/${object.name}`;
-const isOwnedSource = (source: string, candidate: KubeObject): boolean =>
-  source.includes(`/${candidate.metadata.namespace ?? ''}/${candidate.metadata.name}-`);
+const isOwnedSource = ({ ref }: EvidenceGap, { metadata }: KubeObject): boolean =>
+  (ref?.type === 'object' || ref?.type === 'log') &&
+  ref.namespace === metadata.namespace &&
+  ref.name.startsWith(`${metadata.name}-`);
 
 function matchesRequestedObject(
   cluster: ClusterState,

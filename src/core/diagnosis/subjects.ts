@@ -3,6 +3,7 @@ import { formatAwsRef, leadsToCluster } from '../../contracts/aws/resources.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import { hasCluster } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import { refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { Kind, type KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { generatedNameOwners, isGeneratedFor } from '../alerts/load-balancers.ts';
@@ -243,6 +244,5 @@ function isScaledBy({ kind, metadata }: KubeObject, autoscaler: KubeObject): boo
 /** An exhausted quota or volume can be reported on the workload that it blocks, with the object as evidence. */
 function isEvidenceFor({ kind, metadata }: KubeObject, { evidence }: Explanation): boolean {
   if (kind !== 'ResourceQuota' && kind !== 'PersistentVolumeClaim') return false;
-  const source = `${kind.toLowerCase()}/${metadata.namespace}/${metadata.name}`;
-  return evidence.some(({ from }) => from.split(' ').includes(source));
+  return evidence.some(({ ref }) => refersTo(ref, { kind, metadata }));
 }

@@ -1,4 +1,5 @@
 import type { Json } from '../../contracts/common/json.ts';
+import type { Provenance } from '../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -6,7 +7,7 @@ import type { CauseResult } from './types.ts';
 
 /** An observation and the object, event or log it came from. */
 export interface Evidence {
-  from: string;
+  from: Provenance;
   message: string;
 }
 /** An action recommended for a specific object. */
@@ -54,14 +55,12 @@ export function toTarget(object: WorkloadIdentity | KubeObject): Target {
   const { namespace, name } = 'metadata' in object ? object.metadata : object;
   return { kind: object.kind, ...(namespace === undefined ? {} : { namespace }), name };
 }
-/** Formats an object as an evidence source, for example `service/shop/cart` or `node/node-1`. */
+/** Formats an object for a message, for example `service/shop/cart` or `node/node-1`. */
 export const formatObjectRef = (object: {
   kind: string;
   metadata: { namespace?: string | undefined; name: string };
 }): string =>
   `${object.kind.toLowerCase()}/${object.metadata.namespace === undefined ? '' : `${object.metadata.namespace}/`}${object.metadata.name}`;
-/** Formats a pod as an evidence source: `pod/<namespace>/<name>`. */
-export const formatPodRef = (pod: Pod): string => `pod/${pod.metadata.namespace ?? ''}/${pod.metadata.name}`;
 
 /** Drops the advice to scale a workload that has no replica count. */
 export const filterApplicable = (

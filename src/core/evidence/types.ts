@@ -1,7 +1,7 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import type { LogStore } from '../../contracts/diagnosis/evidence.ts';
+import type { FailedRead, LogStore } from '../../contracts/diagnosis/evidence.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
 import type { Kind, KubeObject, ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -42,10 +42,8 @@ export interface ClusterState {
     | UnknownResult;
 }
 /** The result of a lookup whose evidence was not collected or could not be read. */
-export interface UnknownResult {
+export interface UnknownResult extends FailedRead {
   is: 'unknown';
-  source: string;
-  reason: string;
 }
 /** The end of a container's log. `ages` has each line's age in seconds, if the kubelet's timestamps were read. */
 interface CollectedLog {

@@ -6,9 +6,9 @@ import { formatUtcMinute, type Instant, secondsBetween } from '../../contracts/c
 import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { formatObjectRef } from '../../contracts/kubernetes/core.ts';
 import { findOwningProject, type Project } from '../../contracts/tenancy/project.ts';
 import { getRange } from '../diagnosis/aws/collect.ts';
-import { formatObjectRef } from '../evidence/finding.ts';
 import { limitChanges } from '../evidence/history/visibility.ts';
 import { listProjects } from '../platform/access/tenancy/projects.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -52,13 +52,12 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
     ...(aws && (!hasCluster(record) || aws.resources.length > 0) ? [findAwsChanges(aws, record.at)] : []),
   ];
   const [changes, gaps] = [found.flatMap((item) => item.changes), found.flatMap((item) => item.gaps)];
-  const toRef = ({ kind, ...metadata }: Change['object']) => formatObjectRef({ kind, metadata });
   const named = new Set(
     (incident.diagnosis?.findings ?? []).flatMap(({ object, evidence }) => [
-      toRef(object),
+      formatObjectRef(object),
       // CI reports a deployment without the kind of its workload.
-      toRef({ ...object, kind: 'Workload' }),
-      ...evidence.map(({ from }) => from),
+      formatObjectRef({ ...object, kind: 'Workload' }),
+      ...evidence.flatMap(({ ref }) => (ref?.type === 'object' ? formatObjectRef(ref) : [])),
     ]),
   );
   const { project, cluster } = incident;
@@ -70,7 +69,7 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
   if (visible.length < changes.length) gaps.push(`namespaces outside of project ${project} are not shown`);
   const views = visible.map((change) => ({
     ...toChangeView(change),
-    ...(named.has(toRef(change.object)) && { isInFinding: true as const }),
+    ...(named.has(formatObjectRef(change.object)) && { isInFinding: true as const }),
   }));
   const commits = record.commits?.filter(({ workload }) => project === undefined || isOwned(workload.namespace));
   return { ...buildChangeReport({ until: record.at, changes: views, gaps }, limits), ...(commits && { commits }) };
@@ -97,7 +96,7 @@ function findClusterChanges(reads: readonly RecordedQuery[]): Found {
 function findAwsChanges({ resources, gaps }: AwsEvidence, at: Instant): Found {
   if (resources.length === 0) return { changes: [], gaps: ['the resource could not be read'] };
   const { from, to } = getRange('changes', at);
-  const failures = gaps.filter(({ source }) => source.startsWith('changes of '));
+  const failures = gaps.filter(({ ref }) => ref?.type === 'signals' && ref.of === 'changes');
   const limit = `the search of CloudTrail covers ${formatUtcMinute(from)} to ${formatUtcMinute(to)} and leaves out related resources, such as roles. Its events arrive minutes late`;
   return {
     changes: resources.flatMap((resource) => {

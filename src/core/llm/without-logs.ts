@@ -1,17 +1,16 @@
 // What a model may be sent if the setting `llm.sendLogs` is false. Rules quote logs in many forms, so these functions
 // keep what is known to come from elsewhere, and do not search for log lines.
+
 import { type ChildMapper, mapChildren, omitField } from '../../contracts/common/json.ts';
 import type { Diagnosis, Finding } from '../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 
 /** Tells a model why it cannot read a log. */
 export const logsWithheld = 'Logs are not sent to a model in this deployment.';
 
-/** Whether evidence was read from an object or event. The status of a pod includes the end of its log. */
-export function isFromObject({ from }: { from: string }): boolean {
-  const { isLog, type, name } = parseEvidenceSource(from);
-  return !isLog && name !== undefined && /^[a-z]+$/.test(type) && type !== 'pod';
-}
+/** Whether evidence was read from an object, event or signal. The status of a pod includes the end of its log. */
+export const isFromObject = ({ ref }: CitedLine): boolean =>
+  ref?.type === 'signals' || (ref?.type === 'object' && ref.kind !== 'Pod');
 
 /** Removes the evidence of a finding that may quote a log. */
 export const omitLogEvidence = (finding: Finding): Finding => ({

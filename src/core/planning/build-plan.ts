@@ -192,12 +192,7 @@ function assemblePlan(
     origin,
     title: draft.title,
     rootCause: cause.title,
-    evidence: analysis.evidence.map(({ from, message, quotation }, index) => ({
-      id: `e${index + 1}`,
-      from,
-      message,
-      ...(quotation && { quotation }),
-    })),
+    evidence: analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line })),
     solution: sentences.filter((item) => item !== undefined).join(' '),
     basis: describeBasis(analysis, manager, options.demo),
     confidence: estimateConfidence({

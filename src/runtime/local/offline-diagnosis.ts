@@ -9,7 +9,7 @@ import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts
 import type { Instant } from '../../contracts/common/time.ts';
 import type { DefaultConfig, Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
-import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Diagnosis, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
 import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
@@ -149,13 +149,10 @@ export async function diagnoseOffline(
       alerts,
       'snapshot' in target ? 'the snapshot' : `cluster ${target.context}`,
     );
-  // Unreadable files are always evidence gaps, as are missing Pod or Deployment lists in a namespace that the snapshot
-  // includes. Lists that were denied cluster-wide are already reported by the collector if an analyzer needed them.
-  const significantGap = /^(?:(?:file|folder|the whole|custom) |list (?:Pod|Deployment) in (?!all namespaces))/;
   const reportedGaps = new Set(result.evidenceGaps.map(({ source: gapSource }) => gapSource));
   const evidenceGaps = [
     ...result.evidenceGaps,
-    ...unreadable.filter(({ source: gapSource }) => significantGap.test(gapSource) && !reportedGaps.has(gapSource)),
+    ...unreadable.filter((gap) => isAlwaysReported(gap) && !reportedGaps.has(gap.source)),
   ];
   const omittedKinds = cluster ? listUncollectedKinds(clusterState) : [];
   let diagnosis: OfflineDiagnosis = {
@@ -199,6 +196,12 @@ export async function diagnoseOffline(
     })),
   };
 }
+
+/** Whether a snapshot's gap can hide any problem. The diagnosis reports the others if a cause needed their data. */
+const isAlwaysReported = ({ ref }: EvidenceGap): boolean =>
+  ref?.type === 'file' ||
+  ref?.type === 'custom-resources' ||
+  (ref?.type === 'list' && ['Pod', 'Deployment'].includes(ref.kind) && ref.namespace !== undefined);
 
 /** What a diagnosis is made from. An exported incident has no `cluster` to read more from. */
 interface OfflineEvidence extends Pick<OpenedTarget, 'unreadable'> {

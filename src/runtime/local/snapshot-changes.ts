@@ -26,7 +26,9 @@ export async function readSnapshotChanges(
   const { items = [], incomplete } =
     result.is === 'changes' ? result : { incomplete: `the snapshot has no readable ${file}` };
   const changes = items.filter((change) => change.at >= (from ?? change.at) && change.at <= (to ?? change.at));
-  const damaged = unreadable.filter((gap) => gap.source.endsWith(file)).map((gap) => `${gap.source}: ${gap.reason}`);
+  const damaged = unreadable
+    .filter(({ ref }) => ref?.type === 'file' && ref.path?.endsWith(file))
+    .map((gap) => `${gap.source}: ${gap.reason}`);
   return buildChangeReport(
     { until: to ?? at, changes: changes.map(toChangeView), gaps: damaged.concat(incomplete ?? []) },
     { items: limit, length: Infinity },

@@ -1,4 +1,5 @@
 import { parseInstant } from '../../../contracts/common/time.ts';
+import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { Container, Deployment, Kind, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { findPodProblem } from '../../evidence/cluster/pods/health.ts';
 import { findCondition, isReady } from '../../evidence/cluster/pods/pod-state.ts';
@@ -113,7 +114,7 @@ function toJobRevision(job: KubeObject): Revision[] {
     {
       number: Number(number),
       replicaSet: name,
-      from: `job/${name}`,
+      from: citeObject(job),
       template: parsed.value.spec.template,
       createdAt: parseInstant(creationTimestamp),
       available: 0,

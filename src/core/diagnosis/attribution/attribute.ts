@@ -1,5 +1,6 @@
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import { buildUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import { toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { type Evidence, toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
@@ -163,7 +164,7 @@ function findOnUnreadableNode(cluster: ClusterState, reports: readonly Candidate
 
 const withObservations = (analysis: AnalysisResult, observations: readonly Evidence[]): AnalysisResult => ({
   ...analysis,
-  evidence: [...analysis.evidence, ...observations],
+  evidence: [...analysis.evidence, ...observations.map(toCitedLine)],
 });
 
 /** Follows attributions transitively to the root cause. Returns `start` if they form a cycle. */
@@ -208,7 +209,7 @@ function toUnexplainedGap(
   const object = toTarget(report.candidate);
   const problems = report.view?.problems ?? [];
   const suffix = problems.length > 1 ? ` (and ${problems.length - 1} more pods)` : '';
-  const observations = collectObservations(cluster, report, unhealthy);
+  const observations = collectObservations(cluster, report, unhealthy).map(toCitedLine);
   return {
     object,
     ...buildUnexplainedGap(object, `${problems[0]?.message ?? report.view?.shortfall ?? ''}${suffix}`),

@@ -1,5 +1,6 @@
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
 import { buildUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import { citeObject, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getServicesByName } from '../../evidence/cluster/network/resolve.ts';
 import { selectsWorkload } from '../../evidence/cluster/network/services.ts';
@@ -7,7 +8,7 @@ import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.t
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { describeTemplateChanges } from '../../evidence/cluster/workloads/template-diff.ts';
 import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatObjectRef, toTarget } from '../../evidence/finding.ts';
+import { type Evidence, toTarget } from '../../evidence/finding.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { findFailedRequests, minFailedRequests } from '../../evidence/logs/failed-requests.ts';
 import { findNovelLogs, toNovelEvidence } from '../../evidence/logs/novelty.ts';
@@ -55,7 +56,7 @@ export const listNewErrorGaps = (cluster: ClusterState, workloads: readonly Kube
       if (observations.length === 0) return [];
       const what = errors.length > 0 ? 'errors that are new or surging' : 'requests that keep failing';
       const gap = buildUnexplainedGap(toTarget(workload), `its ready pods log ${what}`);
-      return { ...gap, observations: [...observations, ...describeLatestChange(result.view)] };
+      return { ...gap, observations: [...observations, ...describeLatestChange(result.view)].map(toCitedLine) };
     })
     .slice(0, maxNewErrorGaps);
 
@@ -82,7 +83,7 @@ function describeFailedRequests(cluster: ClusterState, view: WorkloadView): Evid
     .slice(0, maxLogLines);
 }
 
-function describeLatestChange({ namespace, current, earlier: [previous] }: WorkloadView): Evidence[] {
+function describeLatestChange({ current, earlier: [previous] }: WorkloadView): Evidence[] {
   if (current === undefined || previous === undefined) return [];
   const changes = describeTemplateChanges(previous.template, current.template);
   if (changes.length === 0) return [];
@@ -90,7 +91,7 @@ function describeLatestChange({ namespace, current, earlier: [previous] }: Workl
   const timestamp = current.createdAt === undefined ? '' : ` at ${current.createdAt}`;
   return [
     {
-      from: `replicaset/${namespace ?? ''}/${current.replicaSet}`,
+      from: current.from,
       message: `last changed in revision ${current.number}${timestamp}: ${changes.slice(0, maxChanges).join('; ')}${remainder}`,
     },
   ];
@@ -100,7 +101,7 @@ function describeLatestChange({ namespace, current, earlier: [previous] }: Workl
 function describePodDifferences(view: WorkloadView): Evidence[] {
   const [unhealthy, healthy] = [getUnhealthyPods(view), listHealthyPods(view)];
   if (unhealthy.length === 0 || healthy.length === 0) return [];
-  const from = `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`;
+  const from = citeObject(view);
   const attributes: readonly [string, (pod: Pod) => string | undefined][] = [
     ['on node', ({ spec }) => spec.nodeName],
     ['image', (pod) => listContainers(pod).find(({ init }) => !init)?.status.imageID],
@@ -138,7 +139,7 @@ function describeRelatedWorkloads(
     if (edge !== undefined)
       return [
         {
-          from: formatObjectRef(other.candidate),
+          from: citeObject(other.candidate),
           message: `dependency is also unhealthy (referenced by ${edge.location})`,
         },
       ];
@@ -150,7 +151,7 @@ function describeRelatedWorkloads(
   if (node === undefined || isSingleNode || colocated.length === 0) return dependencies.slice(0, maxRelatedWorkloads);
   const remainder = colocated.length > maxRelatedWorkloads ? ` and ${colocated.length - maxRelatedWorkloads} more` : '';
   const shared = {
-    from: `node/${node}`,
+    from: citeObject({ kind: 'Node', name: node }),
     message: `${colocated.slice(0, maxRelatedWorkloads).join(', ')}${remainder} ${colocated.length === 1 ? 'is' : 'are'} also unhealthy on this node`,
   };
   return [...dependencies.slice(0, maxRelatedWorkloads), shared];

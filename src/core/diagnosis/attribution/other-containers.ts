@@ -1,7 +1,7 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { citeObject, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
 import { listContainerProblems } from '../../evidence/cluster/pods/health.ts';
-import { formatPodRef } from '../../evidence/finding.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 import { suggestLogs, unknownCause } from '../causes/rollout/unknown-cause.ts';
@@ -38,7 +38,7 @@ export function reportOtherContainers(
         object: { ...first.object, container },
         cause: { id, title },
         confidence: 0.5,
-        evidence: failing.slice(0, 1).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+        evidence: failing.slice(0, 1).map(({ pod, message }) => toCitedLine({ from: citeObject(pod), message })),
         facts: { container },
         recommendations: failing
           .slice(0, 1)

@@ -12,6 +12,7 @@ import { formatAwsLocation, isApplicationResource, type Resource } from '../../.
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceRef } from '../../../contracts/diagnosis/evidence.ts';
 import { extractAlarmContext } from '../../alerts/sources/cloudwatch/dimensions.ts';
 import { listMetricQueries } from '../../evidence/aws/metrics.ts';
 import { listAlarmResources } from '../../evidence/aws/view.ts';
@@ -102,12 +103,13 @@ export async function attempt<T>(
   { gaps }: Pick<AwsEvidence, 'gaps'>,
   source: string,
   read: Promise<T>,
+  ref?: EvidenceRef,
 ): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {
     const { message, hint } = toMendgateError(error);
-    gaps.push({ source, reason: sanitize(`${message}. ${hint}`) });
+    gaps.push({ source, ...(ref && { ref }), reason: sanitize(`${message}. ${hint}`) });
     return undefined;
   }
 }
@@ -240,7 +242,11 @@ async function collectResource(
     attempt(evidence, `metrics of ${label}`, readMetrics(collection, { ref, state })),
     // CloudTrail allows an account only two lookups per second.
     alerts && readsChanges
-      ? attempt(evidence, `changes of ${label}`, account.listChanges(ref, state.arn, getRange('changes', at)))
+      ? attempt(evidence, `changes of ${label}`, account.listChanges(ref, state.arn, getRange('changes', at)), {
+          type: 'signals',
+          of: 'changes',
+          name: ref.name,
+        })
       : [],
     alerts ? readErrorLogs(collection, { ref, logSources }) : [],
   ]);

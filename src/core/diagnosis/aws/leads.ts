@@ -1,12 +1,14 @@
 import type { AwsLink } from '../../../contracts/aws/evidence.ts';
 import { isLoopback } from '../../../contracts/common/hosts.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import { citeObject, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { type AwsAddress, findAwsAddresses, parseProviderId } from '../../evidence/aws/addresses.ts';
 import { getServicesByName } from '../../evidence/cluster/network/resolve.ts';
 import { listWorkloadSummaries, type WorkloadSummary } from '../../evidence/cluster/network/services.ts';
 import { findCondition } from '../../evidence/cluster/pods/pod-state.ts';
-import { type Evidence, formatObjectRef, toTarget } from '../../evidence/finding.ts';
+import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { detectErrorProducts } from '../../evidence/graph/data-stores.ts';
 import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
@@ -80,7 +82,7 @@ function listDependencyLeads(cluster: ClusterState, workload: WorkloadSummary, i
   const logged = errors.flatMap(({ signal: { from, line, context = '' } }) =>
     findAwsAddresses(`${line} ${context}`).map((address) => ({
       address,
-      proof: { from, message: `an error names ${address.text}` },
+      proof: toCitedLine({ from, message: `an error names ${address.text}` }),
       isFromLog: true as const,
     })),
   );
@@ -111,7 +113,7 @@ function listDependencyLeads(cluster: ClusterState, workload: WorkloadSummary, i
     ...(isFailing && { isFailing }),
     ...(primary &&
       isAbout(lead.address) && {
-        error: { from: primary.signal.from, message: primary.signal.line },
+        error: toCitedLine({ from: primary.signal.from, message: primary.signal.line }),
         port: primary.signal.port,
       }),
   }));
@@ -128,10 +130,10 @@ function listConfigured(cluster: ClusterState, { object, template }: WorkloadSum
     const result = cluster.get({ kind: 'ConfigMap', namespace, name });
     return result.is === 'found' ? result.object : undefined;
   };
-  const find = (value: unknown, source: KubeObject, location: string): { address: AwsAddress; proof: Evidence }[] =>
+  const find = (value: unknown, source: KubeObject, location: string): { address: AwsAddress; proof: CitedLine }[] =>
     findAwsAddresses(String(value)).map((address) => ({
       address,
-      proof: { from: formatObjectRef(source), message: `${location} points to ${address.text}` },
+      proof: toCitedLine({ from: citeObject(source), message: `${location} points to ${address.text}` }),
     }));
   return [
     ...listTemplateSettings(template, namespace, getConfigMap)
@@ -154,7 +156,7 @@ function listHostLeads(
   const listed = cluster.list('Node', undefined);
   const hosts = parseNodes(listed.is === 'found' ? listed.objects : []).valid.flatMap((node) => {
     const address = parseProviderId(asRecord(node.spec).providerID);
-    const proof = { from: formatObjectRef(node), message: `runs on ${address?.ref.name}` };
+    const proof = toCitedLine({ from: citeObject(node), message: `runs on ${address?.ref.name}` });
     return address ? { node, lead: { role: 'host' as const, address, proof } } : [];
   });
   if (hosts.length === 0) return [];

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { EvidenceQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import { toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../contracts/diagnosis/recommended-actions.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
@@ -108,7 +109,7 @@ export function defineCause<S extends FactSchemas>({
         object: { ...toTarget(view), ...(container === undefined ? {} : { container }) },
         cause: { id, title },
         confidence: Math.round(Math.min(maxConfidence, Math.max(0, confidence)) * 100) / 100,
-        evidence: evidence.map(({ from, message }) => ({ from, message })),
+        evidence: evidence.map(toCitedLine),
         facts: omitUndefined(facts),
         failureStats: computeFailureStats(cluster, pods, container),
         ...(recommendations && { recommendations: recommendations.map((item) => ({ ...item })) }),

@@ -3,11 +3,13 @@ import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.
 import { Json } from '../../../contracts/common/json.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import { citeObject, isOfKind, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
-import { type Evidence, formatObjectRef, toTarget } from '../../evidence/finding.ts';
+import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-path.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
@@ -72,7 +74,7 @@ interface Blame {
   /** That change as a finding of its own. */
   change: Hypothesis;
   /** Describes all of them. */
-  lines: readonly Evidence[];
+  lines: readonly CitedLine[];
   /** The other hypotheses about the failure, best first. */
   hypotheses: readonly Hypothesis[];
 }
@@ -141,7 +143,7 @@ const explainResult = memoizeByState((cluster, analysis: AnalysisResult) => {
   const target = toTarget({ namespace: undefined, ...analysis.object });
   const object = findTarget({ cluster, target });
   // Evidence from a revision lists changes, which would then seem to be mentioned.
-  const text = analysis.evidence.map(({ from, message }) => (from.startsWith('replicaset/') ? '' : message)).join('\n');
+  const text = analysis.evidence.map(({ ref, message }) => (isOfKind(ref, 'ReplicaSet') ? '' : message)).join('\n');
   const found = explain(cluster, ['object' in object ? object.object : target], {
     text,
     knownCause: classifyCause(analysis),
@@ -231,7 +233,11 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     object: difference.target,
     cause: { id, title },
     confidence: Math.min(maxConfidence, confidence),
-    evidence: [...changes.slice(0, 1), ...(symptom?.evidence ?? errors.slice(0, 3)), ...changes.slice(1)],
+    evidence: [
+      ...changes.slice(0, 1),
+      ...(symptom?.evidence ?? errors.slice(0, 3).map(toCitedLine)),
+      ...changes.slice(1),
+    ],
     facts: { failing: Json.parse(failing.map(({ target }) => target)) },
     recommendations: [
       { id: 'escalate', message: 'Ask its author whether the change was intended, and undo it if not' },
@@ -269,7 +275,7 @@ const isTooLarge = ({ fields, difference }: RankedChange): boolean =>
 
 const maxFields = 4;
 
-function describeChanges({ changes }: Explanation): Evidence[] {
+function describeChanges({ changes }: Explanation): CitedLine[] {
   return changes.map((change, index) => {
     const { difference, fields, mention, onset, confidence } = change;
     const { target, type, at, notBefore, by, revision } = difference;
@@ -287,10 +293,10 @@ function describeChanges({ changes }: Explanation): Evidence[] {
       isTooLarge(change) && 'too large for a plan, so undo it manually',
     ];
     const prefix = index === 0 && confidence >= likelySuspect ? '' : `possibly (${Math.round(confidence * 100)}%): `;
-    return {
-      from: formatObjectRef({ kind: target.kind, metadata: target }),
+    return toCitedLine({
+      from: citeObject(target),
       message: `${prefix}${what} (${notes.filter(Boolean).join(', ')})`,
-    };
+    });
   });
 }
 

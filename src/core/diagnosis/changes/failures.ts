@@ -1,4 +1,5 @@
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { findPodProblem, type PodProblem, type Symptom } from '../../evidence/cluster/pods/health.ts';
 import {
@@ -10,7 +11,7 @@ import {
 } from '../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatPodRef } from '../../evidence/finding.ts';
+import type { Evidence } from '../../evidence/finding.ts';
 import { findNovelLogs } from '../../evidence/logs/novelty.ts';
 import { listKnownEvents } from '../../evidence/state/events.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
@@ -83,7 +84,7 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     containers: new Set(started.filter(isSuspectContainer).map(({ spec }) => spec.name)),
     text: text.join('\n').toLowerCase(),
     evidence: [
-      ...problems.slice(0, 1).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+      ...problems.slice(0, 1).map(({ pod, message }) => ({ from: citeObject(pod), message })),
       ...novel.slice(0, 1).map(({ from, sample }) => ({ from, message: sample })),
     ],
     since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],

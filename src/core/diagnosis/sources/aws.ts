@@ -165,5 +165,9 @@ export const describeAlarms = ({ alarms }: AwsEvidence): AnalysisResult['evidenc
 
 const describeContext = ({ ref, changes, logs }: AwsView): AnalysisResult['evidence'] => [
   ...changes.slice(0, 2).map((event) => ({ from: 'CloudTrail', message: formatEvent(event) })),
-  ...logs.slice(0, 2).map((event) => ({ from: `logs of ${formatAwsRef(ref)}`, message: formatEvent(event) })),
+  ...logs.slice(0, 2).map((event) => ({
+    from: `logs of ${formatAwsRef(ref)}`,
+    ref: { type: 'log' as const, kind: ref.kind, name: ref.name },
+    message: formatEvent(event),
+  })),
 ];

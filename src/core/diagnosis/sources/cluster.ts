@@ -1,6 +1,7 @@
-import { type ClusterStateRecord, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap, StartingWorkload } from '../../../contracts/diagnosis/diagnosis.ts';
 import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
+import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { indexCustomResources } from '../../evidence/cluster/controllers/custom-resources.ts';
@@ -120,7 +121,7 @@ const listSourceGaps = ({ reads }: ClusterStateRecord): EvidenceGap[] =>
     if (query.verb !== 'signals' || query.of === 'changes') return [];
     const reasons =
       result.is === 'unknown' ? [result.reason].filter(isFailedRead) : 'gaps' in result ? result.gaps : [];
-    return (reasons ?? []).map((reason) => ({ source: formatQuery(query), reason }));
+    return (reasons ?? []).map((reason) => toEvidenceGap(citeQuery(query), reason));
   });
 
 function deduplicateGaps(gaps: readonly EvidenceGap[]): EvidenceGap[] {

@@ -1,7 +1,15 @@
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
-import { type ClusterStateRecord, type DeletedPod, formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { ClusterStateRecord, DeletedPod } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../../contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import {
+  citeObject,
+  citeQuery,
+  type Provenance,
+  refersTo,
+  toCitedLine,
+  toEvidenceGap,
+} from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { findFailedRun, listJobRuns, readCronJob } from '../../evidence/cluster/batch/runs.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
@@ -22,7 +30,7 @@ import type { ClusterAnalysis } from './cluster.ts';
 
 interface StoredLog {
   container: string;
-  from: string;
+  from: Provenance;
   text: string;
   ages?: number[] | undefined;
   endedAt: Instant;
@@ -62,9 +70,9 @@ export function analyzeDeletedPods(
     else if (pod.isAlerting || recovery === undefined) {
       const observations = analysis?.evidence ?? (failed.length > 0 ? failed : logs).map(quoteLastLine);
       const end = analysis ? `its stored log ends with: ${analysis.cause.title}` : 'no rule explains its stored log';
+      const reason = [`pod ${pod.name} no longer exists, and ${end}`, recovery].filter(Boolean).join('; ');
       evidenceGaps.push({
-        source: `pod/${pod.namespace}/${pod.name}`,
-        reason: [`pod ${pod.name} no longer exists, and ${end}`, recovery].filter(Boolean).join('; '),
+        ...toEvidenceGap(citeObject({ kind: 'Pod', ...pod }), reason),
         observations: observations.map((line) => withLogStore(cluster, line)),
       });
     }
@@ -83,7 +91,7 @@ const listLogs = ({ reads, at }: ClusterStateRecord, { namespace, name }: Delete
   reads.flatMap(({ query, result }) => {
     if (query.verb !== 'logs' || query.namespace !== namespace || query.pod !== name || result.is !== 'text') return [];
     const endedAt = addSeconds(at, -(result.ages?.at(-1) ?? 0));
-    return { ...result, container: query.container, from: formatQuery(query), endedAt };
+    return { ...result, container: query.container, from: citeQuery(query), endedAt };
   });
 
 /** An error that the process survived does not explain its end. */
@@ -114,18 +122,18 @@ function findCause(
   const [best] = getCausesForKind('Pod')
     .map((cause) => runAnalyzer(cause, cluster, pod))
     .flatMap((result) => (result.is === 'finding' ? result.analysis : []))
-    .filter(({ evidence }) => evidence.some((line) => logs.some(({ from }) => from === line.from)))
+    .filter(({ evidence }) => evidence.some((line) => logs.some(({ from }) => from.label === line.from)))
     .sort((a, b) => Number(isSymptom(a)) - Number(isSymptom(b)) || b.confidence - a.confidence);
   if (best === undefined) return undefined;
-  const from = `pod/${deleted.namespace}/${deleted.name}`;
   // The status of the rebuilt pod was not observed.
-  const observed = best.evidence.filter((line) => line.from !== from);
+  const observed = best.evidence.filter(({ ref }) => !refersTo(ref, pod));
+  const message = `the pod no longer exists; its stored log ends at ${logs[0]?.endedAt}`;
   const { container } = best.object;
   return {
     ...best,
     object: { ...deleted.owner, ...(container && { container }) },
     confidence: Math.min(best.confidence, maxConfidence),
-    evidence: [...observed, { from, message: `the pod no longer exists; its stored log ends at ${logs[0]?.endedAt}` }],
+    evidence: [...observed, toCitedLine({ from: citeObject(pod), message })],
     facts: { ...best.facts, [deletedPodFact]: deleted.name },
   };
 }
@@ -171,15 +179,16 @@ function describeRecovery(cluster: ClusterState, owner: KubeObject, { name }: De
   return isCurrentPod(result.view, name) ? undefined : `${owner.metadata.name} has a newer revision`;
 }
 
-const quoteLastLine = ({ from, text }: StoredLog) => ({
-  from,
-  message: `last line: ${text.trimEnd().split('\n').at(-1)?.slice(0, 300)}`,
-});
+const quoteLastLine = ({ from, text }: StoredLog) =>
+  toCitedLine({
+    from,
+    message: `last line: ${text.trimEnd().split('\n').at(-1)?.slice(0, 300)}`,
+  });
 
 /** Adds the store and its link to evidence that quotes a stored log. */
-export function withLogStore<L extends { from: string }>(cluster: ClusterState, line: L): L {
-  const { from } = line;
-  const { isLog, isPrevious: previous, namespace = '', name: pod = '', container = '' } = parseEvidenceSource(from);
-  const stored = isLog ? cluster.peekLog({ namespace, pod, container, previous })?.stored : undefined;
+export function withLogStore<L extends CitedLine>(cluster: ClusterState, line: L): L {
+  if (line.ref?.type !== 'log') return line;
+  const { namespace = '', name: pod, container = '', previous = false } = line.ref;
+  const stored = cluster.peekLog({ namespace, pod, container, previous })?.stored;
   return stored ? { ...line, stored } : line;
 }

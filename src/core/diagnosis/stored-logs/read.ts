@@ -6,7 +6,7 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { EvidenceGap } from '../../../contracts/diagnosis/diagnosis.ts';
-import { Kind } from '../../../contracts/kubernetes/core.ts';
+import { formatObjectRef, Kind } from '../../../contracts/kubernetes/core.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
@@ -98,17 +98,19 @@ async function searchStores({ cluster, settings }: StoreContext, request: LogReq
   // A sidecar may have written most of a pod's last lines.
   const limit = settings.logLines * ('replaces' in request ? 1 : 2);
   const search = { namespace, pod, ...filter, range, limit, budget: settings.signals ?? signalBudget };
-  const source = pod ? `logs of pod/${namespace}/${pod}` : `logs of job/${namespace}/${filter.workload}`;
+  const ref = { type: 'log', kind: pod ? 'Pod' : 'Job', namespace, name: pod ?? filter.workload ?? '' } as const;
+  const source = `logs of ${formatObjectRef(ref)}`;
   const stores = (cluster.evidenceSources ?? []).filter((client) => hasLogStore([client]));
   const gaps: EvidenceGap[] = [];
   const results = await Promise.allSettled(stores.map(async (store) => store.searchLogs?.(search)));
   let found: Found | undefined;
   for (const [index, result] of results.entries())
-    if (result.status === 'rejected') gaps.push({ source, reason: toGapReason(result.reason) });
+    if (result.status === 'rejected') gaps.push({ source, ref, reason: toGapReason(result.reason) });
     else if (result.value?.lines.length) found ??= { ...result.value, source: stores[index]?.name ?? '' };
   if (found === undefined && gaps.length === 0)
     gaps.push({
       source,
+      ref,
       reason: `the cluster no longer has this log, and ${stores.map(({ name }) => name).join(' or ')} has no lines of it from ${range.from} to ${range.to}. Check that the logs of this namespace are shipped there`,
     });
   return { found, gaps };

@@ -2,6 +2,7 @@ import type { EvidenceQuery } from '../../../contracts/diagnosis/cluster-state.t
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { type Destination, resolveAddress } from '../cluster/network/resolve.ts';
 import { ageSeconds, buildLogQueries, findCondition } from '../cluster/pods/pod-state.ts';
+import { toCheckEvidence } from '../cluster/probes/checks.ts';
 import { getWorkloadView, type WorkloadView } from '../cluster/workloads/workload-view.ts';
 import type { Evidence } from '../finding.ts';
 import type { LogSignalKind } from '../logs/signal.ts';
@@ -52,7 +53,10 @@ export function findCallerErrors(
   kinds = failedCallKinds,
 ): Evidence[] {
   const lines = new Map<string, Evidence>(
-    [...findFailedChecks(cluster, callers), ...findFailedCalls(cluster, callers)].map((line) => [line.from, line]),
+    [...findFailedChecks(cluster, callers), ...findFailedCalls(cluster, callers)].map((line) => [
+      line.from.label,
+      line,
+    ]),
   );
   for (const { workload, edge } of callers) {
     const viewResult = getWorkloadView(cluster, workload);
@@ -67,8 +71,8 @@ export function findCallerErrors(
             edge.destination,
           )),
     );
-    if (signal !== undefined && !lines.has(signal.from))
-      lines.set(signal.from, { from: signal.from, message: signal.line });
+    if (signal !== undefined && !lines.has(signal.from.label))
+      lines.set(signal.from.label, { from: signal.from, message: signal.line });
   }
   return [...lines.values()].slice(0, maxSampledCallers);
 }
@@ -83,13 +87,7 @@ function findFailedChecks(cluster: ClusterState, callers: readonly Caller[]): Ev
     ({ ok, target }) =>
       !ok && target.kind === 'Service' && target.name === name && (target.namespace ?? namespace) === namespace,
   );
-  if (failed === undefined) return [];
-  return [
-    {
-      from: `check of service/${namespace ?? ''}/${name}`,
-      message: failed.message?.slice(0, 300) ?? `${failed.type} failed`,
-    },
-  ];
+  return failed === undefined ? [] : [toCheckEvidence(failed)];
 }
 
 function findFailedCalls(cluster: ClusterState, [caller]: readonly Caller[]): Evidence[] {

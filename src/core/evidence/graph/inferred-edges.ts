@@ -1,10 +1,11 @@
+import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import { resolveAddress } from '../cluster/network/resolve.ts';
 import { listServicePods, listWorkloadSummaries } from '../cluster/network/services.ts';
 import { ageSeconds } from '../cluster/pods/pod-state.ts';
 import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
-import { type Evidence, formatObjectRef } from '../finding.ts';
+import type { Evidence } from '../finding.ts';
 import type { LogSignalKind } from '../logs/signal.ts';
 import { getLogSignals } from '../logs/workload-signals.ts';
 import { getCallerName, parseCallee, parseTraceHost } from '../metrics/traces.ts';
@@ -148,7 +149,7 @@ export const describeCallers = (callers: readonly Caller[]): Evidence[] =>
     .filter(({ edge }) => edge.location !== logLocation)
     .slice(0, 3)
     .map(({ workload, edge }) => ({
-      from: formatObjectRef(workload),
+      from: citeObject(workload),
       message: `${edge.location} = ${edge.address.text}`,
     }));
 

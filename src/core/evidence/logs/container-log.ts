@@ -1,5 +1,5 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
-import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import { citeQuery, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { ageSeconds, listContainers, type PodContainer } from '../cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
@@ -16,7 +16,7 @@ export interface LogLine extends LogEntry {
 /** The log of one container, without health checks and scrapes. */
 export interface ContainerLog {
   container: PodContainer;
-  from: string;
+  from: Provenance;
   length: number;
   startsAt: Instant | undefined;
   /** The lines of each template, oldest first. */
@@ -52,7 +52,7 @@ function readLog(cluster: ClusterState, container: PodContainer): ContainerLog |
     .map((entry, index): LogLine => ({ ...entry, index, status: findStatus(entry) }));
   return {
     container,
-    from: formatQuery({ verb: 'logs', ...query }),
+    from: citeQuery({ verb: 'logs', ...query }),
     length: lines.length,
     startsAt: lines.find(({ at }) => at !== undefined)?.at,
     templates: Map.groupBy(lines, toLogTemplate),
@@ -84,7 +84,7 @@ export function getActivity(
   cluster: ClusterState,
   view: WorkloadView,
   pod: Pod,
-): { is: 'working' | 'unknown' } | { is: 'silent'; since: Instant; from: string } {
+): { is: 'working' | 'unknown' } | { is: 'silent'; since: Instant; from: Provenance } {
   const [latest] = readContainerLogs(cluster, view)
     .filter(({ container }) => container.pod === pod)
     .flatMap((log) => {

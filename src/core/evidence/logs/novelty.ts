@@ -1,4 +1,5 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import { ageSeconds, findCondition, isReady } from '../cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
 import type { Evidence } from '../finding.ts';
@@ -19,7 +20,7 @@ export interface NovelLog {
   /** The latest occurrence, shortened. */
   sample: string;
   /** The log that has the sample, formatted for use in evidence. */
-  from: string;
+  from: Provenance;
   /** The occurrences since it began, in all logs that were read. */
   count: number;
   /** When it began. Absent if the log has no timestamps or starts later than that. */

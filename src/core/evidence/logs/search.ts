@@ -1,5 +1,5 @@
 import type { Instant } from '../../../contracts/common/time.ts';
-import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import { citeQuery, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { ageSeconds, buildLogQueries, listContainers } from '../cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../cluster/workloads/workload-view.ts';
@@ -10,7 +10,7 @@ import { type LogEntry, parseLogEntries } from './entries.ts';
 /** A log line that matched a search, with its source and the named capture groups. */
 export interface MatchedLogLine {
   query: LogQuery;
-  from: string;
+  from: Provenance;
   line: string;
   groups: Readonly<Record<string, string | undefined>>;
 }
@@ -53,7 +53,7 @@ export function findLogLine(
       const line = raw.slice(0, 8000).replaceAll('\\"', '"').trim();
       const groups = pattern.exec(line)?.groups;
       if (groups !== undefined)
-        return { query, from: formatQuery({ verb: 'logs', ...query }), line: line.slice(0, 500), groups };
+        return { query, from: citeQuery({ verb: 'logs', ...query }), line: line.slice(0, 500), groups };
     }
   }
   return undefined;
@@ -110,7 +110,7 @@ export function findRecentLogLines(
     const startedAt = entries.length < minUndatedOccurrences ? status?.state?.running?.startedAt : undefined;
     return entries
       .filter(({ at }) => (ageSeconds(at ?? startedAt, cluster.at) ?? 0) <= recentSeconds)
-      .map(({ line }) => ({ from: formatQuery({ verb: 'logs', ...query }), message: line.trim().slice(0, 300) }));
+      .map(({ line }) => ({ from: citeQuery({ verb: 'logs', ...query }), message: line.trim().slice(0, 300) }));
   });
   const line = matches.at(-1);
   return line === undefined ? undefined : { count: matches.length, line };

@@ -1,4 +1,4 @@
-import { formatQuery } from '../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject, citeQuery, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { listWorkloadSummaries } from '../cluster/network/services.ts';
 import {
@@ -11,7 +11,6 @@ import {
   startTerminationReason,
 } from '../cluster/pods/pod-state.ts';
 import { getWorkloadView, type WorkloadView } from '../cluster/workloads/workload-view.ts';
-import { formatPodRef } from '../finding.ts';
 import { inferHost } from '../graph/attribution.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
@@ -30,7 +29,7 @@ export function listPodsWithLogs(cluster: ClusterState, view: WorkloadView): rea
 /** A log signal together with the pod and container that produced it. */
 export interface PodLogSignal extends LogSignal {
   /** The source of the signal, formatted for use in evidence. */
-  from: string;
+  from: Provenance;
   pod: string;
   container: string;
   /** Set if the log has no address, and `host` is the Service that the line names or whose protocol it uses. */
@@ -86,7 +85,7 @@ function readSignals(cluster: ClusterState, view: WorkloadView, healthy: boolean
     if (log.is === 'unknown' && log.reason !== 'not collected') gap ??= log;
     if (log.is !== 'found') continue;
     if (log.text.trim() !== '') containersWithOutput.add(`${query.pod}/${query.container}`);
-    const from = formatQuery({ verb: 'logs', ...query });
+    const from = citeQuery({ verb: 'logs', ...query });
     for (const signal of extractLogSignals(log.text, cluster.at, log.ages))
       signals.push({
         ...signal,
@@ -110,7 +109,7 @@ function readSignals(cluster: ClusterState, view: WorkloadView, healthy: boolean
 function readTerminationSignals(cluster: ClusterState, { pod, spec, status }: PodContainer): PodLogSignal[] {
   const termination = getRecentTermination(status, cluster.at);
   if (termination === undefined || termination.message === '') return [];
-  const origin = { from: formatPodRef(pod), pod: pod.metadata.name, container: spec.name };
+  const origin = { from: citeObject(pod), pod: pod.metadata.name, container: spec.name };
   return extractLogSignals(termination.message, cluster.at)
     .filter(({ kind }) => !startTerminationReason.test(termination.reason) || kind === 'too-many-files')
     .map((signal) => ({ ...signal, ...origin }));

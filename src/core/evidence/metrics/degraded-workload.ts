@@ -1,4 +1,5 @@
 import { secondsBetween } from '../../../contracts/common/time.ts';
+import { citeSignals } from '../../../contracts/diagnosis/provenance.ts';
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -119,7 +120,7 @@ export const toMetricEvidence = (view: WorkloadView, changes: readonly MetricCha
   changes.slice(0, 3).map((change) => {
     const { pod, service, workload } = change.metric.labels;
     return {
-      from: `metrics/${view.namespace ?? ''}/${pod ?? service ?? workload ?? view.name}`,
+      from: citeSignals('metrics', { namespace: view.namespace, name: pod ?? service ?? workload ?? view.name }),
       message: formatMetricChange(change),
     };
   });

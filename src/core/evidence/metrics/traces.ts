@@ -1,3 +1,4 @@
+import { citeSignals } from '../../../contracts/diagnosis/provenance.ts';
 import type { TraceEdge } from '../../../contracts/diagnosis/signals.ts';
 import type { Evidence } from '../finding.ts';
 import type { ClusterState } from '../types.ts';
@@ -24,7 +25,7 @@ export function toCallEvidence({ from, to, namespace, p90Milliseconds, errorPerc
   const summary =
     p90Milliseconds === undefined ? `${from} calls ${to}` : `${from} waits ${Math.round(p90Milliseconds)} ms for ${to}`;
   const errorRate = errorPercent === undefined ? '' : `, ${Math.round(errorPercent)} % of its calls fail`;
-  return { from: `calls/${namespace ?? ''}/${to}`, message: `${summary}${errorRate}` };
+  return { from: citeSignals('calls', { namespace, name: to }), message: `${summary}${errorRate}` };
 }
 
 /** A slow call takes at least this long, and `slowCallFactor` times as long as other calls. */

@@ -4,7 +4,9 @@ import {
   formatQuery,
   type QueryResult,
 } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { FailedRead } from '../../../contracts/diagnosis/evidence.ts';
 import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
+import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
@@ -49,24 +51,27 @@ export function createClusterState(
   const lists = new Map<Kind, Map<string | undefined, ListResult>>();
   const gaps = new Map<string, string>();
 
-  const unknownResult = (source: string, reason: string): UnknownResult => ({ is: 'unknown', source, reason });
+  const unknownResult = (query: EvidenceQuery, reason: string): UnknownResult => ({
+    is: 'unknown',
+    ...toEvidenceGap(citeQuery(query), reason),
+  });
   const trackGap = <A extends { is: string }>(result: A | UnknownResult, kind?: Kind): A | UnknownResult => {
     if (isUnknown(result) && !(kind && optionalKinds.has(kind))) gaps.set(result.source, result.reason);
     return result;
   };
 
   function readList(kind: Kind, namespace: string | undefined): ListResult {
-    const source = formatQuery({ verb: 'list', kind, namespace });
-    const exact = results.get(source);
+    const query = { verb: 'list', kind, namespace } as const;
+    const exact = results.get(formatQuery(query));
     if (exact !== undefined) {
       if (exact.is === 'objects') return { is: 'found', objects: getSorted(exact.objects) };
       if (exact.is === 'unknown' && isAbsentKind(kind, exact.reason)) return { is: 'found', objects: [] };
-      return unknownResult(source, exact.is === 'unknown' ? exact.reason : 'unexpected result type');
+      return unknownResult(query, exact.is === 'unknown' ? exact.reason : 'unexpected result type');
     }
-    if (namespace === undefined) return unknownResult(source, 'not collected');
+    if (namespace === undefined) return unknownResult(query, 'not collected');
     const clusterWide = list(kind, undefined);
     if (clusterWide.is === 'unknown')
-      return clusterWide.reason === 'not collected' ? unknownResult(source, 'not collected') : clusterWide;
+      return clusterWide.reason === 'not collected' ? unknownResult(query, 'not collected') : clusterWide;
     return { is: 'found', objects: filterByNamespace(clusterWide.objects, namespace) };
   }
 
@@ -83,50 +88,47 @@ export function createClusterState(
   }
 
   function get(ref: ObjectRef): ReturnType<ClusterState['get']> {
-    const source = formatQuery({ verb: 'get', ...ref });
-    const direct = results.get(source);
+    const query = { verb: 'get', ...ref } as const;
+    const direct = results.get(formatQuery(query));
     if (direct?.is === 'object') return { is: 'found', object: direct.object, fetchedDirectly: true };
     if (direct?.is === 'absent') return { is: 'absent' };
     if (direct !== undefined)
-      return unknownResult(source, direct.is === 'unknown' ? direct.reason : 'unexpected result type');
+      return unknownResult(query, direct.is === 'unknown' ? direct.reason : 'unexpected result type');
     // Fall back to the list of this kind.
     const listed = list(ref.kind, ref.namespace);
-    if (listed.is === 'unknown') return unknownResult(source, listed.reason);
+    if (listed.is === 'unknown') return unknownResult(query, listed.reason);
     const object = listed.objects.find(
       (item) => item.metadata.name === ref.name && item.metadata.namespace === ref.namespace,
     );
     return object === undefined ? { is: 'absent' } : { is: 'found', object };
   }
 
-  function logs(query: LogQuery): ReturnType<ClusterState['logs']> {
-    const source = formatQuery({ verb: 'logs', ...query } satisfies EvidenceQuery);
-    const result = results.get(source);
+  function logs(log: LogQuery): ReturnType<ClusterState['logs']> {
+    const query = { verb: 'logs', ...log } as const;
+    const result = results.get(formatQuery(query));
     if (result?.is === 'text') return { ...result, is: 'found' };
     if (result?.is === 'absent') return { is: 'absent' };
-    if (result === undefined) return unknownResult(source, 'not collected');
-    return unknownResult(source, result.is === 'unknown' ? result.reason : 'unexpected result type');
+    if (result === undefined) return unknownResult(query, 'not collected');
+    return unknownResult(query, result.is === 'unknown' ? result.reason : 'unexpected result type');
   }
 
   /** Cached so that callers can use a namespace's signal array as a cache key. */
   const signalCache = new Map<string, ReturnType<ClusterState['signals']>>();
   function signals(type: SignalType, namespace: string | undefined): ReturnType<ClusterState['signals']> {
     if (!queriedSignals.has(type)) return { is: 'absent' };
-    const source = formatQuery({ verb: 'signals', of: type, namespace });
-    const cached = signalCache.get(source);
+    const key = formatQuery({ verb: 'signals', of: type, namespace });
+    const cached = signalCache.get(key);
     if (cached !== undefined) return cached;
-    const found = readSignals(type, namespace, source);
-    signalCache.set(source, found);
+    const found = readSignals(type, namespace);
+    signalCache.set(key, found);
     return found;
   }
 
-  function readSignals(
-    type: SignalType,
-    namespace: string | undefined,
-    source: string,
-  ): ReturnType<ClusterState['signals']> {
-    const result = results.get(source);
+  function readSignals(type: SignalType, namespace: string | undefined): ReturnType<ClusterState['signals']> {
+    const query = { verb: 'signals', of: type, namespace } as const;
+    const result = results.get(formatQuery(query));
     if (result?.is === type) return { ...result, is: 'found' };
-    if (result?.is === 'unknown') return unknownResult(source, result.reason);
+    if (result?.is === 'unknown') return unknownResult(query, result.reason);
     if (namespace === undefined || result !== undefined) return { is: 'absent' };
     const clusterWide = signals(type, undefined);
     return clusterWide.is === 'found'
@@ -161,6 +163,9 @@ export function createClusterState(
       [...gaps].map(([source, reason]) => ({ source, reason })).sort((a, b) => compareStrings(a.source, b.source)),
   };
 }
+
+/** Returns the gap that an unknown result leaves. */
+export const toGap = ({ is: _, ...gap }: UnknownResult): FailedRead => gap;
 
 const isUnknown = (result: { is: string }): result is UnknownResult => result.is === 'unknown';
 

@@ -1,4 +1,5 @@
 import { type Instant, isClockSet, parseInstant, parseMillis, toInstant } from '../../../contracts/common/time.ts';
+import { citeObject, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeEvent, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
 import { compareStrings } from './cluster-state.ts';
@@ -7,7 +8,7 @@ import { parseEvents } from './parse.ts';
 
 /** A Kubernetes event with its count and time range normalized across the core and `events.k8s.io` formats. */
 export interface NormalizedEvent {
-  from: string;
+  from: Provenance;
   type: string;
   reason: string;
   message: string;
@@ -85,7 +86,7 @@ const parseAndSort = memoizeByObject((events: readonly KubeObject[]): readonly P
     .valid.map((event) => ({ event, normalized: normalizeEvent(event) }))
     .sort(
       ({ normalized: a }, { normalized: b }) =>
-        compareStrings(a.last ?? '', b.last ?? '') || compareStrings(a.from, b.from),
+        compareStrings(a.last ?? '', b.last ?? '') || compareStrings(a.from.label, b.from.label),
     ),
 );
 
@@ -115,7 +116,7 @@ function normalizeEvent(event: KubeEvent): NormalizedEvent {
   const eventTime = parseReportedTime(event.eventTime) ?? parseInstant(event.metadata.creationTimestamp);
   const count = typeof series?.count === 'number' ? series.count : event.count;
   return {
-    from: `event/${event.metadata.namespace ?? ''}/${event.metadata.name}`,
+    from: citeObject({ kind: 'Event', metadata: event.metadata }),
     type: event.type ?? '',
     reason: event.reason ?? '',
     message: event.message ?? '',

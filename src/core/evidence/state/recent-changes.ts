@@ -1,3 +1,4 @@
+import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Evidence } from '../finding.ts';
 import type { ClusterState } from '../types.ts';
@@ -17,7 +18,7 @@ export function findRecentFieldChange(cluster: ClusterState, object: KubeObject,
   if (change === undefined) return undefined;
   const author = change.by === undefined ? '' : ` by ${change.by}`;
   return {
-    from: `${kind.toLowerCase()}/${metadata.namespace ?? ''}/${metadata.name}`,
+    from: citeObject({ kind, metadata }),
     message: `${field} changed${author} at ${change.at}`,
   };
 }

@@ -8,7 +8,6 @@ import {
 } from '../../../contracts/common/resource.ts';
 import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import { parseEvidenceSource } from '../../../contracts/diagnosis/evidence.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
@@ -166,7 +165,7 @@ function listInspections(incident: Incident): string[] {
   if (cluster === undefined || !isPlainName(cluster) || (namespace === undefined && kind !== 'Node')) return [];
   const kubectl = formatCommand('kubectl --context', cluster, ...(namespace ? ['-n', namespace] : []));
   const object = `${kind.toLowerCase()}/${name}`;
-  const hasCrashed = diagnosis?.findings[0]?.evidence.some(({ from }) => parseEvidenceSource(from).isPrevious);
+  const hasCrashed = diagnosis?.findings[0]?.evidence.some(({ ref }) => ref?.type === 'log' && ref.previous);
   return [
     ...(namespace ? [`${kubectl} get pods -o wide`] : []),
     ...(isKnownKind ? [`${kubectl} describe ${object}`] : []),

@@ -7,7 +7,7 @@ import { truncateText } from '../../../contracts/common/text.ts';
 import { toInstant } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
-import { parseEvidenceSource } from '../../../contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Reasoning, SpentFix } from '../../../contracts/llm/reasoning.ts';
@@ -142,12 +142,10 @@ function describeSignals({ reads }: ClusterStateRecord): ToolResult[] {
 
 /** Rules follow more namespaces than the model may, so their findings and evidence are limited too. */
 function describeDiagnosis({ findings, evidenceGaps }: Diagnosis, scope: ReadScope): ToolResult[] {
-  const isVisible = ({ namespace }: { namespace?: string | undefined }) =>
-    namespace === undefined || isInReadScope(scope, namespace);
-  const renderEvidence = (evidence: readonly { from: string; message: string }[]) =>
-    evidence
-      .filter(({ from }) => isVisible(parseEvidenceSource(from)))
-      .map(({ from, message }) => `  ${from}: ${message}`);
+  const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
+    ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
+  const renderEvidence = (evidence: readonly CitedLine[]) =>
+    evidence.filter(isVisible).map(({ from, message }) => `  ${from}: ${message}`);
   const lines = findings.flatMap(({ object, cause, confidence, evidence, actions }) =>
     isResourceInScope(scope, object)
       ? [
@@ -160,7 +158,7 @@ function describeDiagnosis({ findings, evidenceGaps }: Diagnosis, scope: ReadSco
       : [`A dependency that cannot be read has a finding: ${cause.id}`],
   );
   const gaps = evidenceGaps
-    .filter(({ source }) => isVisible(parseEvidenceSource(source)))
+    .filter(isVisible)
     .flatMap(({ source, reason, observations = [] }) => [`${source}: ${reason}`, ...renderEvidence(observations)]);
   return [
     ...toOverview('cluster', 'rule-based diagnosis', lines, 3000),

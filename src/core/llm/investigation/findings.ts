@@ -1,6 +1,7 @@
 import type { Diagnosis, Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isUnexplained } from '../../../contracts/diagnosis/gaps.ts';
+import { refersTo } from '../../../contracts/diagnosis/provenance.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
-import { formatObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
@@ -128,8 +129,7 @@ function omitAnswered(diagnosis: Diagnosis, findings: readonly Finding[]): Diagn
   return {
     ...rest,
     evidenceGaps: evidenceGaps.filter(
-      ({ source, observations }) =>
-        !observations || !targets.some((target) => source.endsWith(` ${formatObjectRef(target)}`)),
+      (gap) => !isUnexplained(gap) || !targets.some((target) => refersTo(gap.ref, target)),
     ),
     ...(stillStarting.length > 0 && { starting: stillStarting }),
   };

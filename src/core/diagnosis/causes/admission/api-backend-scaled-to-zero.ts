@@ -1,6 +1,7 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 import { scaleUp } from '../fixes/rollouts.ts';
@@ -33,9 +34,9 @@ export const apiBackendScaledToZero = defineCause({
       view: candidate,
       confidence: 0.92,
       evidence: [
-        { from: formatObjectRef(candidate), message: 'spec.replicas is 0' },
+        { from: citeObject(candidate), message: 'spec.replicas is 0' },
         ...backends.slice(0, 3).map(({ source, service }) => ({
-          from: formatObjectRef(source),
+          from: citeObject(source),
           message: `routes API server requests to Service ${service.namespace}/${service.name}, which has no other pods`,
         })),
       ],

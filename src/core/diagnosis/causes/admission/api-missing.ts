@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import {
   findLineInUnhealthyPods,
   findLogLine,
@@ -55,7 +55,7 @@ export const apiMissing = defineCause({
               message: `Install the CRDs or the aggregated API server for ${kind} in ${api} before starting the application`,
             },
           ],
-      pods: view.pods.filter((pod) => formatPodRef(pod).endsWith(`/${query.pod}`)),
+      pods: view.pods.filter((pod) => pod.metadata.name === query.pod),
     });
   }),
 });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findQuotaWithoutRoom } from '../../../evidence/cluster/admission/quotas.ts';
 import { parseQuotaShortages } from '../../../evidence/cluster/admission/rejection-messages.ts';
 import {
@@ -13,7 +14,6 @@ import {
   createFinding,
   type Evidence,
   filterApplicable,
-  formatObjectRef,
   type Recommendation,
   toTarget,
 } from '../../../evidence/finding.ts';
@@ -85,7 +85,7 @@ function findExceededQuota(cluster: ClusterState, view: WorkloadView): ExceededQ
   return {
     quota: full.name,
     resources: full.usage.map(({ resource }) => resource),
-    evidence: [{ from: formatObjectRef(view.object), message }, ...full.usage.map(({ evidence }) => evidence)],
+    evidence: [{ from: citeObject(view.object), message }, ...full.usage.map(({ evidence }) => evidence)],
     confidence: 0.8,
   };
 }

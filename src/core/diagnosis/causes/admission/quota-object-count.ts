@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { listMissingObjects, type QuotaCountedKind } from '../../../evidence/cluster/admission/missing-objects.ts';
 import { listQuotaUsage, type QuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { type Cause, defineCause } from '../cause.ts';
 
 /** The quota resources that prevent the creation of a kind. Storage can also be limited per StorageClass. */
@@ -53,7 +54,7 @@ function defineRuleCause(id: string, title: string, isExhausted: (usage: QuotaUs
           evidence: [
             evidence,
             ...missing.slice(0, 3).map(({ name, requiredBy }) => ({
-              from: formatObjectRef(requiredBy),
+              from: citeObject(requiredBy),
               message: `needs ${kind} ${name}, which does not exist`,
             })),
           ],

@@ -1,10 +1,11 @@
 import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { formatQuotaShortage, parseQuotaShortages } from '../../../evidence/cluster/admission/rejection-messages.ts';
 import { listRejectedWorkloads, type RejectedWorkload } from '../../../evidence/cluster/admission/rejections.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { findRecentFieldChange } from '../../../evidence/state/recent-changes.ts';
 import { defineCause } from '../cause.ts';
 import { admitRejectedPods } from '../fixes/limits.ts';
@@ -38,9 +39,9 @@ export const quotaTooSmall = defineCause({
       view: quota,
       confidence: 0.92,
       evidence: [
-        { from: formatObjectRef(quota), message: reason },
+        { from: citeObject(quota), message: reason },
         ...rejected.slice(0, 3).map(({ view, rejection: { message } }) => ({
-          from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+          from: citeObject(view),
           message: `pod creation failed: ${message.slice(0, 300)}`,
         })),
       ],

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import {
   analyzeRejection,
@@ -8,7 +9,7 @@ import {
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { findLineInUnhealthyPods } from '../../../evidence/logs/search.ts';
 import { defineCause } from '../cause.ts';
 import { askFor } from '../fix.ts';
@@ -137,7 +138,7 @@ export const tokenNotMounted = defineCause({
         ...(isDisabled
           ? [
               {
-                from: formatObjectRef({ ...view.object, kind: view.kind }),
+                from: citeObject({ ...view.object, kind: view.kind }),
                 message: 'automountServiceAccountToken is false in the pod template',
               },
             ]

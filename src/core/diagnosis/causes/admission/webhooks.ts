@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type AdmissionWebhook, WebhookConfiguration } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -10,7 +11,7 @@ import {
 import { mayBeNetworkPlugin } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -108,14 +109,14 @@ export const webhookUnreachable = defineCause({
         confidence: rejected.length > 0 ? 0.94 : 0.8,
         evidence: [
           {
-            from: formatObjectRef(candidate),
+            from: citeObject(candidate),
             message: `webhook ${webhook.name} fails closed: ${backend?.failure ?? `its endpoint is ${endpoint}`}`,
           },
           ...rejected
             .toSorted((a, b) => Number(b.view === needed) - Number(a.view === needed))
             .slice(0, 3)
             .map(({ view, rejection: { message } }) => ({
-              from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+              from: citeObject(view),
               message: `pod creation failed: ${message.slice(0, 300)}`,
             })),
         ],

@@ -1,10 +1,11 @@
 import * as z from 'zod';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Job } from '../../../../contracts/kubernetes/workloads.ts';
 import { listJobRuns, readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../../evidence/cluster/batch/schedule.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 import { pickOnly } from '../fix.ts';
@@ -36,9 +37,9 @@ export const runHangs = defineCause({
       view: candidate,
       confidence: 0.8,
       evidence: [
-        { from: formatObjectRef(active), message: `running since ${since}` },
+        { from: citeObject(active), message: `running since ${since}` },
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `schedule is "${cron.spec.schedule}", but concurrencyPolicy Forbid prevents a second run`,
         },
       ],
@@ -110,12 +111,12 @@ export const runsPileUp = defineCause({
       confidence: 0.8,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `${active.length} runs are active at once, concurrencyPolicy is Allow`,
         },
         ...(oldest === undefined
           ? []
-          : [{ from: formatObjectRef(oldest), message: `running since ${oldest.status?.startTime}` }]),
+          : [{ from: citeObject(oldest), message: `running since ${oldest.status?.startTime}` }]),
       ],
       facts: { concurrencyPolicy },
       recommendations: [
@@ -160,10 +161,10 @@ export const runsReplaced = defineCause({
       confidence: 0.8,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `schedule is "${cron.spec.schedule}", but no run has completed since ${since}`,
         },
-        { from: formatObjectRef(active), message: 'is running and will be replaced (concurrencyPolicy Replace)' },
+        { from: citeObject(active), message: 'is running and will be replaced (concurrencyPolicy Replace)' },
       ],
       facts: { schedule: cron.spec.schedule },
       recommendations: [

@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CronJob } from '../../../../contracts/kubernetes/workloads.ts';
 import { readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../../evidence/cluster/batch/schedule.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { getObjectEvents, type NormalizedEvent } from '../../../evidence/state/events.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -51,7 +52,7 @@ export const cronMissed = defineCause({
       view: candidate,
       confidence: cause.reason === 'unknown' ? 0.6 : event === undefined ? 0.8 : 0.93,
       evidence: [
-        { from: formatObjectRef(candidate), message: cause.message },
+        { from: citeObject(candidate), message: cause.message },
         ...(event === undefined
           ? []
           : [{ from: event.from, message: `${event.reason}: ${event.message.slice(0, 300)}` }]),

@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import { parseInstant } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { readCronJob } from '../../../evidence/cluster/batch/runs.ts';
 import { parseSchedule, wasDue } from '../../../evidence/cluster/batch/schedule.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isScaledDownOnSchedule } from '../../../evidence/cluster/workloads/scaling.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 
@@ -34,7 +35,7 @@ export const cronSuspended = defineCause({
       confidence: 0.65,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `spec.suspend is true; schedule is "${cron.spec.schedule}", last started at ${last}`,
         },
       ],

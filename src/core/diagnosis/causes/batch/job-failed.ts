@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Job } from '../../../../contracts/kubernetes/workloads.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { findFailedRun } from '../../../evidence/cluster/batch/runs.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listFailedPodsByOwner } from '../../../evidence/cluster/workloads/ownership.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 import { askInteger, type FixContext, type FixValues } from '../fix.ts';
@@ -32,7 +33,7 @@ export const jobDeadlineExceeded = defineCause({
       confidence: 0.85,
       evidence: [
         {
-          from: formatObjectRef(run.job),
+          from: citeObject(run.job),
           message: `Failed: DeadlineExceeded, activeDeadlineSeconds is ${seconds ?? 'set on its pods'}`,
         },
       ],
@@ -77,7 +78,7 @@ export const jobFailed = defineCause({
     return createFinding({
       view: candidate,
       confidence: 0.75,
-      evidence: [{ from: formatObjectRef(run.job), message: `Failed: ${run.reason} ${run.message.slice(0, 300)}` }],
+      evidence: [{ from: citeObject(run.job), message: `Failed: ${run.reason} ${run.message.slice(0, 300)}` }],
       facts: { reason: run.reason },
       recommendations: [
         {

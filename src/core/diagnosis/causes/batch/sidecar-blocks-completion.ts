@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container } from '../../../../contracts/kubernetes/core.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 
 /** Time allowed for a sidecar to exit after the main container completes. */
@@ -36,7 +37,7 @@ export const sidecarBlocksCompletion = defineCause({
         confidence: 0.88,
         evidence: [
           {
-            from: formatPodRef(pod),
+            from: citeObject(pod),
             message: `container ${first.spec.name} completed at ${first.status.state?.terminated?.finishedAt}; still running: ${names.join(', ')}`,
           },
         ],

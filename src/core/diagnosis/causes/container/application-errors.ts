@@ -1,10 +1,11 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { findLoggedFailure, type LoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { getRecentTermination } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { type Cause, defineCause } from '../cause.ts';
 import {
   type ApplicationErrorRule,
@@ -53,7 +54,7 @@ function defineRuleCause(rule: ApplicationErrorRule): Cause {
       const isCorroborated = rule.isCorroborated?.(context) === true;
       const termination = getRecentTermination(podContainer.status, cluster.at);
       const state: Evidence = {
-        from: formatPodRef(podContainer.pod),
+        from: citeObject(podContainer.pod),
         message: `container ${podContainer.spec.name}: ${isHealthy ? 'ready' : termination === undefined ? 'running, not ready' : `exit ${termination.exitCode}`}, ${podContainer.status.restartCount} restarts`,
       };
       const rollback = rule.recommendations.includes('workload.roll-back') ? recommendRollback(view.earlier) : [];

@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 
 /** Detects a DaemonSet revision that fails on only some nodes, which points to those nodes and not the template. */
@@ -29,10 +30,10 @@ export const failingOnSomeNodes = defineCause({
       view,
       confidence: 0.86,
       evidence: [
-        { from: formatPodRef(first.pod), message: first.message },
+        { from: citeObject(first.pod), message: first.message },
         ...logEvidence,
         {
-          from: `daemonset/${view.namespace ?? ''}/${view.name}`,
+          from: citeObject(view),
           message: `fails on ${nodeList}; ${view.pods.length - unhealthy.length} pods of the same revision do not`,
         },
       ],

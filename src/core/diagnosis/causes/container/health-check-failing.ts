@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listProbeFailures, type ProbeName, probeNames } from '../../../evidence/cluster/probes/container-probes.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { toEventEvidence } from '../../../evidence/state/events.ts';
 import type { UnknownResult } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -48,7 +49,7 @@ export const healthCheckFailing = defineCause({
         evidence: [
           toEventEvidence(event),
           {
-            from: formatPodRef(podContainer.pod),
+            from: citeObject(podContainer.pod),
             message: `container ${podContainer.spec.name}: ${probe} fails, ${podContainer.status.restartCount} restarts`,
           },
         ],

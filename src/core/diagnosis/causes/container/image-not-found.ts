@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { askForImage, restoreImage } from '../fixes/images.ts';
 import { rollBack } from '../fixes/rollback.ts';
@@ -29,7 +30,7 @@ export const imageNotFound = defineCause({
     const lastGood = proof ? undefined : findLastGoodImage(view.earlier, first.spec.name, first.image);
     const evidence = [...first.evidence, ...(proof ? [proof] : [])];
     if (affected.length > 1)
-      evidence.push({ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for this image` });
+      evidence.push({ from: citeObject(first.pod), message: `${affected.length} pods are waiting for this image` });
     if (lastGood !== undefined) {
       const from = lastGood.revision.from;
       const { number, available } = lastGood.revision;
@@ -86,5 +87,5 @@ function findProofOfImage(view: WorkloadView, { image }: FailedPull): Evidence |
     .filter(isReady)
     .flatMap(listContainers)
     .find(({ spec, status }) => spec.image === image && !String(status.imageID).startsWith('sha256:'));
-  return running && { from: formatPodRef(running.pod), message: `is ready and runs ${image}` };
+  return running && { from: citeObject(running.pod), message: `is ready and runs ${image}` };
 }

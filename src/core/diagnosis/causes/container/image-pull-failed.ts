@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import { getRegistry } from '../../../../contracts/kubernetes/image.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -6,13 +7,7 @@ import { findUnhealthyHostBackend } from '../../../evidence/cluster/network/rout
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import {
-  createFinding,
-  type Evidence,
-  formatPodRef,
-  type Recommendation,
-  toTarget,
-} from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, type Recommendation, toTarget } from '../../../evidence/finding.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Cause, defineCause, type WithFixes } from '../cause.ts';
@@ -219,7 +214,7 @@ function defineRuleCause(rule: Rule): Cause {
           evidence.push({ from: secretEvent.from, message: secretEvent.message.slice(0, 300) });
       }
       if (affected.length > 1)
-        evidence.push({ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for this image` });
+        evidence.push({ from: citeObject(first.pod), message: `${affected.length} pods are waiting for this image` });
       return createFinding({
         view,
         container: first.spec.name,

@@ -1,9 +1,10 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import type { Evidence } from '../../../evidence/finding.ts';
 import { getObjectEvents, toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 
@@ -112,7 +113,7 @@ function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view:
   };
   const evidence = [
     {
-      from: formatPodRef(podContainer.pod),
+      from: citeObject(podContainer.pod),
       message: `container ${podContainer.spec.name} ${reason}: ${message.slice(0, 400) || image}`,
     },
   ];

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -44,7 +45,13 @@ export const imageWrongPlatform = defineCause({
       evidence:
         platform === undefined
           ? evidence
-          : [...evidence, { from: `node/${podContainer.pod.spec.nodeName}`, message: `is ${platform}` }],
+          : [
+              ...evidence,
+              {
+                from: citeObject({ kind: 'Node', name: podContainer.pod.spec.nodeName ?? '' }),
+                message: `is ${platform}`,
+              },
+            ],
       facts: { container: podContainer.spec.name, image },
       recommendations: remedies,
       pods: view.problems.map(({ pod }) => pod),

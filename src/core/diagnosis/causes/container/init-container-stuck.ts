@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { listSelectedWorkloads } from '../../../evidence/cluster/network/services.ts';
@@ -6,7 +7,7 @@ import { findRunningInitContainer } from '../../../evidence/cluster/pods/health.
 import { getRecentTermination, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
@@ -40,7 +41,7 @@ export const initContainerStuck = defineCause({
       confidence: first.fails ? 0.8 : 0.65,
       evidence: [
         {
-          from: formatPodRef(first.podContainer.pod),
+          from: citeObject(first.podContainer.pod),
           message: `${first.message}${commandLine === '' ? '' : `; command: ${commandLine}`}`,
         },
       ],

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds, workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -8,7 +9,7 @@ import {
   isWorkloadPodName,
   type WorkloadView,
 } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { getObjectEvents, listEventsByReason, toEventEvidence } from '../../../evidence/state/events.ts';
 import { parseEvents } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
@@ -33,7 +34,7 @@ export const postStartHookFailed = defineCause({
       const evidence: Evidence[] = [];
       if (reason === 'PostStartHookError')
         evidence.push({
-          from: formatPodRef(podContainer.pod),
+          from: citeObject(podContainer.pod),
           message: `container ${name} ${reason}: ${message.slice(0, 300)}`,
         });
       const found = getObjectEvents(cluster, podContainer.pod);
@@ -55,7 +56,7 @@ export const postStartHookFailed = defineCause({
         view,
         container: name,
         confidence: previousHook === hook ? 0.88 : 0.94,
-        evidence: [...evidence, { from: formatPodRef(podContainer.pod), message: `postStart of ${name}: ${hook}` }],
+        evidence: [...evidence, { from: citeObject(podContainer.pod), message: `postStart of ${name}: ${hook}` }],
         facts: { container: name, hook },
         recommendations: [
           {
@@ -105,7 +106,7 @@ export const preStopHookFailed = defineCause({
       view,
       confidence: 0.72,
       evidence: events.slice(0, 3).map(({ metadata, involvedObject, message = '' }) => ({
-        from: `event/${metadata.namespace ?? ''}/${metadata.name}`,
+        from: citeObject({ kind: 'Event', metadata }),
         message: `FailedPreStopHook of ${involvedObject?.name}: ${message.slice(0, 300)}`,
       })),
       facts: {},

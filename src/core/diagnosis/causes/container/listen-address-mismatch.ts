@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject, citeQuery, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -13,7 +13,7 @@ import {
 import { isLoopbackOnly, parseListenPorts } from '../../../evidence/cluster/probes/listeners.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { listClientErrors } from '../../../evidence/graph/client-errors.ts';
 import { toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
@@ -31,8 +31,8 @@ interface ListenMismatch {
   /** Equal to `expectedPort` if the application listens on the loopback interface only. */
   actualPort: number;
   probe: string;
-  connectionError: { from: string; message: string };
-  log: string;
+  connectionError: Evidence;
+  log: Provenance;
 }
 
 /** Detects an application that logs an unexpected listen port or binds only to loopback. */
@@ -75,7 +75,7 @@ export const listenAddressMismatch = defineCause({
           found.connectionError,
           { from: found.log, message: `listening on ${isLoopback ? '127.0.0.1:' : ''}${actualPort}` },
           {
-            from: formatPodRef(podContainer.pod),
+            from: citeObject(podContainer.pod),
             message: `${probe} connects to port ${expectedPort}${portVariable === undefined ? '' : `; ${portVariable} is ${actualPort}`}`,
           },
         ],
@@ -157,7 +157,7 @@ function findLoggedPort(
         ? expectedPort
         : undefined
       : other;
-    if (actualPort !== undefined) return { actualPort, log: formatQuery({ verb: 'logs', ...query, previous }) };
+    if (actualPort !== undefined) return { actualPort, log: citeQuery({ verb: 'logs', ...query, previous }) };
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import { formatMemoryLimit } from '../../../actions/quantities.ts';
@@ -6,7 +7,7 @@ import { getAmount } from '../../../actions/workloads/resources.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { maxAmount } from '../fixes/sizing.ts';
@@ -45,14 +46,14 @@ export const localStorageExceeded = defineCause({
     const bound = limit ?? total ?? size ?? request ?? '';
     const summary =
       evicted.length > 1
-        ? [{ from: formatPodRef(first.pod), message: `${evicted.length} pods were evicted in the last hour` }]
+        ? [{ from: citeObject(first.pod), message: `${evicted.length} pods were evicted in the last hour` }]
         : [];
     return createFinding({
       view,
       container,
       confidence: (evicted.length > 1 ? 0.95 : 0.9) - (request === undefined ? 0 : 0.12),
       evidence: [
-        { from: formatPodRef(first.pod), message: `Evicted: ${first.pod.status?.message?.slice(0, 300)}` },
+        { from: citeObject(first.pod), message: `Evicted: ${first.pod.status?.message?.slice(0, 300)}` },
         ...summary,
       ],
       facts: { bound, container, volume },

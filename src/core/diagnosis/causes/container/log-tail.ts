@@ -1,4 +1,4 @@
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { listBackendWorkloads } from '../../../evidence/cluster/network/services.ts';
 import type { LoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
@@ -53,7 +53,7 @@ export function findLastLoggedError(cluster: ClusterState, view: WorkloadView): 
         line: entry.line.trim().slice(0, 300),
         count: 1,
         fromEnd: entries.length - 1 - index,
-        from: formatQuery({ verb: 'logs', ...query }),
+        from: citeQuery({ verb: 'logs', ...query }),
         pod: query.pod,
         container: query.container,
       };

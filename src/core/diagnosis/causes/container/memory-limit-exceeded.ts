@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { getRecentTermination, type PodContainer, type Termination } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -10,7 +11,7 @@ import {
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { formatResourceQuantity } from '../../../evidence/format.ts';
 import { compareStrings } from '../../../evidence/state/cluster-state.ts';
 import { listKnownEvents } from '../../../evidence/state/events.ts';
@@ -47,13 +48,11 @@ export const memoryLimitExceeded = defineCause({
     const affected = kills.filter((kill) => kill.spec.name === worst.spec.name);
     const usage = getContainerUsage(cluster, worst.pod, worst.spec);
     const previous = findPreviousHigherLimit(view, worst);
-    const evidence = affected
-      .slice(0, 3)
-      .map((kill) => ({ from: formatPodRef(kill.pod), message: describeKill(kill) }));
+    const evidence = affected.slice(0, 3).map((kill) => ({ from: citeObject(kill.pod), message: describeKill(kill) }));
     if (affected.length > 3)
-      evidence.push({ from: formatPodRef(worst.pod), message: `${affected.length} pods are affected` });
+      evidence.push({ from: citeObject(worst.pod), message: `${affected.length} pods are affected` });
     const override = describeOverride(view, worst);
-    if (override !== undefined) evidence.push({ from: formatPodRef(worst.pod), message: override.evidence });
+    if (override !== undefined) evidence.push({ from: citeObject(worst.pod), message: override.evidence });
     if (usage !== undefined) evidence.push(usage);
     if (previous !== undefined)
       evidence.push({ from: previous.from, message: `ran with a memory limit of ${previous.limit}` });
@@ -103,7 +102,7 @@ function describeOverride(view: WorkloadView, { pod, spec, limit }: OomKill) {
 function findPreviousHigherLimit(
   view: WorkloadView,
   { spec, limit }: OomKill,
-): { from: string; limit: string } | undefined {
+): { from: Provenance; limit: string } | undefined {
   const lastGood = findLastGoodRevision(view.earlier);
   const previous =
     lastGood === undefined ? undefined : findContainer(lastGood.template, spec.name)?.resources?.limits?.memory;

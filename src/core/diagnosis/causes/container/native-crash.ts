@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { getRecentTermination, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { getLogSignals } from '../../../evidence/logs/workload-signals.ts';
 import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
@@ -55,7 +56,7 @@ export const nativeCrash = defineCause({
       confidence: (code === sigabrtExitCode ? 0.75 : 0.86) + (lastGood === undefined ? 0 : 0.04),
       evidence: [
         {
-          from: formatPodRef(podContainer.pod),
+          from: citeObject(podContainer.pod),
           message: `container ${name}: exit ${code} (${signal.name}), ${signal.message}, ${podContainer.status.restartCount} restarts`,
         },
         ...(logSignal === undefined ? [] : [{ from: logSignal.from, message: logSignal.line }]),

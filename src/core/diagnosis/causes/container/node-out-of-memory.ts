@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import {
   getRecentTermination,
@@ -9,7 +10,7 @@ import {
 } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -51,7 +52,7 @@ export const nodeOutOfMemory = defineCause({
       evidence: [
         ...first.evidence,
         {
-          from: formatPodRef(first.podContainer.pod),
+          from: citeObject(first.podContainer.pod),
           message: `container ${spec.name} requests ${request ?? 'no'} memory, its limit is ${limit ?? 'none'}`,
         },
       ],
@@ -75,7 +76,7 @@ function findOomKill(cluster: ClusterState, podContainer: PodContainer): OomKill
   if (termination?.exitCode !== 137 && termination?.reason !== 'OOMKilled') return [];
   const limit = podContainer.spec.resources?.limits?.memory;
   const exitEvidence = {
-    from: formatPodRef(podContainer.pod),
+    from: citeObject(podContainer.pod),
     message: `container ${podContainer.spec.name}: ${termination.reason}, exit ${termination.exitCode}`,
   };
   // A container without a limit can only be OOM-killed when the node runs out.

@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { getRecentTermination, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 
@@ -41,14 +42,14 @@ export const portInUse = defineCause({
     const usesHostNetwork = view.template.spec.hostNetwork === true;
     const evidence: Evidence[] = [
       {
-        from: formatPodRef(podContainer.pod),
+        from: citeObject(podContainer.pod),
         message: `container ${name}: exit ${getRecentTermination(podContainer.status, cluster.at)?.exitCode ?? '?'}, ${podContainer.status.restartCount} restarts`,
       },
     ];
     if (failure !== undefined) evidence.push({ from: failure.signal.from, message: failure.signal.line });
     if (conflict !== undefined)
       evidence.push({
-        from: formatPodRef(podContainer.pod),
+        from: citeObject(podContainer.pod),
         message: `containers ${name} and ${conflict.name} both declare port ${conflict.port} on the same pod IP`,
       });
     const holder =

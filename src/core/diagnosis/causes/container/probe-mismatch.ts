@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { getEndpoint } from '../../../actions/workloads/containers.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -14,7 +15,7 @@ import { servesTls } from '../../../evidence/cluster/probes/listeners.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision, recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { findLineInUnhealthyPods } from '../../../evidence/logs/search.ts';
 import { toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
@@ -202,7 +203,7 @@ export const probeMismatch = defineCause({
       evidence: [
         toEventEvidence(failure.event),
         {
-          from: formatPodRef(podContainer.pod),
+          from: citeObject(podContainer.pod),
           message: `${failure.probe} of ${podContainer.spec.name} ${rule.message}${configured === undefined ? '' : `: ${configured}`}`,
         },
       ],

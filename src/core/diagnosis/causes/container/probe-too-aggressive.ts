@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { isDependencySignal } from '../../../evidence/cluster/pods/logged-failure.ts';
 import { ageSeconds, getRunSeconds, isReady, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -16,7 +17,7 @@ import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import type { Evidence } from '../../../evidence/finding.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { readLog } from '../../../evidence/logs/read.ts';
 import { getLogSignals } from '../../../evidence/logs/workload-signals.ts';
 import { getObjectEvents, toEventEvidence } from '../../../evidence/state/events.ts';
@@ -158,7 +159,7 @@ export const probeNeverPassed = defineCause({
 });
 
 function describeKill({ podContainer: { pod, spec, status }, failure }: ProbeKill): Evidence[] {
-  const [from, timing] = [formatPodRef(pod), getProbeTiming(spec, failure.probe)];
+  const [from, timing] = [citeObject(pod), getProbeTiming(spec, failure.probe)];
   return [
     failure.event ? toEventEvidence(failure.event) : { from, message: failure.message },
     {

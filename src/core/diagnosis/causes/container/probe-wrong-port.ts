@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, buildLogQueries, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import {
@@ -18,7 +18,7 @@ import { parseListenPorts } from '../../../evidence/cluster/probes/listeners.ts'
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -69,7 +69,7 @@ export const probeWrongPort = defineCause({
     if (first === undefined) return results.find((result) => 'is' in result) ?? { is: 'healthy' };
     const { pod, spec, status } = first.podContainer;
     const { probe, handler, port } = first.target;
-    const from = formatPodRef(pod);
+    const from = citeObject(pod);
     const state = `${status.state?.running ? 'running' : 'not running'}, ${status.ready ? 'ready' : 'not ready'}`;
     return createFinding({
       view,
@@ -197,7 +197,7 @@ function findDeclaredPort(
     const open = log.is === 'found' ? parseListenPorts(log.text) : [];
     if (current !== undefined && open.includes(current)) return undefined;
     if (!open.includes(number)) continue;
-    const reason = { from: formatQuery({ verb: 'logs', ...query }), message: `listening on port ${number}` };
+    const reason = { from: citeQuery({ verb: 'logs', ...query }), message: `listening on port ${number}` };
     return { port, reason, confidence: 0.82, isFromRevision: false, isConclusive: sibling !== undefined };
   }
   const message = declared
@@ -205,7 +205,7 @@ function findDeclaredPort(
     : `${sibling?.probe} uses port ${number}`;
   return {
     port,
-    reason: { from: formatPodRef(pod), message },
+    reason: { from: citeObject(pod), message },
     confidence: declared ? 0.82 : 0.7,
     isFromRevision: false,
   };

@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { keepsCompleting } from '../../../evidence/cluster/pods/health.ts';
 import { getRunSeconds, listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { recommendRollback } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -37,7 +38,7 @@ export const processExits = defineCause({
       confidence: 0.86,
       evidence: [
         {
-          from: formatPodRef(first.pod),
+          from: citeObject(first.pod),
           message: `container ${name}: exit 0, ${first.status.restartCount} restarts; command: ${commandLine === '' ? 'image default' : commandLine}`,
         },
       ],

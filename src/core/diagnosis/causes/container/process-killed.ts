@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { readContainerLogs } from '../../../evidence/logs/container-log.ts';
 import { defineCause } from '../cause.ts';
 import { memoryFacts, raiseMemory } from '../fixes/resources.ts';
@@ -45,7 +46,7 @@ export const processKilled = defineCause({
         confidence: 0.65,
         evidence: [
           { from, message: `logged ${kills?.length} times: ${last.line.slice(0, 300)}` },
-          { from: formatPodRef(pod), message: `container ${spec.name} keeps running, with a memory limit of ${limit}` },
+          { from: citeObject(pod), message: `container ${spec.name} keeps running, with a memory limit of ${limit}` },
         ],
         facts: { container: spec.name, memoryLimit: String(limit) },
       });

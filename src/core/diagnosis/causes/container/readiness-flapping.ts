@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, findCondition, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -6,7 +7,7 @@ import { probeNames } from '../../../evidence/cluster/probes/container-probes.ts
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { findDependencyErrors } from '../../../evidence/graph/errors.ts';
 import type { LogSignalKind } from '../../../evidence/logs/signal.ts';
@@ -84,7 +85,7 @@ export const readinessFlapping = defineCause({
       evidence: [
         toEventEvidence(failure),
         ...transitions.slice(0, 3).map(({ pod, age }) => ({
-          from: formatPodRef(pod),
+          from: citeObject(pod),
           message: `${age > recentTransitionSeconds ? 'is ready' : `Ready changed ${Math.round(age)} s ago, long after it started`}, and no container was restarted`,
         })),
         ...changed,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import {
@@ -12,7 +13,7 @@ import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-s
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, type Recommendation } from '../../../evidence/finding.ts';
 import { getObjectEvents, toEventEvidence } from '../../../evidence/state/events.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
@@ -79,7 +80,7 @@ export const referenceMissing = defineCause({
         ...first.evidence,
         ...(controllers?.evidence ?? []),
         ...(affected.length > 1
-          ? [{ from: formatPodRef(first.pod), message: `${affected.length} pods are waiting for ${description}` }]
+          ? [{ from: citeObject(first.pod), message: `${affected.length} pods are waiting for ${description}` }]
           : []),
       ],
       facts: { kind, name, key },
@@ -162,9 +163,7 @@ function findInKubeletErrors(
     const { reason = '', message = '' } = status.state?.waiting ?? {};
     const missing = reason === 'CreateContainerConfigError' ? parseMissingObject(message) : undefined;
     if (missing?.name === undefined) continue;
-    const evidence = [
-      { from: formatPodRef(pod), message: `container ${spec.name} ${reason}: ${message.slice(0, 300)}` },
-    ];
+    const evidence = [{ from: citeObject(pod), message: `container ${spec.name} ${reason}: ${message.slice(0, 300)}` }];
     return { ...missing, name: missing.name, key: missing.key, container: spec.name, pod, evidence };
   }
   if (!isWaitingForVolumes(pod)) return undefined;
@@ -211,7 +210,7 @@ function findInConfigMapList(
     if (configMap !== undefined && (key === undefined || listKeys(configMap).includes(key))) continue;
     const message =
       configMap === undefined ? `ConfigMap ${name} does not exist` : `ConfigMap ${name} has no key ${key}`;
-    const evidence = [{ from: `list ConfigMap in ${view.namespace ?? ''}`, message }];
+    const evidence = [{ from: citeQuery({ verb: 'list', kind: 'ConfigMap', namespace: view.namespace }), message }];
     return { kind, name, key: configMap === undefined ? undefined : key, container, pod, evidence };
   }
   return undefined;

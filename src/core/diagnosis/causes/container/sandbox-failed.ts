@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -8,7 +9,7 @@ import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { hasUnusableMemoryLimit } from '../../../evidence/cluster/pods/resources.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { getObjectEvents, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
@@ -93,7 +94,7 @@ export const sandboxFailed = defineCause({
       evidence: [
         toEventEvidence(first.event),
         {
-          from: formatPodRef(first.pod),
+          from: citeObject(first.pod),
           message: `${failing.length} of ${view.pods.length} pods are affected, on ${nodes.slice(0, 5).join(', ')}`,
         },
       ],

@@ -1,3 +1,4 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
 import {
   getRecentTermination,
@@ -5,7 +6,7 @@ import {
   startTerminationReason,
 } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import type { Evidence } from '../../../evidence/finding.ts';
 import { getObjectEvents, toEventEvidence } from '../../../evidence/state/events.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 
@@ -28,7 +29,7 @@ export function findStartError(
   const termination = getRecentTermination(podContainer.status, cluster.at);
   const toStartError = (errorReason: string, text: string): ContainerStartError => ({
     text: text.slice(0, 8000),
-    line: { from: formatPodRef(podContainer.pod), message: `container ${name} ${errorReason}: ${text.slice(0, 400)}` },
+    line: { from: citeObject(podContainer.pod), message: `container ${name} ${errorReason}: ${text.slice(0, 400)}` },
   });
   if (startWaitingReason.test(reason) && message !== '') return toStartError(reason, message);
   if (termination !== undefined && startTerminationReason.test(termination.reason) && termination.message !== '')
@@ -65,5 +66,5 @@ export function findShellError(
   const code = getRecentTermination(podContainer.status, cluster.at)?.exitCode ?? 0;
   if (failure !== undefined || !Object.hasOwn(shellExitCodes, code)) return undefined;
   const text = `container ${podContainer.spec.name}: exit ${code}, which means that a command ${shellExitCodes[code]}`;
-  return { text, line: { from: formatPodRef(podContainer.pod), message: text } };
+  return { text, line: { from: citeObject(podContainer.pod), message: text } };
 }

@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { ageSeconds, listContainers, type PodContainer } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, type Recommendation } from '../../../evidence/finding.ts';
 import type { UnknownResult } from '../../../evidence/types.ts';
 import { type Cause, defineCause, type WithFixes } from '../cause.ts';
 import { askFor } from '../fix.ts';
@@ -231,7 +232,7 @@ function defineRuleCause(rule: StartErrorRule): Cause {
       const affected = matching.filter((item) => item.podContainer.spec.name === podContainer.spec.name);
       const summary =
         affected.length > 1
-          ? [{ from: formatPodRef(podContainer.pod), message: `${affected.length} pods report the same error` }]
+          ? [{ from: citeObject(podContainer.pod), message: `${affected.length} pods report the same error` }]
           : [];
       return createFinding({
         view,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject, citeQuery, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { listAllContainers } from '../../../actions/workloads/workload.ts';
 import {
@@ -18,7 +18,7 @@ import { getRecentTermination, listContainers, type PodContainer } from '../../.
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import type { ClusterState, UnknownResult } from '../../../evidence/types.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { classifyName } from '../../../platform/common/secrets/names.ts';
@@ -108,7 +108,7 @@ export const variableMissing = defineCause({
 const healthy: Detected<typeof facts> = { is: 'healthy' };
 
 interface Log {
-  from: string;
+  from: Provenance;
   text: string;
 }
 function analyzeLog(
@@ -185,14 +185,14 @@ function readLog(cluster: ClusterState, podContainer: PodContainer): Log | Unkno
   for (const previous of [true, false]) {
     const query = { ...toLogQuery(podContainer), previous };
     const log = cluster.logs(query);
-    if (log.is === 'found') logs.push({ from: formatQuery({ verb: 'logs', ...query }), text: log.text });
+    if (log.is === 'found') logs.push({ from: citeQuery({ verb: 'logs', ...query }), text: log.text });
     else if (log.is === 'unknown') gap ??= log;
   }
   // Depending on terminationMessagePolicy, the kubelet copies the last log lines to the status.
   const terminationMessage = getRecentTermination(podContainer.status, cluster.at)?.message ?? '';
-  if (terminationMessage !== '') logs.push({ from: formatPodRef(podContainer.pod), text: terminationMessage });
+  if (terminationMessage !== '') logs.push({ from: citeObject(podContainer.pod), text: terminationMessage });
   const relevant = logs.find((item) => findVariableMentions(item.text).length > 0) ?? logs[0];
-  return relevant ?? gap ?? { from: formatPodRef(podContainer.pod), text: '' };
+  return relevant ?? gap ?? { from: citeObject(podContainer.pod), text: '' };
 }
 
 /** Highest when the log and revision history agree. Lower with `envFrom`, which might supply the variable. */
@@ -207,7 +207,7 @@ function buildEvidence(
   view: WorkloadView,
   podContainer: PodContainer,
   cluster: ClusterState,
-  log: string,
+  log: Provenance,
   missing: MissingVariable,
   lastGood?: Revision,
 ): Evidence[] {
@@ -217,12 +217,12 @@ function buildEvidence(
   const { name } = podContainer.spec;
   const evidence = [
     {
-      from: formatPodRef(podContainer.pod),
+      from: citeObject(podContainer.pod),
       message: `container ${name}: ${state}, ${podContainer.status.restartCount} restarts`,
     },
     { from: log, message: missing.mention.line },
     {
-      from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+      from: citeObject(view),
       message: `container ${name} has no variable ${missing.variable} in its template`,
     },
   ];

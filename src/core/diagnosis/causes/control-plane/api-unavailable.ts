@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { APIService } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -6,7 +7,7 @@ import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { formatCondition } from '../../../evidence/format.ts';
 import { createListParser, parseServices } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -40,9 +41,9 @@ export const apiUnavailable = defineCause({
       view: candidate,
       confidence: isUnused ? 0.6 : 0.9,
       evidence: [
-        { from: formatObjectRef(candidate), message: formatCondition(available) },
+        { from: citeObject(candidate), message: formatCondition(available) },
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `is served by Service ${backend}; namespace deletion is blocked while it is unavailable`,
         },
       ],

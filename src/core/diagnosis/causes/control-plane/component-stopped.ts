@@ -1,12 +1,13 @@
 import * as z from 'zod';
 import { addSeconds, parseInstant } from '../../../../contracts/common/time.ts';
+import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { getLeaseRenewal } from '../../../evidence/cluster/nodes/clocks.ts';
 import { getPodOwner, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds, findCondition, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listObjectChecks, toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
-import { createFinding, type Evidence, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Cause, defineCause } from '../cause.ts';
@@ -90,8 +91,10 @@ export const componentStoppedCauses: readonly Cause[] = controlPlaneComponents.m
         confidence: outage.confidence,
         evidence: [
           ...outage.evidence,
-          { from: formatObjectRef(candidate), message: `without ${name}, ${impact}` },
-          ...(waiting.length > 0 ? [{ from: 'list Pod', message: `${waiting.length} pods are waiting for it` }] : []),
+          { from: citeObject(candidate), message: `without ${name}, ${impact}` },
+          ...(waiting.length > 0
+            ? [{ from: citeQuery({ verb: 'list', kind: 'Pod' }), message: `${waiting.length} pods are waiting for it` }]
+            : []),
         ],
         facts: { component: name },
         causedBy: outage.causedBy ?? [],
@@ -125,7 +128,7 @@ const detectFromLease: OutageDetector = (cluster, candidate, component, pods) =>
   if (!hasWaitingPods && renewal.lagSeconds > abandonedSeconds) return undefined;
   return {
     confidence: hasWaitingPods ? 0.95 : 0.85,
-    evidence: [{ from: formatObjectRef(candidate), message: `last renewed by ${renewal.holder} at ${renewal.at}` }],
+    evidence: [{ from: citeObject(candidate), message: `last renewed by ${renewal.holder} at ${renewal.at}` }],
     causedBy: pods
       .filter((pod) => isComponentPod(pod, name))
       .map(({ metadata }) => ({ kind: 'Pod', namespace, name: metadata.name })),
@@ -149,7 +152,7 @@ const detectFromNode: OutageDetector = (cluster, candidate, component, pods) => 
     return undefined;
   return {
     confidence: 0.8,
-    evidence: [{ from: formatObjectRef(candidate), message: `runs ${server.metadata.name} but not ${component.name}` }],
+    evidence: [{ from: citeObject(candidate), message: `runs ${server.metadata.name} but not ${component.name}` }],
   };
 };
 

@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Recommendation } from '../../../evidence/finding.ts';
 import { findRecentLogLines } from '../../../evidence/logs/search.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -61,9 +62,9 @@ export const awsIdentityUnavailable = defineCause({
     );
     if (problem === undefined) return { is: 'healthy' };
     const evidence = [line];
-    if (role) evidence.push({ from: `serviceaccount/${ref.namespace}/${ref.name}`, message: `names the role ${role}` });
+    if (role) evidence.push({ from: citeObject(ref), message: `names the role ${role}` });
     if (!hasIdentity(pod))
-      evidence.push({ from: formatPodRef(pod), message: `has neither ${injectedVariables.join(' nor ')}` });
+      evidence.push({ from: citeObject(pod), message: `has neither ${injectedVariables.join(' nor ')}` });
     return createFinding({
       view,
       confidence: problem === 'no-role' ? 0.78 : 0.88,

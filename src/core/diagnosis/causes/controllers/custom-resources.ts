@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import {
@@ -11,7 +12,7 @@ import { listControllerReports } from '../../../evidence/cluster/controllers/rep
 import { getPodConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
 import { getTopLevelOwner } from '../../../evidence/cluster/scheduling/pending-demand.ts';
 import { listUnschedulablePods } from '../../../evidence/cluster/scheduling/unschedulable.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { listKnownEvents } from '../../../evidence/state/events.ts';
 import { memoizeByLists } from '../../../evidence/state/list-cache.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
@@ -117,7 +118,7 @@ const nodePoolAtLimit = defineCause({
     if (event === undefined) return { is: 'healthy' };
     const used = asRecord(asRecord(resource.status).resources);
     const usage = Object.entries(asRecord(asRecord(resource.spec).limits)).map(([key, limit]) => ({
-      from: formatObjectRef(resource),
+      from: citeObject(resource),
       message: key in used ? `${key}: ${used[key]} of ${limit} used` : `${key} is limited to ${limit}`,
     }));
     const message = event.message.split('; ').find((part) => listExhaustedNodePools(part).includes(name)) ?? '';

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findContainer, listEnvSecrets } from '../../../evidence/cluster/configuration/environment.ts';
 import { listBackendWorkloads } from '../../../evidence/cluster/network/services.ts';
@@ -147,7 +148,7 @@ export const authenticationFailed = defineClientCause({
           ? []
           : [
               {
-                from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+                from: citeObject(view),
                 message: `reads its credentials from ${settings.join(', ')}`,
               },
             ],

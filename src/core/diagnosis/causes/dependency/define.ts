@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { longRunningKinds, workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -181,7 +182,7 @@ export function defineClientCause<S extends FactSchemas = Record<never, never>>(
 
 function describeEdge({ edge }: Dependency): Evidence[] {
   if (edge === undefined) return [];
-  return [{ from: formatObjectRef(edge.definedIn), message: `${edge.location} points to ${edge.address.text}` }];
+  return [{ from: citeObject(edge.definedIn), message: `${edge.location} points to ${edge.address.text}` }];
 }
 
 /** Returns a dependency's workloads as finding targets. */

@@ -1,11 +1,13 @@
 // Finds pods whose own state has gone bad, by comparing them with their replicas, their callers and their past.
+
 import { type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { getStartTime, hasLostReadiness } from '../../../evidence/cluster/pods/health.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listProbeFailures } from '../../../evidence/cluster/probes/container-probes.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import type { Evidence } from '../../../evidence/finding.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { getActivity, readContainerLogs } from '../../../evidence/logs/container-log.ts';
@@ -73,7 +75,7 @@ const hadWorked = (pod: Pod, at: Instant): boolean =>
   (isReady(pod) ? getSecondsInState(pod, at) : (ageSeconds(getStartTime(pod), at) ?? 0)) >= minWorkedSeconds;
 const listNewErrors = (cluster: ClusterState, view: WorkloadView): NovelLog[] =>
   findNovelLogs(cluster, view).filter(({ isOngoing, isWarning }) => isOngoing && !isWarning);
-const describe = (pod: Pod, message: string): Evidence => ({ from: formatPodRef(pod), message });
+const describe = (pod: Pod, message: string): Evidence => ({ from: citeObject(pod), message });
 const describeUnready = (pod: Pod, at: Instant): Evidence =>
   describe(pod, `was ready, and has been running but not ready for ${Math.round(getSecondsInState(pod, at))} s`);
 const failsToCall = ({ failedCalls }: CallingWorkload, callee: KubeObject): boolean =>

@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import { splitAtToken } from '../../../actions/objects/configuration.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { listBackendWorkloads, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { listConfigMapCallers } from '../../../evidence/graph/edges.ts';
 import { getDataEntries, listMountedConfigMaps, readVariable } from '../../../evidence/graph/template-settings.ts';
 import {
@@ -53,7 +54,7 @@ export const proxyRouteWrong = defineCause({
       return createFinding({
         view: candidate,
         confidence: route ? 0.82 : 0.62,
-        evidence: [{ from: formatObjectRef(candidate), message: observed }, ...failures.slice(0, 3)],
+        evidence: [{ from: citeObject(candidate), message: observed }, ...failures.slice(0, 3)],
         facts: { path: route?.path, host: route?.host, suggested: name },
         causedBy: current ? [current, ...listBackendWorkloads(cluster, current)].map(toTarget) : [],
         affects: [...proxies, ...backends].map(toTarget),
@@ -122,6 +123,6 @@ function findErrorCounts(cluster: ClusterState, { metadata }: Service, route: Pr
     if (name !== 'http_client_errors' || labels.window === 'baseline' || count < minFailedRequests) return [];
     if (!isNamedAfter(labels.path ?? '', metadata.name) || (!route && !Object.values(labels).includes('404')))
       return [];
-    return [{ from: `metric ${name}`, message: `${count} failed calls to ${labels.path}` }];
+    return [{ from: { label: `metric ${name}` }, message: `${count} failed calls to ${labels.path}` }];
   });
 }

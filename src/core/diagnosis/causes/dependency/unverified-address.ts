@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findContainer, listEnvSecrets } from '../../../evidence/cluster/configuration/environment.ts';
 import { listObservedBlockedConnections } from '../../../evidence/cluster/network-policies/blocked-connections.ts';
-import { formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { toTarget } from '../../../evidence/finding.ts';
 import { listClientErrors } from '../../../evidence/graph/client-errors.ts';
 import { detectErrorProducts } from '../../../evidence/graph/data-stores.ts';
 import { defineClientCause } from './define.ts';
@@ -46,8 +47,8 @@ export const dataStoreAddressSuspect = defineClientCause({
       confidence: secrets.length === 0 ? 0.55 : 0.68,
       facts: { secrets },
       evidence: [
-        { from: formatObjectRef(server), message: 'all pods are ready' },
-        ...secrets.map((name) => ({ from: formatObjectRef(client), message: `reads variables from Secret ${name}` })),
+        { from: citeObject(server), message: 'all pods are ready' },
+        ...secrets.map((name) => ({ from: citeObject(client), message: `reads variables from Secret ${name}` })),
       ],
       causedBy: [service, server, ...policies].map(toTarget),
       recommendations: [

@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Condition, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { isWorkloadDown } from '../../../evidence/cluster/workloads/operators.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 
@@ -47,9 +48,9 @@ export const namespaceTerminating = defineCause({
       view: candidate,
       confidence: conditions.length > 0 ? 0.92 : 0.75,
       evidence: [
-        { from: formatObjectRef(candidate), message: `terminating since ${namespace.metadata.deletionTimestamp}` },
+        { from: citeObject(candidate), message: `terminating since ${namespace.metadata.deletionTimestamp}` },
         ...conditions.map((condition) => ({
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `${condition.type}: ${(condition.message ?? '').slice(0, 300)}`,
         })),
       ],

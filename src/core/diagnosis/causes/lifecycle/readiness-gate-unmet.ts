@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { isWorkloadDown } from '../../../evidence/cluster/workloads/operators.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { rollBack } from '../fixes/rollback.ts';
 
@@ -35,7 +36,7 @@ export const readinessGateUnmet = defineCause({
     return createFinding({
       view,
       confidence: 0.9,
-      evidence: [{ from: formatPodRef(first.pod), message: `containers are ready, readiness gate ${gate} ${message}` }],
+      evidence: [{ from: citeObject(first.pod), message: `containers are ready, readiness gate ${gate} ${message}` }],
       facts: { gates: first.unmet },
       recommendations: [{ id: 'escalate', message: `Check the condition ${gate} and the controller that sets it` }],
       pods: blocked.map(({ pod }) => pod),

@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { isOwner, workloadSelectsPod } from '../../../evidence/cluster/workloads/ownership.ts';
-import { createFinding, type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
@@ -45,7 +46,7 @@ export const stuckTerminating = defineCause({
         : undefined;
     const evidence: Evidence[] = [
       {
-        from: formatPodRef(first),
+        from: citeObject(first),
         message: `deletion overdue since ${first.metadata.deletionTimestamp}${finalizers.length > 0 ? `, waiting for finalizers ${finalizers.join(', ')}` : ''}`,
       },
       ...(failureEvent === undefined

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { formatAmount, multiplyQuantity } from '../../../actions/quantities.ts';
@@ -10,7 +11,7 @@ import { listAutoscalers } from '../../../evidence/cluster/scaling/autoscalers.t
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { isHorizontallyScalable } from '../../../evidence/cluster/workloads/scaling.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, type Recommendation, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Recommendation, toTarget } from '../../../evidence/finding.ts';
 import { hasClientImpact, listClientErrors } from '../../../evidence/graph/client-errors.ts';
 import { formatMetricChange } from '../../../evidence/metrics/changes.ts';
 import { getDegradation } from '../../../evidence/metrics/degradation.ts';
@@ -127,7 +128,7 @@ const analyzeThrottlingMetrics = forDegradedWorkload((cluster, degraded) => {
       ...toMetricEvidence(view, symptoms),
       ...toMetricEvidence(view, degradation.cpu),
       {
-        from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+        from: citeObject(view),
         message: `container ${throttled.name}: CPU limit ${limit}`,
       },
     ],
@@ -214,9 +215,9 @@ export const nodeCpuSaturated = defineCause({
       view: candidate,
       confidence: 0.8,
       evidence: [
-        { from: `metrics/${name}`, message: formatMetricChange(saturation) },
+        { from: citeSignals('metrics', { name }), message: formatMetricChange(saturation) },
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `degraded workloads on this node: ${degradation.degradedWorkloads
             .map((view) => view.name)
             .slice(0, 4)

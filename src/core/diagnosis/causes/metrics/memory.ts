@@ -1,9 +1,10 @@
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findRecurringOomKill, type RecurringOomKill } from '../../../evidence/cluster/pods/resources.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Recommendation } from '../../../evidence/finding.ts';
 import { formatBytes } from '../../../evidence/format.ts';
 import type { MetricChange } from '../../../evidence/metrics/changes.ts';
 import { getDegradation } from '../../../evidence/metrics/degradation.ts';
@@ -43,10 +44,8 @@ export const memoryLeak = defineCause({
     const isFarFromLimit = hours === undefined || hours > maxHoursToLimit;
     if (growth.resets === 0 && killed === undefined && (isFarFromLimit || !hasWarmPod(view, cluster.at)))
       return { is: 'healthy' };
-    const evidence = [
-      { from: `metrics/${view.namespace ?? ''}/${view.name}`, message: formatGrowth(growth, limit, hours) },
-    ];
-    if (killed !== undefined) evidence.push({ from: formatPodRef(killed), message: 'last terminated with OOMKilled' });
+    const evidence = [{ from: citeSignals('metrics', view), message: formatGrowth(growth, limit, hours) }];
+    if (killed !== undefined) evidence.push({ from: citeObject(killed), message: 'last terminated with OOMKilled' });
     return createFinding({
       view,
       confidence: 0.62 + (killed === undefined ? 0 : 0.22) + Math.min(0.1, 0.05 * growth.resets),
@@ -96,7 +95,7 @@ const reportRepeatedOomKills = (
     confidence: 0.8,
     evidence: [
       {
-        from: formatPodRef(podContainer.pod),
+        from: citeObject(podContainer.pod),
         message: `container ${podContainer.spec.name} was OOMKilled ${restarts} times, every ${formatHours(intervalSeconds / 3600)}, last at ${last}`,
       },
     ],

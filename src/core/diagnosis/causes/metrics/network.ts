@@ -1,7 +1,8 @@
+import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { formatMetricChange } from '../../../evidence/metrics/changes.ts';
 import { getDegradation } from '../../../evidence/metrics/degradation.ts';
 import {
@@ -34,7 +35,7 @@ export const networkDegraded = defineCause({
     const { view, degradation, symptoms, degradedCalls, relatedObjects, indirectCauses } = degraded;
     const cpuObservation =
       degradation.hasCpuMetrics && degradation.cpu.length === 0 ? 'its CPU usage is unchanged' : undefined;
-    const object = { from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}` };
+    const object = { from: citeObject(view) };
     const observations = ['its pods are ready', 'its dependencies are healthy', cpuObservation].filter(
       (observation) => observation !== undefined,
     );
@@ -110,7 +111,7 @@ export const nodeNetworkDegraded = defineCause({
       (degradation.network.length === 0 && localized.length < minColocatedWorkloads)
     )
       return { is: 'healthy' };
-    const from = formatObjectRef(candidate);
+    const from = citeObject(candidate);
     const names = degradation.degradedWorkloads.map((view) => view.name);
     return createFinding({
       view: candidate,
@@ -118,7 +119,7 @@ export const nodeNetworkDegraded = defineCause({
       evidence: [
         ...degradation.network
           .slice(0, 2)
-          .map((change) => ({ from: `metrics/${name}`, message: formatMetricChange(change) })),
+          .map((change) => ({ from: citeSignals('metrics', { name }), message: formatMetricChange(change) })),
         {
           from,
           message:

@@ -1,3 +1,4 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -32,7 +33,6 @@ const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
   // The problem starts at this workload, but its metrics show no specific cause.
   const cause = classifyDegradation(cluster, degraded);
   if (cause !== 'errors' && cause !== 'no-traffic') return { is: 'healthy' };
-  const source = `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`;
   const message = cause === 'errors' ? 'its pods are ready' : 'its pods are ready but receive no requests';
   const logged = findDependencyErrors(cluster, view.object, dependencyErrorKinds);
   const servers = logged === undefined || 'is' in logged ? [] : logged.primary.dependency.workloads;
@@ -42,7 +42,7 @@ const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
     evidence: [
       ...toMetricEvidence(view, [...degradation.symptoms, ...degradation.noTraffic]),
       ...degradedCalls.slice(0, 2).map(toCallEvidence),
-      { from: source, message },
+      { from: citeObject(view), message },
     ],
     facts: {},
     causedBy: [...relatedObjects, ...indirectCauses, ...servers.map(toTarget)],
@@ -94,7 +94,7 @@ export const dependencyDegraded = defineCause({
       evidence: [
         ...toMetricEvidence(view, changes),
         {
-          from: `${view.kind.toLowerCase()}/${view.namespace ?? ''}/${view.name}`,
+          from: citeObject(view),
           message: `depends on ${dependency.kind} ${dependency.name}, which is unhealthy`,
         },
       ],

@@ -1,4 +1,5 @@
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -8,7 +9,7 @@ import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
 import { toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
 import { forWorkload, getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatPodRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { listFrequentErrors } from '../../../evidence/logs/search.ts';
 import type { LogSignalKind } from '../../../evidence/logs/signal.ts';
 import { getLogSignals } from '../../../evidence/logs/workload-signals.ts';
@@ -63,7 +64,7 @@ function findProxyErrors(cluster: ClusterState, pod: Pod): Evidence[] {
   return buildLogQueries(pod, true).flatMap((query) => {
     const log = cluster.hasLogQuery(pod.metadata) ? cluster.logs(query) : undefined;
     const [mostFrequent] = log?.is === 'found' ? listFrequentErrors(log.text, cluster.at) : [];
-    const from = `logs of pod/${query.namespace}/${query.pod} ${query.container}`;
+    const from = citeQuery({ verb: 'logs', ...query });
     return mostFrequent === undefined || mostFrequent.count < minProxyErrors
       ? []
       : [{ from, message: mostFrequent.line }];
@@ -160,9 +161,9 @@ export const serviceProxyFailing = defineCause({
       // A failed check is independent confirmation.
       confidence: failing.length > 0 ? 0.92 : 0.87,
       evidence: [
-        { from: formatPodRef(first.pod), message: first.message },
+        { from: citeObject(first.pod), message: first.message },
         {
-          from: `node/${first.pod.spec.nodeName ?? ''}`,
+          from: citeObject({ kind: 'Node', name: first.pod.spec.nodeName ?? '' }),
           message: `${view.name} is unhealthy on this node${nodes.length > 1 ? ` and ${nodes.length - 1} more` : ''}`,
         },
         ...failing.slice(0, 2).map(toCheckEvidence),

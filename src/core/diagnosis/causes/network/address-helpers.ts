@@ -1,3 +1,4 @@
+import type { Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -39,7 +40,7 @@ export function groupByAddress(calls: readonly Caller[]): [DependencyEdge, Calle
 export function findPreviousAddress(
   cluster: ClusterState,
   { workload, edge }: Caller,
-): { text: string; revision: string } | undefined {
+): { text: string; revision: Provenance } | undefined {
   const viewResult = getWorkloadView(cluster, workload);
   if (viewResult.is !== 'found' || edge.name === '' || edge.definedIn !== workload) return undefined;
   const lastWorking = findLastGoodRevision(viewResult.view.earlier);
@@ -49,7 +50,7 @@ export function findPreviousAddress(
   if (lastWorking === undefined || previous === undefined || previous.text === edge.address.text) return undefined;
   const destination = resolveAddress(cluster, previous, workload.metadata.namespace);
   if (destination.to !== 'service' || destination.port === 'not served') return undefined;
-  return { text: previous.text, revision: `replicaset/${workload.metadata.namespace ?? ''}/${lastWorking.replicaSet}` };
+  return { text: previous.text, revision: lastWorking.from };
 }
 
 /** Whether any of the caller's pods is crashing or not ready. */

@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import { listSelectedWorkloads } from '../../../evidence/cluster/network/services.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -85,10 +86,10 @@ export const addressPortNotServed = defineCause({
       confidence: strongest.confidence,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `${edge.location} = ${edge.address.text}: port ${edge.address.port}`,
         },
-        { from: formatObjectRef(service), message: `exposes port ${ports.join(', ')}` },
+        { from: citeObject(service), message: `exposes port ${ports.join(', ')}` },
         ...(previous === undefined
           ? []
           : [{ from: previous.revision, message: `the last working revision used ${previous.text}` }]),

@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { type Destination, getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -81,7 +82,7 @@ export const addressServiceNotFound = defineCause({
       confidence: strongest.confidence,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `${edge.location} = ${edge.address.text}: ${missing} does not exist`,
         },
         ...evidence,

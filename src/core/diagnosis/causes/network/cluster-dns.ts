@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -11,7 +12,7 @@ import { toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { findScaleToZeroEvent } from '../../../evidence/cluster/workloads/scaling.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { getLogSignals, isStaleSignal, type PodLogSignal } from '../../../evidence/logs/workload-signals.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
@@ -44,10 +45,10 @@ export const dnsScaledToZero = defineCause({
       view: candidate,
       confidence: failures.length === 0 ? 0.9 : 0.97,
       evidence: [
-        { from: formatObjectRef(candidate), message: 'spec.replicas 0' },
+        { from: citeObject(candidate), message: 'spec.replicas 0' },
         ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
         ...failures.slice(0, 2).map(({ evidence }) => evidence),
-        { from: formatObjectRef(service), message: 'is the cluster DNS Service and has no endpoints' },
+        { from: citeObject(service), message: 'is the cluster DNS Service and has no endpoints' },
       ],
       facts: { service: service.metadata.name },
       recommendations: [
@@ -85,7 +86,7 @@ export const dnsLookupsFailing = defineCause({
       confidence: loop !== undefined ? 0.95 : isDown ? 0.93 : 0.85,
       evidence: [
         ...(loop === undefined ? [] : [loop]),
-        ...(isDown ? [{ from: formatObjectRef(candidate), message: 'has no ready pods' }] : []),
+        ...(isDown ? [{ from: citeObject(candidate), message: 'has no ready pods' }] : []),
         ...failures.slice(0, 3).map((failure) => failure.evidence),
         ...checks.slice(0, 2).map(toCheckEvidence),
       ],
@@ -157,7 +158,7 @@ function findForwardingLoop(cluster: ClusterState, service: Service): Evidence |
         });
         const line =
           log.is === 'found' ? /^.{0,300}\bloop\b.{0,200}\bdetected\b.{0,300}$/im.exec(log.text)?.[0] : undefined;
-        if (line !== undefined) return { from: formatPodRef(pod), message: line };
+        if (line !== undefined) return { from: citeObject(pod), message: line };
       }
     }
   }

@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../../evidence/cluster/network/dns.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { getRecentLogSignals } from '../../../evidence/graph/caller-errors.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { defineCause } from '../cause.ts';
@@ -46,12 +47,12 @@ export const dnsMisconfigured = defineCause({
       view,
       confidence: signal !== undefined ? 0.94 : hasImpact ? 0.86 : 0.75,
       evidence: [
-        { from: formatObjectRef(view.object), message: problem.message },
+        { from: citeObject(view.object), message: problem.message },
         ...(serviceEdge === undefined
           ? []
           : [
               {
-                from: formatObjectRef(serviceEdge.definedIn),
+                from: citeObject(serviceEdge.definedIn),
                 message: `calls ${serviceEdge.address.text} (${serviceEdge.location})`,
               },
             ]),

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { splitAtToken } from '../../../actions/objects/configuration.ts';
 import { listDnsServices, listReferencedConfigMaps } from '../../../evidence/cluster/network/dns.ts';
@@ -10,7 +11,7 @@ import {
 } from '../../../evidence/cluster/network/services.ts';
 import { buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { findRecentLogLines } from '../../../evidence/logs/search.ts';
@@ -53,9 +54,9 @@ export const dnsUpstreamUnreachable = defineCause({
       confidence: 0.9,
       evidence: [
         evidence,
-        { from: formatObjectRef(candidate), message: `forwards external lookups to ${server}` },
+        { from: citeObject(candidate), message: `forwards external lookups to ${server}` },
         ...affected.slice(0, 2).map((workload) => ({
-          from: formatObjectRef(workload),
+          from: citeObject(workload),
           message: 'depends on the failing name',
         })),
       ],

@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { getRecentLogSignals } from '../../../evidence/graph/caller-errors.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { isDataStoreCall } from '../../../evidence/graph/data-stores.ts';
@@ -36,7 +37,7 @@ export const externalHostNotFound = defineCause({
     const settingEvidence: Evidence[] =
       edge === undefined
         ? []
-        : [{ from: formatObjectRef(edge.definedIn), message: `${edge.location} = ${edge.address.text}` }];
+        : [{ from: citeObject(edge.definedIn), message: `${edge.location} = ${edge.address.text}` }];
     const similar = findSimilarName(host, listExternalHosts(cluster, view.namespace));
     return createFinding({
       view,

@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { getServicesByName, listVisibleServices, resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { findServiceCallers } from '../../../evidence/graph/inferred-edges.ts';
 import { defineCause } from '../cause.ts';
 import { askText } from '../fix.ts';
@@ -33,7 +34,7 @@ export const externalNameUnknown = defineCause({
       confidence: isCalled ? 0.92 : 0.8,
       evidence: [
         {
-          from: formatObjectRef(service),
+          from: citeObject(service),
           message: `externalName ${host}: ${destination.missing === 'namespace' ? `namespace ${destination.namespace}` : `Service ${destination.name} in namespace ${destination.namespace}`} does not exist`,
         },
       ],

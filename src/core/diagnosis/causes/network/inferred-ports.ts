@@ -1,9 +1,9 @@
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../../evidence/cluster/probes/container-probes.ts';
 import { parseListenPorts } from '../../../evidence/cluster/probes/listeners.ts';
-import { type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import type { Evidence } from '../../../evidence/finding.ts';
 import { getImageDefaultPort } from '../../../evidence/graph/data-stores.ts';
 import { splitSettingName } from '../../../evidence/graph/setting-addresses.ts';
 import { listTemplateSettings } from '../../../evidence/graph/template-settings.ts';
@@ -43,7 +43,7 @@ function inferFromLogs(cluster: ClusterState, pod: Pod, { name }: Container): In
   const lines = log.text.split('\n').filter((line) => !auxiliaryPortPattern.test(line));
   return parseListenPorts(lines.join('\n')).map((number) => ({
     number,
-    line: { from: formatQuery({ verb: 'logs', ...query }), message: `logged that it listens on port ${number}` },
+    line: { from: citeQuery({ verb: 'logs', ...query }), message: `logged that it listens on port ${number}` },
   }));
 }
 
@@ -54,7 +54,7 @@ function inferFromProbes(pod: Pod, container: Container): InferredPort[] {
     const number = target === undefined ? undefined : resolvePort(container, target.port);
     return number === undefined
       ? []
-      : [{ number, line: { from: formatPodRef(pod), message: `its ${probe} succeeds on port ${number}` } }];
+      : [{ number, line: { from: citeObject(pod), message: `its ${probe} succeeds on port ${number}` } }];
   });
 }
 
@@ -73,7 +73,7 @@ function inferFromSettings(cluster: ClusterState, pod: Pod): InferredPort[] {
       const numbers = isListenPort && /^\d{2,5}$/.test(value) ? [value] : [...parseListenFlags(value)];
       return numbers.map((number) => ({
         number: Number(number),
-        line: { from: formatPodRef(pod), message: `${location} sets the listen port to ${number}` },
+        line: { from: citeObject(pod), message: `${location} sets the listen port to ${number}` },
       }));
     });
 }
@@ -87,5 +87,5 @@ function inferFromImage(pod: Pod, { image }: Container): InferredPort[] {
   const number = getImageDefaultPort(image ?? '');
   return number === undefined
     ? []
-    : [{ number, line: { from: formatPodRef(pod), message: `${image} listens on port ${number} by default` } }];
+    : [{ number, line: { from: citeObject(pod), message: `${image} listens on port ${number} by default` } }];
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import { exposesPort } from '../../../actions/objects/routes.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
@@ -6,7 +7,7 @@ import { getServicesByName, isKnownNamespace } from '../../../evidence/cluster/n
 import { getRouteBackends, type RouteBackend } from '../../../evidence/cluster/network/routes.ts';
 import { listWorkloadSummaries, type WorkloadSummary } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { askInteger, askText, type FixContext, pickOnly } from '../fix.ts';
@@ -70,8 +71,8 @@ export const ingressBackendMissing = defineCause({
       view: candidate,
       confidence: 0.93,
       evidence: [
-        { from: formatObjectRef(candidate), message: `${path} routes to Service ${service}` },
-        { from: `service/${namespace}/${service}`, message: 'does not exist' },
+        { from: citeObject(candidate), message: `${path} routes to Service ${service}` },
+        { from: citeObject({ kind: 'Service', namespace, name: service }), message: 'does not exist' },
       ],
       facts: { service, namespace, suggested: similar },
       // If the missing Service has its own finding, that is the root cause.
@@ -184,8 +185,8 @@ export const ingressPortMissing = defineCause({
       view: candidate,
       confidence: 0.94,
       evidence: [
-        { from: formatObjectRef(candidate), message: `${path} routes to port ${port} of Service ${service}` },
-        { from: formatObjectRef(resolved), message: `exposes port ${declared}` },
+        { from: citeObject(candidate), message: `${path} routes to port ${port} of Service ${service}` },
+        { from: citeObject(resolved), message: `exposes port ${declared}` },
       ],
       facts: { service, port, suggested },
       recommendations: [

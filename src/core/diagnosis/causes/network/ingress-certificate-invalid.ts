@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { findIngressControllerServices } from '../../../evidence/cluster/network/routes.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
 import { listFailingRouteChecks } from '../../../evidence/cluster/probes/route-checks.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parseLogEntries } from '../../../evidence/logs/entries.ts';
 import { getObjectEvents, toEventEvidence } from '../../../evidence/state/events.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
@@ -73,10 +74,7 @@ export const ingressCertificateInvalid = defineCause({
     return createFinding({
       view: candidate,
       confidence: 0.92,
-      evidence: [
-        { from: formatObjectRef(candidate), message: `serves TLS for ${names.join(', ') || 'no host'}` },
-        error,
-      ],
+      evidence: [{ from: citeObject(candidate), message: `serves TLS for ${names.join(', ') || 'no host'}` }, error],
       facts: { expired: isExpired },
       recommendations: [
         {
@@ -138,7 +136,7 @@ function findControllerError(
         failureKeywords.test(line) &&
         (ageSeconds(loggedAt, cluster.at) ?? 0) < maxLogAgeSeconds
       )
-        return { from: formatPodRef(pod), message: line.trim().slice(0, 300) };
+        return { from: citeObject(pod), message: line.trim().slice(0, 300) };
     }
   }
   return undefined;

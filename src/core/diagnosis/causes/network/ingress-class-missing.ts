@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject, citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { correctTypo, isEvidentTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { askText } from '../fix.ts';
 
@@ -50,8 +51,8 @@ export const ingressClassMissing = defineCause({
       view: candidate,
       confidence: names.length === 0 ? 0.75 : 0.93,
       evidence: [
-        { from: formatObjectRef(candidate), message: `uses class ${requested} and has no address` },
-        { from: 'list IngressClass', message: `available classes: ${names.join(', ') || 'none'}` },
+        { from: citeObject(candidate), message: `uses class ${requested} and has no address` },
+        { from: citeQuery({ verb: 'list', kind: 'IngressClass' }), message: `available classes: ${names.join(', ') || 'none'}` },
       ],
       facts: { class: requested, suggested },
       recommendations: [

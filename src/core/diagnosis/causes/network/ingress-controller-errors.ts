@@ -1,3 +1,4 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { nginxPrefix } from '../../../actions/objects/routes.ts';
 import { mentionsHost } from '../../../evidence/cluster/network/address.ts';
@@ -8,7 +9,7 @@ import {
 } from '../../../evidence/cluster/network/routes.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
 import { ageSeconds, buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parseLogEntries } from '../../../evidence/logs/entries.ts';
 import { memoizeByState } from '../../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -127,12 +128,12 @@ export const ingressControllerErrorCauses: readonly Cause[] = rules.map((rule) =
         confidence: 0.88,
         evidence: [
           {
-            from: formatObjectRef(candidate),
+            from: citeObject(candidate),
             message: `its controller recently logged this error ${matches.count} times`,
           },
           matches.line,
           ...listNamedAnnotations(matches.line.message, candidate).map((key) => ({
-            from: formatObjectRef(candidate),
+            from: citeObject(candidate),
             message: `has the annotation ${key}`,
           })),
         ],
@@ -174,7 +175,7 @@ const readErrorLines = (cluster: ClusterState, pod: Pod): Evidence[] =>
     const lines = log.is === 'found' ? log.text.split('\n').filter((line) => anyRulePattern.test(line)) : [];
     return parseLogEntries(lines.join('\n'), cluster.at)
       .filter(({ at }) => (ageSeconds(at, cluster.at) ?? 0) <= recentSeconds)
-      .map(({ line }) => ({ from: formatPodRef(pod), message: line }));
+      .map(({ line }) => ({ from: citeObject(pod), message: line }));
   });
 
 /** Lists the annotations of an Ingress that an error about annotations names, as `auth-url` or as `AuthUrl`. */

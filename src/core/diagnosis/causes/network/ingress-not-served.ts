@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { listControllerReports } from '../../../evidence/cluster/controllers/reports.ts';
 import { getLoadBalancerAddresses } from '../../../evidence/cluster/network/routes.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 
 /** Detects an Ingress that its controller keeps failing to provision or update, such as for subnets, permissions or quotas. */
@@ -22,7 +23,7 @@ export const ingressNotServed = defineCause({
     return createFinding({
       view: candidate,
       confidence: 0.86,
-      evidence: hasAddress ? [warning] : [{ from: formatObjectRef(candidate), message: 'has no address' }, warning],
+      evidence: hasAddress ? [warning] : [{ from: citeObject(candidate), message: 'has no address' }, warning],
       facts: { reason: warning.reason },
       recommendations: [
         {

@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { getRouteBackends, type RouteBackend } from '../../../evidence/cluster/network/routes.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -52,9 +53,9 @@ export const ingressPathConflict = defineCause({
         view: candidate,
         confidence: 0.82,
         evidence: [
-          { from: formatObjectRef(candidate), message: `routes ${ownBackend.path} to ${ownBackend.service}` },
+          { from: citeObject(candidate), message: `routes ${ownBackend.path} to ${ownBackend.service}` },
           {
-            from: formatObjectRef(older.route),
+            from: citeObject(older.route),
             message: `is older and routes ${ownBackend.path} to ${older.backend.service}`,
           },
         ],

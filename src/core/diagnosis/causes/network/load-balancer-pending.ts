@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { listControllerReports } from '../../../evidence/cluster/controllers/reports.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { normalizeLogLine } from '../../../evidence/logs/search.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';
@@ -45,7 +46,7 @@ export const loadBalancerPending = defineCause({
       confidence: warning === undefined ? 0.65 : 0.92,
       evidence: [
         {
-          from: formatObjectRef(service),
+          from: citeObject(service),
           message: hasAddress ? 'load balancer updates are failing' : 'has type LoadBalancer but no external address',
         },
         ...(warning === undefined ? [] : [warning]),

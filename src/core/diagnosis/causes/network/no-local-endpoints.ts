@@ -1,10 +1,11 @@
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod, Service } from '../../../../contracts/kubernetes/core.ts';
 import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { listServicePods } from '../../../evidence/cluster/network/services.ts';
 import { buildLogQueries, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { type Caller, listConfiguredCallers } from '../../../evidence/graph/edges.ts';
 import { getLogSignals } from '../../../evidence/logs/workload-signals.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -32,7 +33,7 @@ export const noLocalEndpoints = defineCause({
   },
   detect: forService((cluster, service) => {
     const remoteCallers = findRemoteCallers(cluster, service);
-    const unreadyPods = remoteCallers.flatMap((remote) => (isReady(remote.pod) ? [] : [formatPodRef(remote.pod)]));
+    const unreadyPods = remoteCallers.flatMap((remote) => (isReady(remote.pod) ? [] : [citeObject(remote.pod)]));
     const errors = remoteCallers.flatMap((remote) => findConnectionError(cluster, service, remote));
     if (errors.length === 0) return { is: 'healthy' };
     const { name } = service.metadata;
@@ -41,7 +42,7 @@ export const noLocalEndpoints = defineCause({
       confidence: 0.92,
       evidence: [
         {
-          from: formatObjectRef(service),
+          from: citeObject(service),
           message: 'internalTrafficPolicy Local: clients can only reach pods on their own node',
         },
         ...errors.slice(0, 2),

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { NetworkPolicy } from '../../../../contracts/kubernetes/network-policy.ts';
 import {
@@ -15,7 +16,7 @@ import {
 } from '../../../evidence/cluster/network-policies/evaluate.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -117,11 +118,11 @@ export const policyBlocksClient = defineCause({
     const port = `${traffic.port.protocol} ${traffic.port.number}`;
     const evidence: Evidence[] = [
       {
-        from: formatObjectRef(candidate),
+        from: citeObject(candidate),
         message: `no ${direction} rule allows this ${direction === 'ingress' ? 'client' : 'destination'}`,
       },
       {
-        from: formatObjectRef(caller.workload),
+        from: citeObject(caller.workload),
         message: `calls ${service.metadata.name} (${caller.edge.location} = ${caller.edge.address.text}) on target port ${port}`,
       },
       ...errors,

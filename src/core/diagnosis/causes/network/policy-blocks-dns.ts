@@ -1,6 +1,7 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findDnsBlock } from '../../../evidence/cluster/network-policies/blocked-dns.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { allowBlockedTraffic } from '../fixes/network-policies.ts';
 
@@ -20,8 +21,8 @@ export const policyBlocksDns = defineCause({
       view: candidate,
       confidence: strongest.evidence !== undefined ? 0.93 : strongest.unhealthy ? 0.87 : 0.78,
       evidence: [
-        { from: formatObjectRef(candidate), message: 'no egress rule allows traffic to the cluster DNS (UDP 53)' },
-        { from: formatObjectRef(strongest.workload), message: 'is selected by the policy' },
+        { from: citeObject(candidate), message: 'no egress rule allows traffic to the cluster DNS (UDP 53)' },
+        { from: citeObject(strongest.workload), message: 'is selected by the policy' },
         ...(strongest.evidence === undefined ? [] : [strongest.evidence]),
       ],
       facts: { direction: 'egress' },

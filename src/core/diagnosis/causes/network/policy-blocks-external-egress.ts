@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { getServiceSelector, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { allowsExternalEgress, listEgressPolicies } from '../../../evidence/cluster/network-policies/egress.ts';
 import type { DestinationPort } from '../../../evidence/cluster/network-policies/evaluate.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { getRecentLogSignals } from '../../../evidence/graph/caller-errors.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { type Dependency, identifyDependency } from '../../../evidence/graph/dependency.ts';
@@ -44,7 +45,7 @@ export const policyBlocksExternalEgress = defineCause({
       confidence: 0.88,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `no egress rule allows traffic to ${dependency.name}, which is outside the pod network`,
         },
         { from: signal.from, message: signal.line },

@@ -1,3 +1,4 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { EditableRoute } from '../../../actions/objects/routes.ts';
@@ -7,7 +8,7 @@ import { findIngressControllerServices, getRouteBackends } from '../../../eviden
 import { listSelectedWorkloads } from '../../../evidence/cluster/network/services.ts';
 import { filterFailingChecks, listObjectChecks, toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
 import { listFailingRouteChecks } from '../../../evidence/cluster/probes/route-checks.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { pickOnly } from '../fix.ts';
@@ -41,7 +42,7 @@ export const routeCheckFailing = defineCause({
       confidence: 0.5,
       evidence: [
         ...failing.slice(0, 3).map(toCheckEvidence),
-        { from: formatObjectRef(candidate), message: `routes ${rules.slice(0, 5).join(', ') || 'to no backend'}` },
+        { from: citeObject(candidate), message: `routes ${rules.slice(0, 5).join(', ') || 'to no backend'}` },
       ],
       facts: {},
       causedBy: possibleCauses,

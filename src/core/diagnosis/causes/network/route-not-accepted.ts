@@ -1,11 +1,12 @@
 import * as z from 'zod';
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findWorkloadsMatching, isWorkloadDown } from '../../../evidence/cluster/workloads/operators.ts';
-import { createFinding, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { asRecord, type UnknownRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -114,9 +115,7 @@ export const routeNotAccepted = defineCause({
     return createFinding({
       view: candidate,
       confidence: 0.92,
-      evidence: [
-        { from: formatObjectRef(candidate), message: `${source}: ${type} is not true, ${reason}: ${message}` },
-      ],
+      evidence: [{ from: citeObject(candidate), message: `${source}: ${type} is not true, ${reason}: ${message}` }],
       facts: { condition: type, reason },
       ...(reason === 'Pending' && { causedBy: listUnavailableControllers(cluster) }),
       recommendations: [

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import { listRoutesToService } from '../../../evidence/cluster/network/routes.ts';
@@ -13,7 +14,7 @@ import { toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
 import { listFailingIngressChecks } from '../../../evidence/cluster/probes/route-checks.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { findScaleToZeroEvent, isScaledDownOnSchedule } from '../../../evidence/cluster/workloads/scaling.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -69,14 +70,12 @@ export const scaledToZero = defineCause({
         errors.length > 0 && !isInferred ? 0.94 : callers.length === 0 ? 0.7 : event === undefined ? 0.78 : 0.88,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `spec.replicas 0; Service ${service.metadata.name} has no other pods`,
         },
         ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
         ...describeCallers(callers),
-        ...routes
-          .slice(0, 1)
-          .map((route) => ({ from: formatObjectRef(route), message: 'routes requests to the Service' })),
+        ...routes.slice(0, 1).map((route) => ({ from: citeObject(route), message: 'routes requests to the Service' })),
         ...errors,
       ],
       facts: { service: service.metadata.name },

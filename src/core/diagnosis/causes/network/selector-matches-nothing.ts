@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Service } from '../../../../contracts/kubernetes/core.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { findSimilarName } from '../../../evidence/cluster/configuration/nearest-name.ts';
@@ -142,10 +143,10 @@ export const selectorMatchesNothing = defineCause({
       confidence: 0.84 + (hasSameName ? 0.06 : 0) + (isCalled ? 0.03 : 0) + (errors.length > 0 ? 0.04 : 0),
       evidence: [
         {
-          from: formatObjectRef(service),
+          from: citeObject(service),
           message: `selector ${formatLabels(selector)} matches no pod in the namespace`,
         },
-        { from: formatObjectRef(workload.object), message: `its pods have ${labels}` },
+        { from: citeObject(workload.object), message: `its pods have ${labels}` },
         ...[findRecentFieldChange(cluster, service, 'spec.selector') ?? []].flat(),
         ...errors,
       ],

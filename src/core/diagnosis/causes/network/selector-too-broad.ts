@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type Pod, Service } from '../../../../contracts/kubernetes/core.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import {
@@ -6,7 +7,7 @@ import {
   listSelectedWorkloads,
   type WorkloadSummary,
 } from '../../../evidence/cluster/network/services.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { findServiceCallers } from '../../../evidence/graph/inferred-edges.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -76,14 +77,14 @@ export const selectorTooBroad = defineCause({
       confidence: findServiceCallers(cluster, service).length > 0 ? 0.85 : 0.7,
       evidence: [
         {
-          from: formatObjectRef(service),
+          from: citeObject(service),
           message: `selector ${getServiceSelector(service)
             .map((item) => item.join('='))
             .join(',')}`,
         },
-        { from: formatObjectRef(intended.object), message: 'exposes the target port' },
+        { from: citeObject(intended.object), message: 'exposes the target port' },
         {
-          from: formatObjectRef(unrelated.object),
+          from: citeObject(unrelated.object),
           message: 'is also selected, but runs a different image and exposes none of the target ports',
         },
       ],

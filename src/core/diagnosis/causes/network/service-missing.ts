@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { getServicesByName } from '../../../evidence/cluster/network/resolve.ts';
 import {
@@ -7,7 +8,7 @@ import {
   type WorkloadSummary,
 } from '../../../evidence/cluster/network/services.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -101,10 +102,10 @@ export const serviceMissing = defineCause({
       view: candidate,
       confidence: (orphan === undefined ? 0.82 : 0.87) + (errors.length > 0 ? 0.07 : 0),
       evidence: [
-        { from: formatObjectRef(candidate), message: 'does not exist' },
+        { from: citeObject(candidate), message: 'does not exist' },
         ...(orphan === undefined
           ? []
-          : [{ from: formatObjectRef(orphan.object), message: 'is running but has no Service with this name' }]),
+          : [{ from: citeObject(orphan.object), message: 'is running but has no Service with this name' }]),
         ...describeCallers(callers),
         ...errors,
       ],

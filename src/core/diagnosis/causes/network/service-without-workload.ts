@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Service } from '../../../../contracts/kubernetes/core.ts';
 import { listRoutesToService } from '../../../evidence/cluster/network/routes.ts';
 import {
@@ -6,7 +7,7 @@ import {
   getServiceSelector,
   isMultiClusterService,
 } from '../../../evidence/cluster/network/services.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import {
   areCallersUnaffected,
   buildCallerLogQueries,
@@ -64,15 +65,13 @@ export const serviceWithoutWorkload = defineCause({
       confidence: errors.length > 0 ? 0.92 : 0.75,
       evidence: [
         {
-          from: formatObjectRef(service),
+          from: citeObject(service),
           message: labels
             ? `no pod or workload in the namespace has the labels ${labels}`
             : 'has no selector and no endpoints',
         },
         ...describeCallers(callers),
-        ...routes
-          .slice(0, 2)
-          .map((route) => ({ from: formatObjectRef(route), message: 'routes requests to the Service' })),
+        ...routes.slice(0, 2).map((route) => ({ from: citeObject(route), message: 'routes requests to the Service' })),
         ...errors,
       ],
       facts: { selector: Object.fromEntries(selector) },

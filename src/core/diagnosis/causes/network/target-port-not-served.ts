@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type Pod, Service } from '../../../../contracts/kubernetes/core.ts';
 import { readObject } from '../../../actions/objects/define.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
@@ -14,7 +15,7 @@ import {
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getProbeTarget, probeNames, resolvePort } from '../../../evidence/cluster/probes/container-probes.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef, toTarget } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { buildCallerLogQueries, findCallerErrors, unreachableKinds } from '../../../evidence/graph/caller-errors.ts';
 import { isDataStorePort } from '../../../evidence/graph/data-stores.ts';
 import { type Caller, toCallerTargets } from '../../../evidence/graph/edges.ts';
@@ -102,10 +103,10 @@ export const targetPortNotServed = defineCause({
     const declared = listDeclaredPorts(pod).map(formatDeclaredPort).join(', ') || 'none';
     const evidence: Evidence[] = [
       {
-        from: formatObjectRef(service),
+        from: citeObject(service),
         message: `port ${port.port} targets ${protocol ? `${port.protocol ?? 'TCP'} ` : ''}port ${requested} of the pods`,
       },
-      { from: formatPodRef(pod), message: `declared ports: ${declared}` },
+      { from: citeObject(pod), message: `declared ports: ${declared}` },
       ...(change === undefined ? [] : [change]),
       ...errors,
     ];
@@ -277,9 +278,9 @@ function analyzeRefusedConnections(
     view: service,
     confidence: suggested === undefined ? 0.62 : 0.9,
     evidence: [
-      { from: formatObjectRef(service), message: `port ${port.port} targets port ${target} of the pods` },
+      { from: citeObject(service), message: `port ${port.port} targets port ${target} of the pods` },
       suggested?.line ?? {
-        from: formatPodRef(pod),
+        from: citeObject(pod),
         message: `declares no application port, and its spec does not mention ${target}`,
       },
       ...refusals,

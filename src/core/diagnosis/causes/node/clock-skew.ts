@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import {
   getClockOffsets,
@@ -8,7 +9,7 @@ import {
   nodeLeaseNamespace,
 } from '../../../evidence/cluster/nodes/clocks.ts';
 import { forNode, getNodeCondition } from '../../../evidence/cluster/nodes/node-view.ts';
-import { createFinding, type Evidence, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { memoizeByLists } from '../../../evidence/state/list-cache.ts';
 import { parseLeases } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -71,7 +72,7 @@ function findLeaseSkew(cluster: ClusterState, name: string): Skew | undefined {
   return {
     offsetSeconds,
     evidence: {
-      from: formatObjectRef(result.object),
+      from: citeObject(result.object),
       message: `the node is Ready, and its heartbeat is ${formatOffset(offsetSeconds)}`,
     },
   };
@@ -111,6 +112,9 @@ function findEventSkew(cluster: ClusterState, name: string): Skew | undefined {
   if (Math.abs(offsetSeconds) < skewSeconds) return undefined;
   return {
     offsetSeconds,
-    evidence: { from: `node/${name}`, message: `the time in its events is ${formatOffset(offsetSeconds)}` },
+    evidence: {
+      from: citeObject({ kind: 'Node', name }),
+      message: `the time in its events is ${formatOffset(offsetSeconds)}`,
+    },
   };
 }

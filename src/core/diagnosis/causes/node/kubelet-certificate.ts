@@ -1,4 +1,4 @@
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
@@ -58,7 +58,7 @@ function findCertificateErrors(cluster: ClusterState, pod: Pod): Evidence[] {
           ? log.text
           : '';
     return certificateError.test(text.slice(0, 1000))
-      ? [{ from: formatQuery({ verb: 'logs', ...query }), message: text.slice(0, 300) }]
+      ? [{ from: citeQuery({ verb: 'logs', ...query }), message: text.slice(0, 300) }]
       : [];
   });
 }

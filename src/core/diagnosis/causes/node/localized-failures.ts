@@ -1,10 +1,11 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { findPodProblem, type PodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -47,10 +48,10 @@ export const localizedPodFailures = defineCause({
       confidence: Math.min(0.82, 0.6 + 0.05 * localized.length),
       evidence: [
         {
-          from: formatObjectRef(view.candidate),
+          from: citeObject(view.candidate),
           message: `${localized.length} of ${total} workloads fail on this node and are healthy on other nodes`,
         },
-        ...problems.slice(0, 3).map(({ pod, message }) => ({ from: formatPodRef(pod), message })),
+        ...problems.slice(0, 3).map(({ pod, message }) => ({ from: citeObject(pod), message })),
       ],
       facts: {},
       affects: localized.map(({ owner }) => owner),

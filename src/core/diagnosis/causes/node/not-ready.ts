@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { findPodRejection } from '../../../evidence/cluster/admission/rejections.ts';
 import {
@@ -13,14 +14,7 @@ import { forNode, type NodeView } from '../../../evidence/cluster/nodes/node-vie
 import { findPodProblem, type PodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { ageSeconds, findCondition, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
-import {
-  createFinding,
-  type Evidence,
-  formatObjectRef,
-  formatPodRef,
-  type Recommendation,
-  toTarget,
-} from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, type Recommendation, toTarget } from '../../../evidence/finding.ts';
 import { listServingWorkloads } from '../../../evidence/metrics/serving-workloads.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import { memoizeByLists } from '../../../evidence/state/list-cache.ts';
@@ -50,7 +44,7 @@ export const networkPluginNotReady = defineCause({
       view: view.candidate,
       confidence: 0.92,
       evidence: [
-        { from: formatObjectRef(view.candidate), message: readiness.message },
+        { from: citeObject(view.candidate), message: readiness.message },
         ...daemons.map(toEvidence),
         ...describeNodePods(cluster, view.name),
       ],
@@ -112,7 +106,7 @@ function listUnhealthyDaemons(cluster: ClusterState, node: string): PodProblem[]
     .slice(0, 3);
 }
 
-const toEvidence = ({ pod, message }: PodProblem): Evidence => ({ from: formatPodRef(pod), message });
+const toEvidence = ({ pod, message }: PodProblem): Evidence => ({ from: citeObject(pod), message });
 
 /** Detects a node that is flapping, or is NotReady for a reason that no other analyzer recognizes. */
 export const nodeNotReady = defineCause({
@@ -130,7 +124,7 @@ export const nodeNotReady = defineCause({
       view: view.candidate,
       confidence: 0.85,
       evidence: [
-        { from: formatObjectRef(view.candidate), message: readiness.message },
+        { from: citeObject(view.candidate), message: readiness.message },
         ...describeNodePods(cluster, view.name),
       ],
       facts: {},
@@ -179,7 +173,7 @@ export const runtimeDown = defineCause({
       view: view.candidate,
       confidence: 0.95,
       evidence: [
-        { from: formatObjectRef(view.candidate), message: readiness.message },
+        { from: citeObject(view.candidate), message: readiness.message },
         ...gcFailures,
         ...describeNodePods(cluster, view.name),
       ],

@@ -1,3 +1,4 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { findForkFailures } from '../../../evidence/cluster/nodes/fork-failures.ts';
@@ -5,7 +6,7 @@ import { describeNodePods, listPodsOnNode } from '../../../evidence/cluster/node
 import { forNode, getNodeCondition, type NodeView } from '../../../evidence/cluster/nodes/node-view.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { hasFailed } from '../../../evidence/cluster/workloads/ownership.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { formatCondition } from '../../../evidence/format.ts';
 import { listKnownEvents } from '../../../evidence/state/events.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -104,7 +105,7 @@ export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
       const recentlyEvicted = evicted.filter((pod) => (getEvictionAge(pod, cluster) ?? recentSeconds) < recentSeconds);
       if (!isActive && warnings.length === 0 && recentlyEvicted.length < minEvictions) return { is: 'healthy' };
       const conditionEvidence: Evidence[] = isActive
-        ? [{ from: formatObjectRef(view.candidate), message: formatCondition(condition) }]
+        ? [{ from: citeObject(view.candidate), message: formatCondition(condition) }]
         : [];
       return createFinding({
         view: view.candidate,
@@ -154,5 +155,5 @@ function toEvictionEvidence(evicted: readonly Pod[]): Evidence[] {
   const first = evicted[0];
   if (first === undefined) return [];
   const more = evicted.length > 1 ? ` (and ${evicted.length - 1} more pods)` : '';
-  return [{ from: formatPodRef(first), message: `evicted: ${(first.status?.message ?? '').slice(0, 200)}${more}` }];
+  return [{ from: citeObject(first), message: `evicted: ${(first.status?.message ?? '').slice(0, 200)}${more}` }];
 }

@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { describeNodePods } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode, type NodeView } from '../../../evidence/cluster/nodes/node-view.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { formatCondition } from '../../../evidence/format.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
@@ -45,7 +46,7 @@ export const nodeProblemReported = defineCause({
       confidence: 0.82,
       evidence: [
         ...abnormal.map((condition) => ({
-          from: formatObjectRef(view.candidate),
+          from: citeObject(view.candidate),
           message: formatCondition(condition),
         })),
         ...describeNodePods(cluster, view.name),

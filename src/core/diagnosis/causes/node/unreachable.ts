@@ -1,8 +1,9 @@
+import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import { describeNodePods, listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
-import { createFinding, type Evidence, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parseLeases } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -24,7 +25,8 @@ const renewedSeconds = 60;
 function getHostStatus(cluster: ClusterState, node: Node): HostStatus {
   const { name } = node.metadata;
   const taint = node.spec?.taints?.find(({ key }) => shutdownTaints.has(key));
-  if (taint !== undefined) return { host: 'down', evidence: [{ from: `node/${name}`, message: `taint ${taint.key}` }] };
+  if (taint !== undefined)
+    return { host: 'down', evidence: [{ from: citeObject({ kind: 'Node', name }), message: `taint ${taint.key}` }] };
   const status = getStatusFromChecks(cluster, name);
   return status ?? getStatusFromLeases(cluster, name) ?? { host: 'unknown', evidence: [] };
 }
@@ -38,7 +40,7 @@ function getStatusFromChecks(cluster: ClusterState, node: string): HostStatus | 
   );
   if (nodeChecks.length === 0) return undefined;
   const evidence = nodeChecks.slice(0, 4).map(({ target, ok, message }) => ({
-    from: `check of node/${node}`,
+    from: citeSignals('checks', { name: node }),
     message: `${target.service ?? target.name} ${ok ? 'is running' : 'is not running'}${message === undefined ? '' : `: ${message.slice(0, 200)}`}`,
   }));
   return { host: nodeChecks.some(({ ok }) => ok) ? 'up' : 'unknown', evidence };
@@ -57,7 +59,7 @@ function getStatusFromLeases(cluster: ClusterState, node: string): HostStatus | 
     if (metadata.namespace === 'kube-node-lease' || !pods.has(pod) || age === undefined || age > renewedSeconds)
       continue;
     const message = `renewed by pod ${pod} on this node, so the host is up`;
-    return { host: 'up', evidence: [{ from: `lease/${metadata.namespace ?? ''}/${metadata.name}`, message }] };
+    return { host: 'up', evidence: [{ from: citeObject({ kind: 'Lease', metadata }), message }] };
   }
   return undefined;
 }
@@ -79,7 +81,7 @@ export const hostDown = defineCause({
       view: view.candidate,
       confidence: 0.95,
       evidence: [
-        { from: formatObjectRef(view.candidate), message: notReady.message },
+        { from: citeObject(view.candidate), message: notReady.message },
         ...hostStatus.evidence,
         ...describeNodePods(cluster, view.name),
       ],
@@ -117,7 +119,7 @@ export const kubeletStopped = defineCause({
       view: view.candidate,
       confidence: hostStatus.host === 'up' ? 0.95 : 0.88,
       evidence: [
-        { from: formatObjectRef(view.candidate), message: notReady.message },
+        { from: citeObject(view.candidate), message: notReady.message },
         ...hostStatus.evidence,
         ...describeNodePods(cluster, name),
       ],

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { findPodProblem, type PodProblem, type Symptom } from '../../../evidence/cluster/pods/health.ts';
 import { findLoggedFailure } from '../../../evidence/cluster/pods/logged-failure.ts';
@@ -132,6 +133,6 @@ function buildEvidence(
   ];
   const condition = getProgressCondition(view);
   if (condition?.reason !== 'ProgressDeadlineExceeded') return evidence;
-  const from = `deployment/${view.namespace ?? ''}/${view.name}`;
+  const from = citeObject(view);
   return [...evidence, { from, message: `Progressing=${condition.status} ${condition.reason}` }];
 }

@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 import { findSubjectView } from '../fixes/objects.ts';
@@ -28,9 +29,9 @@ export const blockedByOldPod = defineCause({
       view,
       confidence: parallel ? 0.7 : 0.9,
       evidence: [
-        { from: formatPodRef(first.pod), message: `runs an old revision: ${first.message}` },
+        { from: citeObject(first.pod), message: `runs an old revision: ${first.message}` },
         {
-          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          from: citeObject({ ...view.object, kind: view.kind }),
           message: `update revision is ${updateRevision}, ${view.pods.length} of ${view.object.spec.replicas ?? 1} pods are updated`,
         },
       ],

@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
@@ -52,7 +53,7 @@ export const matchesNoNode = defineCause({
       confidence: 0.9,
       evidence: [
         {
-          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          from: citeObject({ ...view.object, kind: view.kind }),
           message: `nodeSelector ${text} matches none of ${nodes.length} nodes`,
         },
         {

@@ -1,10 +1,11 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findPodRejection } from '../../../evidence/cluster/admission/rejections.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 
@@ -39,7 +40,7 @@ export const notReconciled = defineCause({
     return createFinding({
       view,
       confidence: 0.7,
-      evidence: [{ from: formatObjectRef({ ...view.object, kind: view.kind }), message }],
+      evidence: [{ from: citeObject({ ...view.object, kind: view.kind }), message }],
       facts: {},
       recommendations: [
         { id: 'escalate', message: 'Check the kube-controller-manager pods, logs and Lease in kube-system' },

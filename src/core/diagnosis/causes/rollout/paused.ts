@@ -1,9 +1,10 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { matchesTemplate } from '../../../evidence/cluster/workloads/ownership.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
@@ -38,7 +39,7 @@ export const rolloutPaused = defineCause({
       confidence: (isDegraded ? 0.85 : 0.75) + (progress?.reason === 'DeploymentPaused' ? 0.05 : 0),
       evidence: [
         {
-          from: formatObjectRef({ ...view.object, kind: view.kind }),
+          from: citeObject({ ...view.object, kind: view.kind }),
           message: `spec.paused is true, ${updated} of ${desired} pods run the newest template`,
         },
       ],

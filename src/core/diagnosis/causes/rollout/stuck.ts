@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ContainerStatus, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { ageSeconds, findCondition, isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { formatCondition } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Detected, defineCause } from '../cause.ts';
@@ -40,7 +41,7 @@ function analyzeWithoutPods(cluster: ClusterState, candidate: KubeObject): Detec
   return createFinding({
     view: candidate,
     confidence: 0.7,
-    evidence: [{ from: formatObjectRef(candidate), message: formatCondition(progress) }],
+    evidence: [{ from: citeObject(candidate), message: formatCondition(progress) }],
     facts: {},
     recommendations: [
       {
@@ -65,7 +66,7 @@ const analyzeWithPods = forWorkload((cluster, view) => {
     confidence: 0.7,
     evidence: [
       {
-        from: formatObjectRef({ ...view.object, kind: view.kind }),
+        from: citeObject({ ...view.object, kind: view.kind }),
         message: `Progressing=${progress?.status ?? 'Unknown'}: ${(progress?.message ?? progress?.reason ?? '').slice(0, 300)}`,
       },
       ...(waiting.length > 0 ? [] : [describeStall(view, minReadySeconds)]),
@@ -103,7 +104,7 @@ function isStalledMidway(cluster: ClusterState, { object, current, olderPods, pr
   );
 }
 const describeStall = (view: WorkloadView, minReadySeconds: unknown): Evidence => ({
-  from: formatObjectRef({ ...view.object, kind: view.kind }),
+  from: citeObject({ ...view.object, kind: view.kind }),
   message: `${view.pods.length} new pods are ready, ${view.olderPods.length} old pods are still running, minReadySeconds is ${minReadySeconds ?? 0}`,
 });
 
@@ -115,7 +116,7 @@ const describeUnreadyContainers = (pod: WorkloadView['pods'][number]): Evidence[
     .filter(({ status }) => !status.ready && status.state?.terminated?.exitCode !== 0)
     .slice(0, 2)
     .map(({ spec, status, init }) => ({
-      from: formatPodRef(pod),
+      from: citeObject(pod),
       message: `${init ? 'init container' : 'container'} ${spec.name} ${describeState(status)}`,
     }));
 

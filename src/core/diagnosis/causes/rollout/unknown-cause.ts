@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { assessPod } from '../../../evidence/cluster/pods/assessment.ts';
 import type { PodProblem } from '../../../evidence/cluster/pods/health.ts';
@@ -14,7 +15,7 @@ import { isStaleFailedJob } from '../../../evidence/cluster/workloads/jobs.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
 import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Detected, defineCause, type ReportedFacts } from '../cause.ts';
 
@@ -71,10 +72,10 @@ function analyzePods(cluster: ClusterState, workload: KubeObject, view: Workload
     confidence: 0.5,
     evidence: [
       {
-        from: formatObjectRef(workload),
+        from: citeObject(workload),
         message: view.shortfall === undefined ? ready : `${ready}, ${view.shortfall}`,
       },
-      ...(problem === undefined ? [] : [{ from: formatPodRef(problem.pod), message: problem.message }]),
+      ...(problem === undefined ? [] : [{ from: citeObject(problem.pod), message: problem.message }]),
     ],
     facts: problem === undefined ? {} : describeSymptom(problem),
     recommendations: [
@@ -114,7 +115,7 @@ function analyzeStatus(cluster: ClusterState, workload: KubeObject): Detected<ty
   return createFinding({
     view: workload,
     confidence: 0.5,
-    evidence: [{ from: formatObjectRef(workload), message: `status is ${state}; its pods could not be inspected` }],
+    evidence: [{ from: citeObject(workload), message: `status is ${state}; its pods could not be inspected` }],
     facts: {},
     recommendations: [{ id: 'escalate', message: suggestDescribe(workload) }],
   });

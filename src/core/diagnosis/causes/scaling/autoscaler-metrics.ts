@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Autoscaler } from '../../../../contracts/kubernetes/workloads.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../../evidence/cluster/scaling/autoscalers.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { addMissingResources } from '../fixes/resources.ts';
@@ -40,7 +41,7 @@ export const autoscalerNoMetrics = defineCause({
       confidence: errorType === undefined ? 0.75 : 0.9,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `ScalingActive=False ${active.reason ?? ''}: ${message.slice(0, 500)}`,
         },
       ],
@@ -105,11 +106,11 @@ export const requestsMissing = defineCause({
         confidence: /missing request/i.test(active.message ?? '') ? 0.95 : 0.8,
         evidence: [
           {
-            from: formatObjectRef(autoscaler),
+            from: citeObject(autoscaler),
             message: `ScalingActive=False ${active.reason ?? ''}: ${(active.message ?? '').slice(0, 400)}`,
           },
           ...missing.map(({ container, resource }) => ({
-            from: formatObjectRef({ ...view.object, kind: view.kind }),
+            from: citeObject({ ...view.object, kind: view.kind }),
             message: `container ${container} has no ${resource} request`,
           })),
         ],

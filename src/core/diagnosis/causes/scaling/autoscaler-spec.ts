@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Autoscaler } from '../../../../contracts/kubernetes/workloads.ts';
 import { listKnown } from '../../../actions/edit.ts';
@@ -7,7 +8,7 @@ import { toAmount } from '../../../actions/objects/limits.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listAutoscalers, readAutoscaler } from '../../../evidence/cluster/scaling/autoscalers.ts';
-import { createFinding, formatObjectRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { defineCause } from '../cause.ts';
 import { askInteger, askText, pickOnly } from '../fix.ts';
@@ -39,7 +40,7 @@ export const autoscalerAtMaximum = defineCause({
       confidence: 0.75,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: `ScalingLimited=True TooManyReplicas since ${limited.lastTransitionTime}: running the maximum of ${maxReplicas} replicas`,
         },
       ],
@@ -121,7 +122,7 @@ export const autoscalerTargetMissing = defineCause({
       confidence: hasScaleError ? 0.95 : 0.85,
       evidence: [
         {
-          from: formatObjectRef(candidate),
+          from: citeObject(candidate),
           message: exists
             ? `targets ${kind} ${name} in ${version}, which is not served`
             : `targets ${kind} ${name}, which does not exist`,
@@ -129,7 +130,7 @@ export const autoscalerTargetMissing = defineCause({
         ...(hasScaleError
           ? [
               {
-                from: formatObjectRef(candidate),
+                from: citeObject(candidate),
                 message: `AbleToScale=False FailedGetScale: ${(ableToScale.message ?? '').slice(0, 300)}`,
               },
             ]
@@ -200,8 +201,8 @@ export const autoscalerTargetShared = defineCause({
       view: candidate,
       confidence: 0.85,
       evidence: [
-        { from: formatObjectRef(candidate), message: `scales ${kind} ${name}` },
-        { from: formatObjectRef(oldest), message: `also scales ${kind} ${name} and was created first` },
+        { from: citeObject(candidate), message: `scales ${kind} ${name}` },
+        { from: citeObject(oldest), message: `also scales ${kind} ${name} and was created first` },
       ],
       facts: { target: `${kind}/${name}`, other: oldest.metadata.name },
       recommendations: [

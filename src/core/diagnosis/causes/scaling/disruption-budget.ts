@@ -1,11 +1,13 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { PodDisruptionBudget } from '../../../../contracts/kubernetes/workloads.ts';
 import { listPodsOnNode } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isHorizontallyScalable } from '../../../evidence/cluster/workloads/scaling.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
+import { toObjectKey } from '../../../evidence/format.ts';
 import { listKnownEvents, toEventEvidence } from '../../../evidence/state/events.ts';
 import { createListParser, parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -65,7 +67,7 @@ export const pdbBlocksDrain = defineCause({
       view: candidate,
       confidence: evictionFailure !== undefined ? 0.92 : blockedPod === undefined ? 0.6 : 0.85,
       evidence: [
-        { from: formatObjectRef(candidate), message: `${rule} of ${status.expectedPods} pods: no disruptions allowed` },
+        { from: citeObject(candidate), message: `${rule} of ${status.expectedPods} pods: no disruptions allowed` },
         drainEvidence,
       ],
       facts: { rule },
@@ -115,7 +117,7 @@ function findEvictionFailure(cluster: ClusterState, { metadata, spec }: Pod): Ev
 }
 
 const toBlockedPodEvidence = (pod: Pod): Evidence => ({
-  from: formatPodRef(pod),
+  from: citeObject(pod),
   message: `is still waiting to be evicted from cordoned node ${pod.spec.nodeName}`,
 });
 
@@ -135,7 +137,7 @@ function findNewPdbEvidence(
   const ages = covered.map((pod) => ageSeconds(pod.metadata.creationTimestamp, cluster.at) ?? 0);
   if (Math.min(...ages) < age + minAgeDifferenceSeconds) return undefined;
   return {
-    from: formatObjectRef(pdb),
+    from: citeObject(pdb),
     message: `was created at ${pdb.metadata.creationTimestamp}, after the pods that it covers`,
   };
 }
@@ -157,12 +159,12 @@ function listCordonedWorkers(cluster: ClusterState): ReadonlySet<string> {
 /** Whether the covered pods are the only evictable pods left on the node. */
 function isNodeOtherwiseDrained(cluster: ClusterState, pod: Pod, covered: readonly Pod[]): boolean {
   // The same pod is a different object in the namespace's list and in the cluster's.
-  const coveredRefs = new Set(covered.map(formatPodRef));
+  const coveredRefs = new Set(covered.map(toObjectKey));
   const nodePods = listPodsOnNode(cluster, pod.spec.nodeName ?? '');
   return (
     nodePods.is === 'found' &&
     nodePods.pods.every(
-      (other) => coveredRefs.has(formatPodRef(other)) || !isActivePod(other) || isSkippedByDrain(other),
+      (other) => coveredRefs.has(toObjectKey(other)) || !isActivePod(other) || isSkippedByDrain(other),
     )
   );
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Quantity } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
@@ -6,7 +7,7 @@ import { getPodRequests, parseResourceAmounts } from '../../../evidence/cluster/
 import { findLargestPendingWorkload } from '../../../evidence/cluster/scheduling/pending-demand.ts';
 import { findOperators, isWorkloadDown } from '../../../evidence/cluster/workloads/operators.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { toTarget } from '../../../evidence/finding.ts';
 import { formatResourceQuantity } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { Cause } from '../cause.ts';
@@ -45,7 +46,7 @@ export const capacityCauses: readonly Cause[] = [
         facts: { resource, request },
         ...(container === undefined ? {} : { container }),
         ...(allocatable === 0n && { causedBy: findControllersForKey(cluster, resource) }),
-        lines: [{ from: formatObjectRef(view.object), message: `requests ${request} ${resource}: ${availability}` }],
+        lines: [{ from: citeObject(view.object), message: `requests ${request} ${resource}: ${availability}` }],
         recommendations: [
           allocatable === 0n
             ? {
@@ -86,7 +87,7 @@ export const capacityCauses: readonly Cause[] = [
         lines:
           request === null
             ? []
-            : [{ from: formatObjectRef(view.object), message: `requests ${request} ${resource}${room}` }],
+            : [{ from: citeObject(view.object), message: `requests ${request} ${resource}${room}` }],
         recommendations: [
           { id: 'escalate', message: suggestCapacity(view, 'Add nodes, or scale down less important workloads') },
           { id: 'workload.set-resources', message: `Or lower the ${resource} request to match actual usage` },

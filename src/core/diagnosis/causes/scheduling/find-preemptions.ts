@@ -1,9 +1,10 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { isDaemonOrStaticPod } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatPodRef } from '../../../evidence/finding.ts';
+import type { Evidence } from '../../../evidence/finding.ts';
 import { getObjectEvents } from '../../../evidence/state/events.ts';
 import { parseEvents, parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -38,7 +39,7 @@ function inferPreemption(cluster: ClusterState, view: WorkloadView): { count: nu
       return {
         count: unscheduled.length,
         last: {
-          from: formatPodRef(preemptor),
+          from: citeObject(preemptor),
           message: `has a higher priority (${getPriority(preemptor)} > ${getPriority(pod)}) and was scheduled just after ${pod.metadata.name} was recreated`,
         },
       };
@@ -99,7 +100,7 @@ function indexPreemptionEvents(cluster: ClusterState, namespace: string | undefi
   index = new Map();
   for (const event of parseEvents(listed.objects.filter((object) => object.reason === 'Preempted')).valid) {
     const { metadata, involvedObject, message = '', count = 1 } = event;
-    const last = { from: `event/${metadata.namespace ?? ''}/${metadata.name}`, message: message.slice(0, 300) };
+    const last = { from: citeObject({ kind: 'Event', metadata }), message: message.slice(0, 300) };
     if (involvedObject?.name !== undefined)
       recordPreemption(
         index,
@@ -125,7 +126,7 @@ function indexPreemptedPods(cluster: ClusterState, namespace: string | undefined
     const disruption = findCondition(pod.status?.conditions, 'DisruptionTarget');
     if (disruption?.reason !== 'PreemptionByScheduler' && pod.status?.reason !== 'Preempted') continue;
     const message = disruption?.message ?? pod.status?.message ?? 'preempted';
-    recordPreemption(index, pod.metadata.name, { from: formatPodRef(pod), message: message.slice(0, 300) });
+    recordPreemption(index, pod.metadata.name, { from: citeObject(pod), message: message.slice(0, 300) });
   }
   podIndexCache.set(pods, index);
   return index;

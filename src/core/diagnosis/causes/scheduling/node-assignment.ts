@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { ageSeconds, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findControllersForKey } from '../../../evidence/cluster/scheduling/key-controllers.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { defineCause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { clearNodeName } from '../fixes/scheduling.ts';
@@ -40,9 +41,7 @@ export const nodeNameUnknown = defineCause({
     return createFinding({
       view,
       confidence: 0.95,
-      evidence: [
-        { from: formatObjectRef(view.object), message: `spec.nodeName is ${nodeName}, and there is no such node` },
-      ],
+      evidence: [{ from: citeObject(view.object), message: `spec.nodeName is ${nodeName}, and there is no such node` }],
       facts: { nodeName },
       recommendations: [
         {
@@ -87,12 +86,12 @@ export const rejectedByKubelet = defineCause({
       confidence: nodeName === undefined ? 0.78 : 0.93,
       evidence: [
         {
-          from: formatPodRef(last),
+          from: citeObject(last),
           message: `${rejected.length} pods rejected by ${node}, ${reason}: ${(last.status?.message ?? '').slice(0, 300)}`,
         },
         ...(nodeName === undefined
           ? []
-          : [{ from: formatObjectRef(view.object), message: `spec.nodeName assigns all pods to ${nodeName}` }]),
+          : [{ from: citeObject(view.object), message: `spec.nodeName assigns all pods to ${nodeName}` }]),
       ],
       facts: { reason, nodeName },
       recommendations: [

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { PodAffinityTerm } from '../../../../contracts/kubernetes/scheduling.ts';
 import type { PersistentVolume } from '../../../../contracts/kubernetes/storage.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
@@ -18,7 +19,7 @@ import {
   type Taint,
 } from '../../../evidence/cluster/scheduling/taints.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
-import { formatObjectRef, type Recommendation } from '../../../evidence/finding.ts';
+import type { Recommendation } from '../../../evidence/finding.ts';
 import type { Cause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import {
@@ -53,7 +54,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
       const detail = requirement === undefined ? '' : `: ${existingValues}`;
       return {
         facts: { where, required },
-        lines: [{ from: formatObjectRef(view.object), message: `${where} requires ${required}${detail}` }],
+        lines: [{ from: citeObject(view.object), message: `${where} requires ${required}${detail}` }],
         recommendations: recommendSelectorFix(unmet, required),
       };
     },
@@ -85,7 +86,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
       return {
         facts: { taint: text },
         ...(similarToleration === undefined && { groupKey: text }),
-        lines: [{ from: formatObjectRef(view.object), message }],
+        lines: [{ from: citeObject(view.object), message }],
         recommendations: [
           {
             id: 'workload.set-scheduling',
@@ -137,7 +138,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
       return {
         facts: { rule: 'podAffinity', required },
         causedBy: pendingPeers.map((peer) => getTopLevelOwner(cluster, peer)),
-        lines: [{ from: formatObjectRef(view.object), message: `podAffinity requires a pod with ${required}` }],
+        lines: [{ from: citeObject(view.object), message: `podAffinity requires a pod with ${required}` }],
         recommendations: [
           {
             id: 'workload.set-scheduling',
@@ -166,7 +167,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
         facts: { volume: name, claims: undefined },
         lines: [
           {
-            from: formatObjectRef(volume),
+            from: citeObject(volume),
             message: `is accessible only from nodes with ${where}, and the pod cannot run on any of them`,
           },
         ],

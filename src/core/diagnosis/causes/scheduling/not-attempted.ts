@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -7,7 +8,7 @@ import { findUnschedulablePod } from '../../../evidence/cluster/scheduling/unsch
 import { isAwaitingVolumeBinding } from '../../../evidence/cluster/storage/pvcs.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding } from '../../../evidence/finding.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -34,7 +35,7 @@ export const schedulingGated = defineCause({
     return createFinding({
       view,
       confidence: 0.9,
-      evidence: [{ from: formatPodRef(first.pod), message: `will not be scheduled until ${gateNames} is removed` }],
+      evidence: [{ from: citeObject(first.pod), message: `will not be scheduled until ${gateNames} is removed` }],
       facts: { gates },
       recommendations: [
         { id: 'escalate', message: `Check the controller that is responsible for removing ${gateNames}` },
@@ -84,8 +85,8 @@ export const schedulerUnresponsive = defineCause({
       // An outage of the default scheduler is better explained by a finding on the scheduler itself.
       confidence: isCustom ? 0.9 : 0.72,
       evidence: [
-        { from: formatPodRef(pod), message: `is pending, and ${scheduler} has not attempted to schedule it` },
-        ...(isCustom ? [{ from: formatObjectRef(view.object), message: `has schedulerName ${scheduler}` }] : []),
+        { from: citeObject(pod), message: `is pending, and ${scheduler} has not attempted to schedule it` },
+        ...(isCustom ? [{ from: citeObject(view.object), message: `has schedulerName ${scheduler}` }] : []),
       ],
       facts: { scheduler },
       recommendations: [

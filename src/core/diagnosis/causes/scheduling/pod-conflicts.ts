@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
 import { selectsWorkload } from '../../../evidence/cluster/network/services.ts';
@@ -7,7 +8,6 @@ import { getPodConstraints } from '../../../evidence/cluster/scheduling/constrai
 import { listHostPorts } from '../../../evidence/cluster/scheduling/host-ports.ts';
 import { getRequiredTerms } from '../../../evidence/cluster/scheduling/pod-affinity.ts';
 import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
-import { formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';
 import type { Cause } from '../cause.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
@@ -39,7 +39,7 @@ export const podConflictCauses: readonly Cause[] = [
             : `has anti-affinity to pods that run in every eligible ${domain}`;
       return {
         facts: { topologyKey, by },
-        lines: rule === undefined ? [] : [{ from: formatObjectRef(view.object), message }],
+        lines: rule === undefined ? [] : [{ from: citeObject(view.object), message }],
         recommendations: [
           ...(matchesSelf
             ? [{ id: 'workload.scale', message: `Scale down to one replica per eligible ${domain}` } as const]
@@ -71,7 +71,7 @@ export const podConflictCauses: readonly Cause[] = [
         : `must be spread by ${topologyKey} with maxSkew ${maxSkew}${emptiest}`;
       return {
         facts: { topologyKey, maxSkew },
-        lines: [{ from: formatObjectRef(view.object), message }],
+        lines: [{ from: citeObject(view.object), message }],
         recommendations: [
           {
             id: 'workload.set-scheduling',
@@ -113,9 +113,9 @@ export const podConflictCauses: readonly Cause[] = [
       const hostPort = ports.map((item) => `${item.port}/${item.protocol}`).join(', ');
       const owner = holder && getPodOwner(holder);
       const alternative = owner && owner.name !== view.name ? `, or remove it from ${owner.kind} ${owner.name}` : '';
-      const lines = [{ from: formatObjectRef(view.object), message: `requests host port ${hostPort}` }];
+      const lines = [{ from: citeObject(view.object), message: `requests host port ${hostPort}` }];
       if (holder)
-        lines.push({ from: formatPodRef(holder), message: `uses host port ${hostPort} on ${holder.spec.nodeName}` });
+        lines.push({ from: citeObject(holder), message: `uses host port ${hostPort} on ${holder.spec.nodeName}` });
       return {
         facts: { port: hostPort },
         lines,

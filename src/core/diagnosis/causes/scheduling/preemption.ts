@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findUnschedulablePod } from '../../../evidence/cluster/scheduling/unschedulable.ts';
 import { longRunningKinds, workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, type Evidence, formatObjectRef, formatPodRef } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Detected, defineCause } from '../cause.ts';
@@ -38,7 +39,7 @@ export const podsPreempted = defineCause({
       evidence: [
         { from: preemption.last.from, message: `${preemption.count} of its pods: ${preemption.last.message}` },
         ...describePreemptor(cluster, preemption.last.message),
-        { from: formatObjectRef(view.object), message: `priority class: ${priorityClass}` },
+        { from: citeObject(view.object), message: `priority class: ${priorityClass}` },
         unschedulable.schedulerEvidence,
       ],
       facts: { priorityClass },
@@ -77,7 +78,7 @@ function analyzeRepeatedPreemption(cluster: ClusterState, view: WorkloadView): D
         message: `${preemption.count} of its pods, since rescheduled: ${preemption.last.message}`,
       },
       ...describePreemptor(cluster, preemption.last.message),
-      { from: formatObjectRef(view.object), message: `priority class: ${priorityClass}` },
+      { from: citeObject(view.object), message: `priority class: ${priorityClass}` },
     ],
     facts: { priorityClass },
     recommendations: [
@@ -102,7 +103,7 @@ function describePreemptor(cluster: ClusterState, message: string): Evidence[] {
   const owner = getPodOwner(pod);
   return [
     {
-      from: formatPodRef(pod),
+      from: citeObject(pod),
       message: `is the preempting pod; it belongs to ${owner.kind} ${owner.name}, priority class: ${getPriorityClassName(pod)}`,
     },
   ];

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { UnavailableNode } from '../../../evidence/cluster/scheduling/blockers.ts';
@@ -10,7 +11,7 @@ import {
   listUnschedulablePods,
   type UnschedulablePod,
 } from '../../../evidence/cluster/scheduling/unschedulable.ts';
-import { createFinding, formatObjectRef, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Recommendation } from '../../../evidence/finding.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type Cause, defineCause } from '../cause.ts';
 import { reopenNodes } from '../fixes/nodes.ts';
@@ -130,11 +131,11 @@ function defineRuleCause(rule: NodeRule): Cause {
         view: candidate,
         confidence: rule.confidence,
         evidence: [
-          { from: formatObjectRef(candidate), message: rule.message(taint) },
+          { from: citeObject(candidate), message: rule.message(taint) },
           ...(similarNodes.length === 0
             ? []
-            : [{ from: formatObjectRef(candidate), message: `the same is true of ${others}` }]),
-          { from: formatPodRef(pod), message: 'fits on no schedulable node, but would fit on this one' },
+            : [{ from: citeObject(candidate), message: `the same is true of ${others}` }]),
+          { from: citeObject(pod), message: 'fits on no schedulable node, but would fit on this one' },
         ],
         facts: taint === '' ? {} : { taint },
         recommendations: rule.recommend(
@@ -182,7 +183,7 @@ export const nodesUnschedulable = defineSchedulingCause({
     return {
       facts: { by: nodes[0]?.by ?? 'cordon' },
       lines: listedNodes.map(({ node, by, taint }) => ({
-        from: `node/${node}`,
+        from: citeObject({ kind: 'Node', name: node }),
         message: `would fit the pod, but ${stateDescriptions[by]}${taint === undefined ? '' : ` (${formatTaint(taint)})`}`,
       })),
       recommendations: [

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
-import { formatObjectRef } from '../../../evidence/finding.ts';
 import type { Cause } from '../cause.ts';
 import { defineBindingCause } from './define.ts';
 
@@ -39,7 +39,7 @@ export const volumeBindingCauses: readonly Cause[] = [
         facts: { volume: volume.metadata.name, claim: owner },
         lines: [
           {
-            from: formatObjectRef(volume),
+            from: citeObject(volume),
             message: wasRecreated ? `is still bound to an earlier PVC named ${owner}` : `is bound to PVC ${owner}`,
           },
         ],
@@ -76,7 +76,7 @@ export const volumeBindingCauses: readonly Cause[] = [
             ? []
             : [
                 {
-                  from: formatObjectRef(volume),
+                  from: citeObject(volume),
                   message: `is the closest match; mismatches: ${mismatches.join(', ')}`,
                 },
               ],

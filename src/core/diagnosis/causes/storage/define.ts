@@ -1,15 +1,10 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findVolumeClaimTemplate, getPvcsByName, listAwaitedPvcs } from '../../../evidence/cluster/storage/pvcs.ts';
 import { readPvcs } from '../../../evidence/cluster/storage/volumes.ts';
-import {
-  createFinding,
-  type Evidence,
-  formatObjectRef,
-  type Recommendation,
-  toTarget,
-} from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, type Recommendation, toTarget } from '../../../evidence/finding.ts';
 import { listServingWorkloads } from '../../../evidence/metrics/serving-workloads.ts';
 import { memoizeByState } from '../../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -78,7 +73,7 @@ export function defineBindingCause<K extends BindingFailure['is'], S extends Fac
         return createFinding({
           view: candidate,
           confidence: rule.confidence,
-          evidence: [{ from: formatObjectRef(pvc), message }, ...lines],
+          evidence: [{ from: citeObject(pvc), message }, ...lines],
           affects: listServingWorkloads(cluster, pvc.metadata.namespace).flatMap(({ object, view }) =>
             !template && view && listAwaitedPvcs(view).some(({ name }) => name === pvc.metadata.name)
               ? [toTarget(object)]

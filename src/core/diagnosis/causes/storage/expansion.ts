@@ -1,11 +1,12 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import type { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { ageSeconds, isActivePod } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { readPvcs } from '../../../evidence/cluster/storage/volumes.ts';
-import { createFinding, type Evidence, formatObjectRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Evidence, type Recommendation } from '../../../evidence/finding.ts';
 import { listKnownEvents, toEventEvidence } from '../../../evidence/state/events.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -48,7 +49,7 @@ export const expansionIncomplete = defineCause({
     return createFinding({
       view: candidate,
       confidence: 0.88,
-      evidence: [{ from: formatObjectRef(candidate), message: `requests ${requested}, has ${capacity}` }, blocker.line],
+      evidence: [{ from: citeObject(candidate), message: `requests ${requested}, has ${capacity}` }, blocker.line],
       facts: { requested: String(requested), by: blocker.by },
       recommendations: [recommendation],
     });
@@ -90,7 +91,7 @@ function findResizeBlocker(cluster: ClusterState, pvc: PersistentVolumeClaim): R
   if (resizeError !== undefined)
     return {
       by: 'storage',
-      line: { from: formatObjectRef(pvc), message: `${resizeError.type}: ${resizeError.message ?? ''}`.slice(0, 400) },
+      line: { from: citeObject(pvc), message: `${resizeError.type}: ${resizeError.message ?? ''}`.slice(0, 400) },
     };
   const last = listKnownEvents(cluster, pvc).findLast(
     ({ reason }) => failureReason.test(reason) || successReason.test(reason),
@@ -110,6 +111,6 @@ function findResizeBlocker(cluster: ClusterState, pvc: PersistentVolumeClaim): R
     return undefined;
   return {
     by: 'restart',
-    line: { from: formatObjectRef(pvc), message: `${pending.type}: ${pending.message ?? ''}`.slice(0, 300) },
+    line: { from: citeObject(pvc), message: `${pending.type}: ${pending.message ?? ''}`.slice(0, 300) },
   };
 }

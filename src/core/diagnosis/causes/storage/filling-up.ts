@@ -1,3 +1,4 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { PersistentVolumeClaim } from '../../../../contracts/kubernetes/storage.ts';
@@ -5,7 +6,7 @@ import { readObject } from '../../../actions/objects/define.ts';
 import { toAmount } from '../../../actions/objects/limits.ts';
 import { findDiskFullEvidence } from '../../../evidence/cluster/storage/disk-full.ts';
 import { getStorageClassName, listStorageClasses, readPvcs } from '../../../evidence/cluster/storage/volumes.ts';
-import { createFinding, formatObjectRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Recommendation } from '../../../evidence/finding.ts';
 import type { MetricName } from '../../../evidence/metrics/definitions.ts';
 import { getPvcMetrics } from '../../../evidence/metrics/lookup.ts';
 import type { Metric } from '../../../evidence/metrics/metric.ts';
@@ -97,7 +98,7 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
           evidence: [
             logEvidence,
             {
-              from: formatObjectRef(candidate),
+              from: citeObject(candidate),
               message:
                 used === undefined ? 'is mounted by the pod that logged the error' : `${Math.floor(used)} % used`,
             },
@@ -116,7 +117,7 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
       return createFinding({
         view: candidate,
         confidence: used >= fullPercent ? 0.92 : 0.8,
-        evidence: [{ from: formatObjectRef(candidate), message: `${Math.floor(used)} % used${forecast}` }],
+        evidence: [{ from: citeObject(candidate), message: `${Math.floor(used)} % used${forecast}` }],
         facts: {},
         recommendations: rule.recommend(cluster, candidate),
       });

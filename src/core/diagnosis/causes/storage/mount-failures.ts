@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { RecommendedActionId } from '../../../../contracts/diagnosis/recommended-actions.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
@@ -6,7 +7,7 @@ import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-st
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload, getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { createFinding, formatPodRef, type Recommendation } from '../../../evidence/finding.ts';
+import { createFinding, type Recommendation } from '../../../evidence/finding.ts';
 import { listKnownEvents, type NormalizedEvent, toEventEvidence } from '../../../evidence/state/events.ts';
 import { parseNodes, parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -154,7 +155,7 @@ export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
         evidence: [
           toEventEvidence(event),
           ...holders.slice(0, 2).map((holder) => ({
-            from: formatPodRef(holder),
+            from: citeObject(holder),
             message: `uses the volume on ${holder.spec.nodeName}${holder.metadata.deletionTimestamp ? ', and is being deleted' : ''}`,
           })),
         ],

@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
 import { correctTypo } from '../../../evidence/cluster/configuration/typos.ts';
 import { getPvcsByName, listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
-import { formatObjectRef } from '../../../evidence/finding.ts';
 import { listKnownEvents } from '../../../evidence/state/events.ts';
 import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
 import { askFor } from '../fix.ts';
@@ -26,7 +26,7 @@ export const pvcMissing = defineSchedulingCause({
     const detail = state === 'absent' ? 'which does not exist' : 'which is being deleted';
     return {
       facts: { claim },
-      lines: [{ from: formatObjectRef(view.object), message: `volume ${volume} references PVC ${claim}, ${detail}` }],
+      lines: [{ from: citeObject(view.object), message: `volume ${volume} references PVC ${claim}, ${detail}` }],
       recommendations: [
         ...(suggestion === undefined
           ? []

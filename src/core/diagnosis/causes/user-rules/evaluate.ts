@@ -1,14 +1,15 @@
 import { normalizeLine } from '../../../../contracts/common/text.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { type EvidenceQuery, formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
+import { citeObject, citeQuery, toCitedLine } from '../../../../contracts/diagnosis/provenance.ts';
 import { getRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Precondition } from '../../../../contracts/remediation/plan.ts';
 import { ageSeconds, buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
-import { type Evidence, formatObjectRef, toTarget } from '../../../evidence/finding.ts';
+import { type Evidence, toTarget } from '../../../evidence/finding.ts';
 import { parseLogEntries } from '../../../evidence/logs/entries.ts';
 import { getObjectEvents, shortenMessage, toEventEvidence } from '../../../evidence/state/events.ts';
 import { isUncollected } from '../../../evidence/state/uncollected.ts';
@@ -108,7 +109,7 @@ function findFirst<T>(items: readonly T[], match: (item: T) => Outcome): Outcome
 
 function matchCondition({ rule, matcher }: Context, object: KubeObject): Outcome {
   if (!matcher.testObject(object)) return undefined;
-  return { is: 'match', from: formatObjectRef(object), message: normalizeLine(`matches ${rule.condition}`, 500) };
+  return { is: 'match', from: citeObject(object), message: normalizeLine(`matches ${rule.condition}`, 500) };
 }
 
 function matchEvents(
@@ -142,7 +143,7 @@ function matchLog({ cluster, matcher }: Context, query: LogQuery): Outcome {
   const times = parseLogEntries(lines.slice(index).join('\n'), cluster.at).flatMap(({ at }) => at ?? []);
   const [at, end] = [parseLogEntries(line, cluster.at)[0]?.at, times.at(-1)];
   if (at !== undefined && end !== undefined && secondsBetween(at, end) > recentSeconds) return undefined;
-  return { is: 'match', from: formatQuery({ verb: 'logs', ...query }), message: shortenMessage(line.trim()) };
+  return { is: 'match', from: citeQuery({ verb: 'logs', ...query }), message: shortenMessage(line.trim()) };
 }
 
 /** Lists a workload's pods, unready ones first. */
@@ -199,7 +200,7 @@ function toAnalysis(rule: UserRule, object: KubeObject, { from, message }: Evide
     object: toTarget(object),
     cause: { id, title: normalizeLine(rule.title, 120) },
     confidence,
-    evidence: [{ from, message }],
+    evidence: [toCitedLine({ from, message })],
     facts: getRuleFacts(rule),
     recommendations: [{ id: 'escalate', message: normalizeLine(advice, 1400) }],
     failureStats: { restarts: 0, longestGapSeconds: 0 },

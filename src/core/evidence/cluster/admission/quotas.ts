@@ -1,7 +1,8 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { ResourceQuota } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity, type Quantity, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
-import { type Evidence, formatObjectRef } from '../../finding.ts';
+import type { Evidence } from '../../finding.ts';
 import { asRecord, createListParser } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
 import { getPodRequests } from '../scheduling/node-resources.ts';
@@ -28,7 +29,7 @@ export function listQuotaUsage(quota: KubeObject): QuotaUsage[] {
       const [hard, used] = [parseQuantity(status?.hard?.[resource]), parseQuantity(status?.used?.[resource])];
       if (hard === undefined || used === undefined) return [];
       const message = `${resource}: ${status?.used?.[resource]} of ${status?.hard?.[resource]} used`;
-      return [{ resource, hard, remaining: hard - used, evidence: { from: formatObjectRef(quota), message } }];
+      return [{ resource, hard, remaining: hard - used, evidence: { from: citeObject(quota), message } }];
     });
 }
 

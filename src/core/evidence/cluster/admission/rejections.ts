@@ -1,5 +1,6 @@
+import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type Detection, formatObjectRef, type NoFinding } from '../../finding.ts';
+import type { Detection, NoFinding } from '../../finding.ts';
 import { listServingWorkloads } from '../../metrics/serving-workloads.ts';
 import { listEventsByReason, listKnownEvents } from '../../state/events.ts';
 import { memoizeByLists, memoizeByState } from '../../state/list-cache.ts';
@@ -12,7 +13,7 @@ import { type AdmissionError, type AdmissionErrorKind, parseAdmissionError } fro
 
 /** The error that the API server returns when a workload's pods are created. */
 export interface PodRejection {
-  from: string;
+  from: Provenance;
   message: string;
 }
 
@@ -38,7 +39,7 @@ function findInConditions(cluster: ClusterState, { object, kind, namespace }: Wo
   const isNew = (ageSeconds(failure.lastTransitionTime, cluster.at) ?? graceSeconds) < graceSeconds;
   if (isNew && mayBeTransient(cluster, namespace, failure.message ?? '')) return undefined;
   return {
-    from: formatObjectRef({ ...object, kind }),
+    from: citeObject({ ...object, kind }),
     message: failure.message ?? failure.reason ?? 'no reason given',
   };
 }

@@ -1,6 +1,7 @@
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { Condition, type KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type Evidence, formatObjectRef } from '../../finding.ts';
+import type { Evidence } from '../../finding.ts';
 import { formatCondition } from '../../format.ts';
 import { listKnownEvents, shortenMessage } from '../../state/events.ts';
 import { asRecord } from '../../state/parse.ts';
@@ -75,7 +76,7 @@ function listFailingConditions(subject: Subject, at: Instant): ControllerReport[
     const text = condition.isPhase
       ? `status is ${reason}: ${condition.message ?? 'no message'}`
       : formatCondition(condition);
-    return [{ from: formatObjectRef(subject), message: text, reason, isPersistent }];
+    return [{ from: citeObject(subject), message: text, reason, isPersistent }];
   });
 }
 

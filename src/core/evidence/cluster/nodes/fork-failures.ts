@@ -1,4 +1,4 @@
-import { formatQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeQuery } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Evidence } from '../../finding.ts';
 import { extractLogSignals } from '../../logs/extract.ts';
@@ -37,7 +37,7 @@ function findForkFailureLine(cluster: ClusterState, pod: Pod): Evidence | undefi
             ({ kind, line, incidental }) => kind === 'too-many-files' && !incidental && isForkFailure(line),
           )
         : undefined;
-    if (signal !== undefined) return { from: formatQuery({ verb: 'logs', ...query }), message: signal.line };
+    if (signal !== undefined) return { from: citeQuery({ verb: 'logs', ...query }), message: signal.line };
   }
   return undefined;
 }

@@ -1,6 +1,7 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
-import { type Evidence, formatObjectRef } from '../../finding.ts';
+import type { Evidence } from '../../finding.ts';
 import { compareStrings } from '../../state/cluster-state.ts';
 import { parsePods } from '../../state/parse.ts';
 import type { ClusterState, UnknownResult } from '../../types.ts';
@@ -48,7 +49,7 @@ export function describeNodePods(cluster: ClusterState, node: string): Evidence[
   const more = owners.length > maxListedOwners ? ` and ${owners.length - maxListedOwners} more` : '';
   return [
     {
-      from: formatObjectRef({ kind: 'Node', metadata: { name: node } }),
+      from: citeObject({ kind: 'Node', metadata: { name: node } }),
       message: `runs ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} of ${owners.slice(0, maxListedOwners).join(', ')}${more}`,
     },
   ];

@@ -1,3 +1,4 @@
+import { citeObject, toEvidenceGap } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
@@ -24,7 +25,10 @@ export const forNode =
     const [node] = valid;
     const name = candidate.metadata.name;
     if (node === undefined)
-      return { is: 'unknown', source: `node/${name}`, reason: invalid[0]?.reason ?? 'unreadable' };
+      return {
+        is: 'unknown',
+        ...toEvidenceGap(citeObject({ kind: 'Node', name }), invalid[0]?.reason ?? 'unreadable'),
+      };
     const verdict = analyze(cluster, {
       candidate,
       node,

@@ -130,5 +130,5 @@ function createOffsetLookup(cluster: ClusterState, { pod, spec }: PodContainer):
     const log = cluster.logs(query);
     if (log.is === 'found') texts.set(formatQuery({ verb: 'logs', ...query }), log.text);
   }
-  return (signal) => texts.get(signal.from)?.lastIndexOf(signal.line) ?? -1;
+  return (signal) => texts.get(signal.from.label)?.lastIndexOf(signal.line) ?? -1;
 }

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type Instant, parseInstant } from '../../../../contracts/common/time.ts';
+import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Container, KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber, unitQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { formatBytes, formatMillicores } from '../../format.ts';
@@ -57,7 +58,7 @@ const PodMetrics = z.looseObject({
 
 /** A container's current resource usage, usable as evidence. */
 export interface ContainerUsage {
-  from: string;
+  from: Provenance;
   message: string;
   memoryBytes: number | undefined;
   cpuCores: number | undefined;
@@ -91,7 +92,7 @@ export function getContainerUsage(cluster: ClusterState, pod: Pod, container: Co
   if (cpu !== undefined) parts.push(`cpu ${formatMillicores(cpu)}`);
   if (parts.length === 0) return undefined;
   return {
-    from: `podmetrics/${pod.metadata.namespace ?? ''}/${pod.metadata.name}`,
+    from: citeObject({ kind: 'PodMetrics', metadata: pod.metadata }),
     message: `container ${container.name} uses ${parts.join(', ')}`,
     memoryBytes: memory,
     cpuCores: cpu,

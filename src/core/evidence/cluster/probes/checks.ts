@@ -1,3 +1,4 @@
+import { citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Evidence } from '../../finding.ts';
@@ -65,7 +66,7 @@ export function toCheckEvidence({ type, from, target, ok, message }: ExternalChe
   const subject =
     type === 'node-service' ? `${target.service ?? 'a service'} on ${target.name}` : `${target.name}${port}`;
   return {
-    from: `check/${target.kind.toLowerCase()}/${target.namespace === undefined ? '' : `${target.namespace}/`}${target.name ?? ''}`,
+    from: citeSignals('checks', { namespace: target.namespace, name: target.name ?? '' }),
     message: `${type} check of ${subject}${origin === undefined ? '' : ` from ${origin}`} ${ok ? 'succeeds' : 'fails'}${message === undefined ? '' : `: ${message.slice(0, 200)}`}`,
   };
 }

@@ -1,6 +1,7 @@
 import type { EvidenceQuery } from '../../../../contracts/diagnosis/cluster-state.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
-import { type Evidence, formatPodRef } from '../../finding.ts';
+import type { Evidence } from '../../finding.ts';
 import { listEventsByReason, listKnownEvents } from '../../state/events.ts';
 import { parseEvents, parsePods } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
@@ -74,7 +75,7 @@ function inspectPod(cluster: ClusterState, pod: Pod): UnschedulablePod {
   const event = findSchedulerEvent(cluster, pod);
   const message = findCondition(pod.status?.conditions, 'PodScheduled')?.message || event?.message || 'no reason given';
   const summary = message.split(/ (?:no new claims to deallocate, )?preemption:/)[0]?.slice(0, 400);
-  const schedulerEvidence = { from: event?.from ?? formatPodRef(pod), message: `not scheduled: ${summary}` };
+  const schedulerEvidence = { from: event?.from ?? citeObject(pod), message: `not scheduled: ${summary}` };
   const reasons = parseSchedulerMessage(message);
   const blocker = findPvcBlocker(cluster, pod) ?? simulateBlocker(cluster, pod);
   if (blocker && isConfirmedBy(blocker, reasons)) return { pod, blocker, basis: 'both', schedulerEvidence };

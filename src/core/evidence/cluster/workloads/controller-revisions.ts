@@ -1,6 +1,6 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type KubeObject, type Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
-import { formatObjectRef } from '../../finding.ts';
 import type { ClusterState } from '../../types.ts';
 import { isReady } from '../pods/pod-state.ts';
 import { isOwner } from './ownership.ts';
@@ -58,7 +58,7 @@ function toRevision(object: KubeObject, pods: readonly Pod[]): Revision | undefi
   return {
     number: revision,
     replicaSet: object.metadata.name,
-    from: formatObjectRef(object),
+    from: citeObject(object),
     template: template.data,
     createdAt: parseInstant(object.metadata.creationTimestamp),
     available,

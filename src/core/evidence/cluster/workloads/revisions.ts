@@ -1,6 +1,7 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject, type Provenance } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, PodTemplate, ReplicaSet } from '../../../../contracts/kubernetes/core.ts';
-import { formatObjectRef, type Recommendation } from '../../finding.ts';
+import type { Recommendation } from '../../finding.ts';
 import { compareStrings } from '../../state/cluster-state.ts';
 import { findCondition } from '../pods/pod-state.ts';
 
@@ -9,8 +10,8 @@ export interface Revision {
   number: number;
   /** The name of the ReplicaSet, or of the ControllerRevision for a StatefulSet or DaemonSet. */
   replicaSet: string;
-  /** That object, formatted as an evidence source. */
-  from: string;
+  /** Cites that object. */
+  from: Provenance;
   template: PodTemplate;
   createdAt: Instant | undefined;
   available: number;
@@ -62,7 +63,7 @@ function toRevision(replicaSet: ReplicaSet, availability: Revision['availability
   return {
     number: getRevisionNumber(replicaSet) ?? 0,
     replicaSet: replicaSet.metadata.name,
-    from: formatObjectRef({ kind: 'ReplicaSet', metadata: replicaSet.metadata }),
+    from: citeObject({ kind: 'ReplicaSet', metadata: replicaSet.metadata }),
     template: replicaSet.spec.template,
     createdAt: parseInstant(replicaSet.metadata.creationTimestamp),
     available: replicaSet.status?.availableReplicas ?? 0,

@@ -1,4 +1,5 @@
 import type { Instant } from '../../../../contracts/common/time.ts';
+import { citeObject, toEvidenceGap } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import type { Detection, NoFinding } from '../../finding.ts';
 import { parsePods } from '../../state/parse.ts';
@@ -84,11 +85,7 @@ function buildView(cluster: ClusterState, candidate: KubeObject): ViewResult {
   if ('reason' in parsed) {
     // `findCandidates` already reports unparsable pods.
     if (candidate.kind === 'Pod') return { is: 'idle' };
-    return {
-      is: 'unknown',
-      source: `${candidate.kind.toLowerCase()}/${namespace ?? ''}/${name}`,
-      reason: parsed.reason,
-    };
+    return { is: 'unknown', ...toEvidenceGap(citeObject(candidate), parsed.reason) };
   }
   const object = parsed.value;
   // A workload that is scaled to zero is expected to have no pods.

@@ -1,5 +1,7 @@
 // The part of the overview that an engineer would read next: the objects and logs around the symptom.
+
 import type { Resource } from '../../../../contracts/common/resource.ts';
+import { refersTo } from '../../../../contracts/diagnosis/provenance.ts';
 import {
   EndpointSlice,
   formatObjectRef as formatRef,
@@ -69,7 +71,7 @@ export function findFocus(cluster: ClusterState, { scope, resource, diagnosis }:
     alerting.push(...find(resource ?? { kind: 'Service', namespace, name: scope.workload ?? '' }));
   const unexplained = candidates.filter(
     (object) =>
-      diagnosis.evidenceGaps.some(({ source }) => source.endsWith(` ${formatObjectRef(object)}`)) ||
+      diagnosis.evidenceGaps.some(({ ref }) => refersTo(ref, object)) ||
       diagnosis.starting?.some((item) => toTargetKey(item.object) === toObjectKey(object)),
   );
   const named = [...alerting, ...reported, ...unexplained.slice(0, maxFindings)];
