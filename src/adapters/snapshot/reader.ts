@@ -68,9 +68,13 @@ export async function openSnapshot(source: string): Promise<Snapshot | { exporte
     : readCluster(files, unreadable);
 }
 
+/** `schema` is the first key of an export, or the last if a tool has sorted them. */
 async function isExportedIncident(file: SnapshotFile): Promise<boolean> {
-  const head = await file.read(0, headBytes).catch(() => Buffer.alloc(0));
-  return /^\s*\{\s*"schema"\s*:\s*"mendgate\.incident-snapshot\//.test(decodeText(head));
+  const read = async (from: number) => decodeText(await file.read(from, from + headBytes).catch(() => Buffer.alloc(0)));
+  return (
+    /^\s*\{\s*"schema"\s*:\s*"mendgate\.incident-snapshot\//.test(await read(0)) ||
+    /"schema"\s*:\s*"mendgate\.incident-snapshot\/\d+"\s*\}\s*$/.test(await read(Math.max(0, file.bytes - headBytes)))
+  );
 }
 
 async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceGap[]): Promise<Snapshot> {

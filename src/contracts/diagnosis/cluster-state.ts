@@ -84,7 +84,7 @@ export const ClusterStateRecord = z.strictObject({
   source: z.string(),
   at: Instant,
   reads: z.array(RecordedQuery),
-  /** The namespaces that were read besides that of the scope, because its workloads call them. */
+  /** The namespaces that were read besides that of the scope, because its workloads depend on them. */
   calledNamespaces: z.array(z.string()).optional(),
   /** The workloads whose logs were not read, because the alerts had a cause that they have no link to. */
   skippedWorkloads: z.array(Target).optional(),

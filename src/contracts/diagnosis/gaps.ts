@@ -28,6 +28,10 @@ export const isSourceFailure = (reason: string): boolean => parseGapReason(reaso
 export const isFailedRead = (reason: string): boolean =>
   !['uncollected', 'not_served'].includes(parseGapReason(reason).is);
 
+/** Formats a gap as one line that names its source once. */
+export const describeGap = ({ source, reason }: EvidenceGap): string =>
+  reason.startsWith(source) ? reason : `${source}: ${reason}`;
+
 const unexplainedPrefix = 'unhealthy, cause unknown: ';
 
 /** The gap for an unhealthy object that has no known cause. */

@@ -8,11 +8,14 @@ const Examples = z
   .min(1)
   .max(10);
 
+/** In characters. */
+export const maxAdviceLength = 1000;
+
 /** A cause that a user has defined. It has exactly one of `log`, `event` and `condition`. */
 export const UserRule = z.strictObject({
   id: z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'use up to 63 lowercase letters, digits and hyphens'),
   title: z.string().min(1).max(120),
-  advice: z.string().min(1).max(1000),
+  advice: z.string().min(1).max(maxAdviceLength),
   runbook: z.string().min(1).max(300).optional().describe('The name of a runbook to propose, or a URL or title.'),
   namespaces: z.array(z.string().min(1).max(63)).min(1).max(50).optional().describe('Defaults to all.'),
   log: Pattern.optional().describe('An RE2 pattern for one line of a container log.'),

@@ -3,6 +3,7 @@ import { Alert } from '../alerts/alert.ts';
 import { AlertQuery } from '../alerts/query.ts';
 import { Guardrails } from '../config/settings.ts';
 import { ClusterStateRecord } from '../diagnosis/cluster-state.ts';
+import { ExhaustedFix } from '../learning/exhausted-fix.ts';
 
 /** The title of an alert, and what a diagnosis reads from it. Parsing drops the other fields. */
 const DiagnosedAlert = z.object({
@@ -25,9 +26,10 @@ export const DiagnosisInput = z.strictObject({
   incident: z.string(),
   alerts: z.array(DiagnosedAlert),
   guardrails: Guardrails,
+  exhaustedFixes: z.array(ExhaustedFix).max(100).default([]),
 });
 
-/** An exported incident. It has everything that is needed to repeat the diagnosis. `schema` is the first key. */
+/** An exported incident. It has everything that is needed to repeat the diagnosis. */
 export const IncidentSnapshot = z.strictObject({
   schema: z.literal('mendgate.incident-snapshot/1'),
   ...DiagnosisInput.shape,

@@ -1,7 +1,10 @@
-import type { Pod } from '../../contracts/kubernetes/core.ts';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import { Node } from '../../contracts/kubernetes/cluster.ts';
+import type { KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
+import { readObject } from '../actions/objects/define.ts';
 import { getPodOwner, isNetworkPlugin } from '../evidence/cluster/nodes/node-pods.ts';
-import { isReady } from '../evidence/cluster/pods/pod-state.ts';
+import { ageSeconds, isReady } from '../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../evidence/cluster/workloads/ownership.ts';
 import { getWorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
@@ -10,9 +13,11 @@ import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { findDependencyPath, type Hop, isOnPath } from '../evidence/graph/dependency-path.ts';
 import { parsePods } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
+import { readNamespaces } from '../evidence/types.ts';
 import { componentStoppedCauses } from './causes/control-plane/component-stopped.ts';
 import { getCause, isSymptom } from './causes/registry.ts';
-import { addEvidence, type Hypothesis, isCircumstantial, unconfirmedFactor } from './hypothesis.ts';
+import { addEvidence, type Hypothesis, unconfirmedFactor } from './hypothesis.ts';
+import type { Subject } from './subjects.ts';
 import { type Alerting, isAlerting, isLinked } from './symptoms.ts';
 
 /**
@@ -24,35 +29,68 @@ export function linkToAlerts(
   hypotheses: readonly Hypothesis[],
   alerting: Alerting,
 ): readonly Hypothesis[] {
-  const { subjects } = alerting;
-  const objects = [...new Set([...alerting.objects, ...subjects.flatMap(({ members = [] }) => members)])];
-  const hasCause = (list: readonly Hypothesis[]) =>
-    list.some((item) => !isSymptom(item.analysis) && !item.isLastResort && isLinked(item, subjects));
-  const addLinks = (
-    list: readonly Hypothesis[],
-    via: 'path' | 'infrastructure',
-    reaches: (item: Hypothesis) => boolean,
-  ) =>
-    list.map((item) =>
-      // A cause that is inferred from the lack of another is too weak to explain a failure elsewhere.
-      !isLinked(item, subjects) && !getCause(item.analysis.cause.id)?.yieldsToOtherCauses && reaches(item)
-        ? { ...item, link: { via, objects: objects.map(toTarget) } }
-        : item,
-    );
-
+  const { subjects, firing } = alerting;
   const near = linkDependents(hypotheses, subjects);
-  if (near.length === 0 || hasCause(near)) return near;
+  if (near.length === 0) return near;
+  const causes = near.filter((item) => namesCause(item) && isLinked(item, subjects));
+  const open = subjects.filter((subject) => !isReachedBy(cluster, subject, causes));
+  if (open.length === 0) return near;
+
+  const objects = [...new Set(open.flatMap(listObjects))];
   const path = findDependencyPath(cluster, objects);
-  const onPath = addLinks(near, 'path', ({ analysis, affected }) =>
-    [analysis.object, ...affected].some((target) => isOnPath(cluster, path, target)),
-  );
-  if (hasCause(onPath) || alerting.firing.length === 0) return onPath;
+  // A cause that is inferred from the lack of another is too weak to explain a failure elsewhere.
+  const canLink = (item: Hypothesis) =>
+    !isLinked(item, subjects) && !getCause(item.analysis.cause.id)?.yieldsToOtherCauses;
+  const addLink = (item: Hypothesis, via: 'path' | 'infrastructure'): Hypothesis => ({
+    ...item,
+    link: { via, objects: objects.map(toTarget) },
+  });
+  const onPath = near.map((item) => (canLink(item) && touchesPath(cluster, path, item) ? addLink(item, 'path') : item));
+  if (firing.length === 0 || onPath.some((item) => namesCause(item) && isLinked(item, subjects))) return onPath;
+
   const infrastructure = listInfrastructure(cluster, path);
-  return addLinks(onPath, 'infrastructure', ({ analysis: { object, cause }, urgency }) => {
+  const isBelowPath = ({ analysis, urgency }: Hypothesis) => {
+    const { object, cause } = analysis;
     if (componentStoppedCauses.some(({ id }) => id === cause.id)) return true;
     const canHarmPods = urgency !== 'latent' && urgency !== 'chronic' && !getCause(cause.id)?.blocksNewPodsOnly;
-    return canHarmPods && infrastructure.has(toTargetKey(object));
-  }).map((item) => (isCircumstantial(item) ? discount(item) : item));
+    return canHarmPods && infrastructure.has(toTargetKey(object)) && !isOldNodeFault(cluster, analysis, firing);
+  };
+  return onPath.map((item) => (canLink(item) && isBelowPath(item) ? discount(addLink(item, 'infrastructure')) : item));
+}
+
+const namesCause = ({ analysis, isLastResort }: Hypothesis): boolean => !isSymptom(analysis) && !isLastResort;
+
+const listObjects = ({ objects = [], members = [] }: Subject): KubeObject[] => [...objects, ...members];
+
+const touchesPath = (cluster: ClusterState, path: ReadonlyMap<string, Hop>, { analysis, affected }: Hypothesis) =>
+  [analysis.object, ...affected].some((target) => isOnPath(cluster, path, target));
+
+/** Whether one of the causes explains a subject, or is on its dependency path. */
+function isReachedBy(cluster: ClusterState, subject: Subject, causes: readonly Hypothesis[]): boolean {
+  if (causes.length === 0) return false;
+  if (causes.some((cause) => isLinked(cause, [subject]))) return true;
+  const path = findDependencyPath(cluster, listObjects(subject));
+  return causes.some((cause) => touchesPath(cluster, path, cause));
+}
+
+/** Pods that have served this long on a faulty node show that the fault alone does not harm them. */
+const oldFaultSeconds = 6 * 3600;
+
+/** Whether a result rests on the conditions of a node, which have all been abnormal since long before the alerts. */
+function isOldNodeFault(
+  cluster: ClusterState,
+  { object, evidence }: AnalysisResult,
+  firing: Alerting['firing'],
+): boolean {
+  if (object.kind !== 'Node' || evidence.some(({ ref }) => ref?.type === 'signals' || ref?.type === 'log'))
+    return false;
+  const conditions = readObject(cluster, object, Node)?.status?.conditions ?? [];
+  const abnormal = conditions.filter(({ type, status }) => (status === 'True') !== type.endsWith('Ready'));
+  const [onset = cluster.at] = firing.flatMap(({ startedAt }) => startedAt ?? []).sort();
+  return (
+    abnormal.length > 0 &&
+    abnormal.every(({ lastTransitionTime }) => (ageSeconds(lastTransitionTime, onset) ?? 0) > oldFaultSeconds)
+  );
 }
 
 /** The fault is certain, but not that it causes the alert. */
@@ -92,7 +130,7 @@ function listInfrastructure(cluster: ClusterState, path: ReadonlyMap<string, Hop
     ...pods.flatMap(({ spec }) => spec.nodeName ?? []),
     ...[...path.values()].flatMap(({ target }) => (target.kind === 'Node' ? target.name : [])),
   ]);
-  const all = listPods(cluster, undefined);
+  const all = listPods(cluster, readNamespaces);
   const daemons = all.filter((pod) => nodes.has(pod.spec.nodeName ?? '') && !isReady(pod) && isNodeDaemon(pod));
   const targets: Target[] = [...[...nodes].map((name) => ({ kind: 'Node', name })), ...daemons.map(getPodOwner)];
   return new Set([...targets.map(toTargetKey), ...all.filter(isControlPlanePod).map(toObjectKey)]);

@@ -7,6 +7,12 @@ import type { Kind, KubeObject, ObjectRef } from '../../contracts/kubernetes/cor
 import type { Target } from '../../contracts/remediation/plan.ts';
 
 /**
+ * Stands for every namespace that was read, in a lookup of a list or of signals. An incident reads only a few, so use it to
+ * find what exists, such as callers. To show that something does not exist, look up the whole cluster with `undefined`.
+ */
+export const readNamespaces = '*';
+
+/**
  * A read-only view of the collected evidence. Each lookup returns `found`, `absent` (confirmed not to exist) or
  * `unknown` (not collected or not readable).
  */
@@ -15,8 +21,6 @@ export interface ClusterState {
   readonly at: Instant;
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
-  /** The checks of nodes that were read. Nodes are in no namespace, so the read of any namespace has them all. */
-  readonly nodeChecks: readonly SignalItem<'checks'>[];
   /** Summaries of the custom resources that could be read. */
   listCustomResources(): readonly KubeObject[];
   /** Identical for all states with the same time and list results. Use it to cache values derived only from lists. */

@@ -2,6 +2,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Amount } from '../../contracts/learning/episode.ts';
+import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { FixRecord, Strategy } from '../../contracts/learning/strategy.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
@@ -82,13 +83,7 @@ export const isNoStronger = (amounts: readonly Amount[], tried: readonly Amount[
 /** After this many values have failed, the amount is not the problem. */
 const maxTriedValues = 3;
 
-/** A field that was changed again and again without success, with the values in the order of the attempts. */
-export interface ExhaustedField {
-  path: string;
-  /** The action that changed it. */
-  action: string;
-  values: string[];
-}
+type ExhaustedField = Omit<ExhaustedFix, 'cause' | 'object'>;
 
 /** Finds the field that the insufficient fixes have moved in one direction at least three times. */
 export function findExhaustedField(fixes: readonly AmountFix[]): ExhaustedField | undefined {

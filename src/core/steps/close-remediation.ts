@@ -10,7 +10,7 @@ import { buildOutcome } from '../incidents/outcome.ts';
 import { RemediationInput } from '../incidents/remediation.ts';
 import { combine, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { describeWorkflowFailure } from '../incidents/workflow-state.ts';
-import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
+import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -90,7 +90,8 @@ async function loadRevisedIncident(
   const stored = await requireIncident(ports.store, input);
   const { diagnosis } = stored.value;
   if (diagnosis === undefined || outcome !== 'rolled_back') return stored;
-  return withChanges(stored, { diagnosis: await reviseDiagnosis(ports, stored.value, diagnosis, input.now) });
+  const exhausted = await loadExhaustedFixes(ports, stored.value, diagnosis.findings, input.now);
+  return withChanges(stored, { diagnosis: withdrawFixes(diagnosis, exhausted) });
 }
 
 /** However a plan ends, whoever takes over must know what it left behind. */

@@ -16,7 +16,7 @@ import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../inci
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { reviseDiagnosis } from '../learning/revise-diagnosis.ts';
+import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
 import { suggestFixes, toFindingRecord } from '../planning/suggestions.ts';
 import type { Write } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
@@ -77,7 +77,8 @@ async function prepareDiagnosis(
   const found = diagnose(evidence, { alerts: observed });
   const located = locateIncident(stored.value, evidence);
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
-  const result = await reviseDiagnosis({ store, settings }, located, suggested, now);
+  const exhaustedFixes = await loadExhaustedFixes({ store, settings }, located, suggested.findings, now);
+  const result = withdrawFixes(suggested, exhaustedFixes);
   const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
   const next = applyDiagnosis(
     { ...located, notExamined: evidence.notExamined, unrelated: result.unrelated },
@@ -100,7 +101,7 @@ async function prepareDiagnosis(
       buildSystemEntry('diagnose-incident', now, 'incident_diagnosed', incident, {
         health,
         evidence: input.clusterState,
-        input: await storeDiagnosisInput(objects, { incident, alerts: observed, guardrails }),
+        input: await storeDiagnosisInput(objects, { incident, alerts: observed, guardrails, exhaustedFixes }),
         causes: diagnosis.findings.map(({ cause, object }) => `${cause.id} ${object.kind}/${object.name}`),
         evidenceGaps: diagnosis.evidenceGaps.length,
         more: found.findings.length - result.findings.length,

@@ -12,6 +12,7 @@ import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state
 import type { Diagnosis, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
 import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
 import {
@@ -24,6 +25,7 @@ import {
 import { toDiagnosis } from '../../core/diagnosis/result.ts';
 import type { Symptoms } from '../../core/diagnosis/symptoms.ts';
 import { listUncollectedKinds } from '../../core/evidence/state/uncollected.ts';
+import { withdrawFixes } from '../../core/learning/exhausted-fixes.ts';
 import type { InvestigationRequest } from '../../core/llm/investigation/agent.ts';
 import { resolveReadScope } from '../../core/llm/investigation/reads/scope.ts';
 import { suggestFixes, toFindingRecord } from '../../core/planning/suggestions.ts';
@@ -135,13 +137,20 @@ export async function diagnoseOffline(
   const timeoutSeconds = collectionTimeoutSeconds + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0);
   const { alerts } = options;
   const opened = 'snapshot' in target ? await openSnapshot(target.snapshot) : await openTarget(target, timeoutSeconds);
-  const { clusterState, symptoms, guardrails, cluster, unreadable } =
-    'exported' in opened
-      ? await readExport(opened.exported, scope, alerts)
-      : await collectEvidence(opened, narrowToAlerts(scope, alerts), alerts, config);
+  const {
+    clusterState,
+    symptoms,
+    guardrails,
+    exhaustedFixes = [],
+    cluster,
+    unreadable,
+  } = 'exported' in opened
+    ? await readExport(opened.exported, scope, alerts)
+    : await collectEvidence(opened, narrowToAlerts(scope, alerts), alerts, config);
   const { at } = clusterState;
   if (!('snapshot' in target)) assertReachable(clusterState);
-  const result = suggestFixes(diagnoseOnDemand(clusterState, symptoms), clusterState, guardrails);
+  const suggested = suggestFixes(diagnoseOnDemand(clusterState, symptoms), clusterState, guardrails);
+  const result = withdrawFixes(suggested, exhaustedFixes);
   if (alerts)
     assertAlertsLocated(
       clusterState,
@@ -208,6 +217,7 @@ interface OfflineEvidence extends Pick<OpenedTarget, 'unreadable'> {
   clusterState: ClusterStateRecord;
   symptoms: Symptoms;
   guardrails: Guardrails;
+  exhaustedFixes?: readonly ExhaustedFix[];
   cluster?: Cluster;
 }
 
@@ -236,8 +246,14 @@ async function readExport(
       '--namespace and --object cannot be used with an exported incident',
       'Remove them. Its alerts say what to examine.',
     );
-  const { evidence, alerts, guardrails } = await readIncidentSnapshot(file);
-  return { clusterState: evidence, symptoms: { alerts: supplied ?? alerts }, guardrails, unreadable: [] };
+  const { evidence, alerts, guardrails, exhaustedFixes } = await readIncidentSnapshot(file);
+  return {
+    clusterState: evidence,
+    symptoms: { alerts: supplied ?? alerts },
+    guardrails,
+    exhaustedFixes,
+    unreadable: [],
+  };
 }
 
 /** Throws if every API request failed to connect. A Forbidden response counts as reachable. */

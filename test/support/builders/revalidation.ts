@@ -9,7 +9,7 @@ import { analyzerChecker } from '../../../src/core/execution/verification/kubern
 import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
 import { collectionSettings } from '../../../tools/incidents/dataset.ts';
 
-/** Revalidates a finding twice: on all the evidence of its namespace, and on what a plan's check reads by itself. */
+/** Revalidates a finding twice: on all the evidence of an incident there, and on what a plan's check reads by itself. */
 export async function revalidateBothWays(
   { analyzer, version, object, cause, facts }: AnalysisResult,
   { cluster, at }: { cluster: QueryContext['cluster']; at: Instant },
@@ -17,7 +17,7 @@ export async function revalidateBothWays(
   const precondition = { analyzer, version, object, cause: cause.id, facts };
   const { namespace } = object;
   const options = { cluster, at, source: 'test', settings: collectionSettings };
-  const record = await collectClusterState({ ...options, scope: namespace === undefined ? {} : { namespace } });
+  const record = await collectClusterState({ ...options, mayFollow: () => true, scope: namespace === undefined ? {} : { namespace } });
   const plan = { target: object, preconditions: [precondition], steps: [], verification: { type: 'kubernetes' } };
   const reader = createStateReader({ ...options, open: async () => options });
   const context = { ports: {}, proposal: { cluster: 'test', plan }, cluster: reader } as unknown as CheckContext;

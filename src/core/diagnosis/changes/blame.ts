@@ -92,41 +92,78 @@ export function blameChanges(
   hypotheses: readonly Hypothesis[],
   alerting?: Alerting,
 ): Hypothesis[] {
+  const assignments = findBlames(cluster, hypotheses, alerting).map(assignBlame);
+  const suspects = selectSuspects(assignments);
+  const groups = groupByChange(assignments);
+  return [...new Set([...hypotheses, ...groups.keys()])].map((item) =>
+    addEffects(addSuspects(item, suspects.get(item)), groups.get(item)),
+  );
+}
+
+/** Looks for changes behind each hypothesis and, if that gives the alerts no likely one, behind the alerts. */
+function findBlames(cluster: ClusterState, hypotheses: readonly Hypothesis[], alerting: Alerting | undefined): Blame[] {
   const { linked = [], others = [] } = Object.groupBy(orderHypotheses(hypotheses), (item) =>
     alerting && isLinked(item, alerting.subjects) ? 'linked' : 'others',
   );
-  const own = [...linked, ...others]
+  const blames = [...linked, ...others]
     .filter(canHaveSuspects)
     .slice(0, maxHypotheses)
     .flatMap((item) => blameFailure(cluster, item) ?? []);
-  const isBlamed = own.some(
+  const explainsAlerts = blames.some(
     (blame) => isLikely(blame) && blame.hypotheses.some((item) => linked.includes(item) && !isCircumstantial(item)),
   );
-  const blames = [...own, ...((alerting && !isBlamed && blameAlerts(cluster, linked, alerting)) || [])];
+  return alerting && !explainsAlerts ? [...blames, ...blameAlerts(cluster, linked, alerting)] : blames;
+}
 
-  const outcomes = blames.map((blame) => {
-    const effects = isLikely(blame) ? blame.hypotheses.filter(({ analysis }) => yieldsToChange(analysis)) : [];
-    return { blame, effects, host: blame.hypotheses.find((item) => !effects.includes(item)) };
-  });
-  const allEffects = new Set(outcomes.flatMap(({ effects }) => effects));
-  const updates = new Map<Hypothesis, Hypothesis>();
-  for (const { blame, host } of outcomes)
-    if (host && !allEffects.has(host) && (isLikely(blame) || !updates.has(host))) {
-      const { suspects } = blame.change.analysis;
-      const analysis = { ...addEvidence(host.analysis, blame.lines), ...(suspects && { suspects }) };
-      updates.set(host, { ...host, analysis });
-    }
-  // One change is one finding, however many failures lead to it.
-  const standing = outcomes.filter(({ blame, host }) => isLikely(blame) || host === undefined);
-  for (const group of Map.groupBy(standing, ({ blame }) => blame.difference).values()) {
-    const lead = group.find(({ host }) => host !== undefined)?.host ?? group[0]?.blame.change;
-    if (lead === undefined) continue;
-    const effects = new Set(group.flatMap((outcome) => outcome.effects));
-    const failing = group.flatMap(({ blame, host }) => (host ? [] : blame.change.affected));
-    const affected = listOtherTargets([...lead.affected, ...failing], lead.analysis.object);
-    updates.set(lead, { ...(updates.get(lead) ?? lead), affected, explains: (other) => effects.has(other) });
+/** What a blame does to the hypotheses about its failure. */
+interface Assignment extends Blame {
+  /** Those that only restate the failure, and that the change replaces. */
+  effects: readonly Hypothesis[];
+  /** The best of the others, which gets the changes as suspects. Without one, the change is reported itself. */
+  cause: Hypothesis | undefined;
+}
+
+function assignBlame(blame: Blame): Assignment {
+  const effects = isLikely(blame) ? blame.hypotheses.filter(({ analysis }) => yieldsToChange(analysis)) : [];
+  return { ...blame, effects, cause: blame.hypotheses.find((item) => !effects.includes(item)) };
+}
+
+/** Selects one blame for each cause that no change replaces: a likely one, or else the first. */
+function selectSuspects(assignments: readonly Assignment[]): Map<Hypothesis, Blame> {
+  const replaced = new Set(assignments.flatMap(({ effects }) => effects));
+  const selected = new Map<Hypothesis, Blame>();
+  for (const { cause, ...blame } of assignments)
+    if (cause && !replaced.has(cause) && (isLikely(blame) || !selected.has(cause))) selected.set(cause, blame);
+  return selected;
+}
+
+/** One change is one finding, however many failures lead to it. The key of a group is the hypothesis that reports it. */
+function groupByChange(assignments: readonly Assignment[]): Map<Hypothesis, Assignment[]> {
+  const reported = assignments.filter((item) => isLikely(item) || item.cause === undefined);
+  const groups = new Map<Hypothesis, Assignment[]>();
+  for (const group of Map.groupBy(reported, ({ difference }) => difference).values()) {
+    const reporter = group.find(({ cause }) => cause !== undefined)?.cause ?? group[0]?.change;
+    if (reporter) groups.set(reporter, group);
   }
-  return [...new Set([...hypotheses, ...updates.keys()])].map((item) => updates.get(item) ?? item);
+  return groups;
+}
+
+function addSuspects(hypothesis: Hypothesis, blame: Blame | undefined): Hypothesis {
+  if (blame === undefined) return hypothesis;
+  const { suspects } = blame.change.analysis;
+  return {
+    ...hypothesis,
+    analysis: { ...addEvidence(hypothesis.analysis, blame.lines), ...(suspects && { suspects }) },
+  };
+}
+
+/** Lets the hypothesis that reports a change explain every failure that leads to the change. */
+function addEffects(hypothesis: Hypothesis, group: readonly Assignment[] | undefined): Hypothesis {
+  if (group === undefined) return hypothesis;
+  const effects = new Set(group.flatMap((item) => item.effects));
+  const failing = group.flatMap(({ change, cause }) => (cause ? [] : change.affected));
+  const affected = listOtherTargets([...hypothesis.affected, ...failing], hypothesis.analysis.object);
+  return { ...hypothesis, affected, explains: (other) => effects.has(other) };
 }
 
 /** A revert needs a built-in cause that the cluster can confirm before it runs. */

@@ -7,7 +7,7 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { SignalType } from '../../../contracts/diagnosis/signals.ts';
-import { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
+import { maxAdviceLength, UserRule } from '../../../contracts/diagnosis/user-rules.ts';
 import { type Kind, type KubeObject, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { verificationKinds, workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
@@ -15,6 +15,7 @@ import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import type { LogQuery } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
+import { redactText } from '../../platform/common/redaction.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { findCandidates } from '../candidates.ts';
 import { causes } from '../causes/registry.ts';
@@ -23,7 +24,7 @@ import { getScopeNamespace, type Scope } from '../scope.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listMissingLogs } from '../stored-logs/requests.ts';
 import { isExplainedOnPath, listUnrelatedWorkloads } from './alert-path.ts';
-import { listCalledNamespaces } from './called-namespaces.ts';
+import { isSystemFailing, listCalledNamespaces, systemNamespace, systemQueries } from './called-namespaces.ts';
 import { mergeChanges } from './changes.ts';
 import { planFollowUpQueries } from './follow-up-queries.ts';
 import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
@@ -53,7 +54,7 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
   rules?: readonly UserRule[];
   /** What the alerts are about. Workloads off their path get follow-up queries only if nothing on it explains them. */
   alerting?: readonly Resource[] | undefined;
-  /** Whether a namespace that the workloads in scope call may be read too. Without it, none is. */
+  /** Whether a namespace that the workloads in scope depend on may be read too. Without it, none is. */
   mayFollow?: (namespace: string) => boolean | Promise<boolean>;
   /** Corrects for local clock skew. For read-only use: remediation compares evidence with its own local timestamps. */
   useClusterClock?: true;
@@ -70,22 +71,34 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
   let record = await collectScope(options);
   if (namespace === undefined || mayFollow === undefined) return record;
   const namespaces = new Set([namespace]);
+  async function follow(called: string): Promise<void> {
+    namespaces.add(called);
+    const known = new Set(record.reads.map(({ query }) => formatQuery(query)));
+    const { reads } = await collectScope({ ...options, rules: [], alerting: [], scope: { namespace: called } });
+    const added = reads.filter(({ query }) => !known.has(formatQuery(query)));
+    record = { ...record, reads: [...record.reads, ...added], calledNamespaces: [...namespaces].slice(1) };
+  }
+  const canFollow = async (called: string) => !namespaces.has(called) && mayFollow(called);
   for (const caller of namespaces)
-    for (const called of listCalledNamespaces(createClusterState(record), caller)) {
-      if (namespaces.has(called) || namespaces.size > maxCalledNamespaces || !(await mayFollow(called))) continue;
-      namespaces.add(called);
-      const known = new Set(record.reads.map(({ query }) => formatQuery(query)));
-      const { reads } = await collectScope({ ...options, rules: [], alerting: [], scope: { namespace: called } });
-      const added = reads.filter(({ query }) => !known.has(formatQuery(query)));
-      record = { ...record, reads: [...record.reads, ...added], calledNamespaces: [...namespaces].slice(1) };
-    }
+    for (const called of listCalledNamespaces(createClusterState(record), caller))
+      if (namespaces.size <= maxCalledNamespaces && (await canFollow(called))) await follow(called);
+  if ((await canFollow(systemNamespace)) && (await probeSystem(options, record))) await follow(systemNamespace);
   return record;
+}
+
+/** The results are not kept, so a role that is limited to its own namespaces gets no evidence gap. */
+async function probeSystem(options: CollectOptions, record: ClusterStateRecord): Promise<boolean> {
+  const redactor = createEvidenceRedactor(await options.cluster.getRedactionKey?.());
+  const reads = await runQueries({ ...options, redactor }, systemQueries, {});
+  return isSystemFailing(createClusterState({ ...record, reads: [...record.reads, ...reads] }));
 }
 
 async function collectScope(options: CollectOptions): Promise<ClusterStateRecord> {
   const { source, scope, settings, alerting = [] } = options;
-  // Examples are left out of the record.
-  const rules = (options.rules ?? []).map((rule) => UserRule.strip().parse(rule));
+  // The record can be exported, so examples are left out and advice is redacted.
+  const rules = (options.rules ?? [])
+    .map((rule) => UserRule.strip().parse(rule))
+    .map((rule) => ({ ...rule, advice: redactText(rule.advice).slice(0, maxAdviceLength) }));
   const namespace = getScopeNamespace(scope);
   // Sorted so that the record does not depend on the order of the analyzer registry.
   const kinds = [...new Set([...collectedKinds, ...rules.flatMap(({ kind }) => kind ?? [])])].sort();

@@ -10,8 +10,9 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { kinds } from '../../../contracts/kubernetes/core.ts';
 import { workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
-import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import { createClusterState, listReadNamespaces } from '../../evidence/state/cluster-state.ts';
 import type { ClusterState, LogQuery } from '../../evidence/types.ts';
+import { readNamespaces } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
@@ -125,16 +126,20 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     }
     for (;;) {
       const lookups = new Map<string, EvidenceQuery>();
-      const state = trackLookups(createClusterState(getRecord()), scope, (query) =>
-        lookups.set(formatQuery(query), query),
-      );
+      const namespaces = [namespace, ...listReadNamespaces(record)];
+      const known = createClusterState(getRecord());
+const state = trackLookups(known, scope, (lookup) => {
+        const isJoined = lookup.verb !== 'logs' && lookup.namespace === readNamespaces;
+        for (const query of isJoined ? namespaces.map((item) => ({ ...lookup, namespace: item })) : [lookup])
+          lookups.set(formatQuery(query), query);
+      });
       const declared = [
         ...(scope.listQueries?.(state) ?? []),
         ...(withAllLogs ? planFollowUpQueries(state, namespace === undefined ? {} : { namespace }) : []),
       ];
       // A check may throw because its evidence has not been read yet.
       const [outcome] = await Promise.allSettled([(async () => check(state))()]);
-      const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope)));
+      const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope, known)));
       const next = selectNext([...declared, ...allowed.flatMap((query) => query ?? [])], scope);
       if (next.length > 0) await read(next, namespace);
       else if (outcome.status === 'rejected') throw outcome.reason;
@@ -163,13 +168,18 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
   };
 }
 
-/** Returns the query that serves a lookup, or undefined if that is outside the scope. */
-async function limitToScope(query: EvidenceQuery, scope: ReadScope): Promise<EvidenceQuery | undefined> {
+/** Returns the next query for a lookup, or undefined if that is outside the scope. */
+async function limitToScope(query: EvidenceQuery, scope: ReadScope, known: ClusterState): Promise<EvidenceQuery | undefined> {
   // A source's changes are slow to read, and rate-limited on AWS.
   if (query.verb === 'signals' && query.of === 'changes') return undefined;
   if (query.verb === 'logs') return query;
   if (scope.namespace === undefined || (query.verb === 'list' && !kinds[query.kind].namespaced))
     return { ...query, namespace: undefined };
   const { namespace } = query;
-  return namespace === scope.namespace || (namespace && (await scope.mayFollow?.(namespace))) ? query : undefined;
+  if (namespace === scope.namespace) return query;
+  if (!namespace || !(await scope.mayFollow?.(namespace))) return undefined;
+  // `example.com` has the form of `service.namespace`, and must not cost the reads of a namespace.
+  const listed = known.list('Namespace', undefined);
+  if (listed.is === 'found') return listed.objects.some(({ metadata }) => metadata.name === namespace) ? query : undefined;
+  return listed.reason === 'not collected' ? { verb: 'list', kind: 'Namespace' } : query;
 }

@@ -40,7 +40,10 @@ export interface ClusterAnalysis extends SourceResult {
 export function analyzeCluster(record: ClusterStateRecord, scope: Scope): ClusterAnalysis {
   const cluster = getClusterState(record);
   const { candidates, evidenceGaps: listGaps } = findCandidates(cluster, scope, analyzedKinds);
-  const called = findCalledCandidates(cluster, candidates, record.calledNamespaces ?? []);
+  const { calledNamespaces = [] } = record;
+  const called = calledNamespaces
+    .flatMap((namespace) => findCandidates(cluster, { namespace }, analyzedKinds).candidates)
+    .filter(({ metadata }) => metadata.namespace !== undefined);
   const isEnabled = ({ category }: Cause) => !scope.withoutRules || category === 'unknown';
   const reports = [...candidates, ...called].map((item) =>
     analyzeCandidate(cluster, item, getCausesForKind(item.kind).filter(isEnabled)),
@@ -49,8 +52,10 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   const { hypotheses, unexplained } = attributeFailures(cluster, reports);
   const incomplete = findIncomplete(cluster, reports);
   const filter = createScopeFilter(cluster, scope, reports);
+  const isBystander = createBystanderTest(cluster, candidates, calledNamespaces);
+  const isInScope = (object: Target) => filter.has(object) && !isBystander(object);
   const skipped = new Set(record.skippedWorkloads?.map(toTargetKey));
-  const isExamined = (object: Target) => filter.has(object) && !skipped.has(toTargetKey(object));
+  const isExamined = (object: Target) => isInScope(object) && !skipped.has(toTargetKey(object));
   return {
     hypotheses: hypotheses.map(({ analysis, ...rest }) => {
       const limit = incomplete.has(toResultKey(analysis)) ? maxIncompleteConfidence : 1;
@@ -67,22 +72,19 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
     starting: reports
       .flatMap((report) => describeStarting(report, cluster.at) ?? [])
       .sort((a, b) => Number(b.unavailable) - Number(a.unavailable)),
-    isInScope: filter.has,
+    isInScope,
     isExamined,
     isGapInScope: filter.hasGap,
   };
 }
 
-/** Finds what the objects in scope depend on in other namespaces. Other faults there are not theirs. */
-function findCalledCandidates(cluster: ClusterState, callers: readonly KubeObject[], namespaces: readonly string[]) {
-  if (namespaces.length === 0) return [];
+/** Tests for the objects of other namespaces that no caller depends on. Their faults count only by what they affect. */
+function createBystanderTest(cluster: ClusterState, callers: readonly KubeObject[], namespaces: readonly string[]) {
   const path = findDependencyPath(
     cluster,
-    callers.filter(({ kind }) => isWorkloadKind(kind)),
+    namespaces.length === 0 ? [] : callers.filter(({ kind }) => isWorkloadKind(kind)),
   );
-  return namespaces
-    .flatMap((namespace) => findCandidates(cluster, { namespace }, analyzedKinds).candidates)
-    .filter((object) => object.metadata.namespace !== undefined && isOnPath(cluster, path, toTarget(object)));
+  return (object: Target) => namespaces.includes(object.namespace ?? '') && !isOnPath(cluster, path, object);
 }
 
 const toResultKey = ({ cause, object }: AnalysisResult): string => `${cause.id} ${toTargetKey(object)}`;

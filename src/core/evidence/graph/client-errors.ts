@@ -7,6 +7,7 @@ import { getLogSignals, type PodLogSignal } from '../logs/workload-signals.ts';
 import { getDegradation } from '../metrics/degradation.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import type { ClusterState } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { findBackingDataStore } from './data-stores.ts';
 import type { Dependency } from './dependency.ts';
 import { findDependencyErrors } from './errors.ts';
@@ -44,14 +45,13 @@ const noErrors: readonly ClientError[] = [];
 
 /** Lists the errors that other workloads log about a workload, one per client and signal kind. */
 export function listClientErrors(cluster: ClusterState, dependency: KubeObject): readonly ClientError[] {
-  const scope = cluster.list('Pod', undefined).is === 'found' ? undefined : dependency.metadata.namespace;
-  return getIndex(cluster, scope).get(dependency) ?? noErrors;
+  return getIndex(cluster).get(dependency) ?? noErrors;
 }
 
-function indexClientErrors(cluster: ClusterState, namespace: string | undefined): Map<KubeObject, ClientError[]> {
+function indexClientErrors(cluster: ClusterState): Map<KubeObject, ClientError[]> {
   const index = new Map<KubeObject, ClientError[]>();
   const clients = workloadKinds.flatMap((kind) => {
-    const listResult = cluster.list(kind, namespace);
+    const listResult = cluster.list(kind, readNamespaces);
     return listResult.is === 'found' ? filterTopLevel(listResult.objects) : [];
   });
   for (const client of clients) {

@@ -9,6 +9,7 @@ import type { LogSignalKind } from '../logs/signal.ts';
 import type { PodLogSignal } from '../logs/workload-signals.ts';
 import { parsePods } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { dataStoreKinds, filterEdgesByProduct } from './attribution.ts';
 import { detectEdgeProducts, detectErrorProducts, isDataStoreAddress } from './data-stores.ts';
 import { type DependencyEdge, getDependencyEdges } from './edges.ts';
@@ -61,7 +62,7 @@ export function identifyDependency(cluster: ClusterState, client: KubeObject, si
     const { service, workload } = hostBackend;
     return { name: service.metadata.name, scope: 'cluster', service, workloads: [workload], edge };
   }
-  const owner = isIpAddress(targetHost) ? findWorkloadByPodIp(cluster, targetHost, namespace) : undefined;
+  const owner = isIpAddress(targetHost) ? findWorkloadByPodIp(cluster, targetHost) : undefined;
   if (owner !== undefined) return { name: owner.metadata.name, scope: 'cluster', workloads: [owner], edge };
   return {
     name: targetHost,
@@ -140,9 +141,8 @@ const isExternalHost = (host: string): boolean =>
       )
     : /\.[a-z]{2,24}$/.test(host) && !/\.(?:svc|local|internal|localdomain|cluster|lan)$/.test(host);
 
-function findWorkloadByPodIp(cluster: ClusterState, ip: string, namespace: string | undefined): KubeObject | undefined {
-  const clusterWide = cluster.list('Pod', undefined);
-  const pods = clusterWide.is === 'found' ? clusterWide : cluster.list('Pod', namespace);
+function findWorkloadByPodIp(cluster: ClusterState, ip: string): KubeObject | undefined {
+  const pods = cluster.list('Pod', readNamespaces);
   if (pods.is === 'unknown') return undefined;
   const pod = parsePods(pods.objects).valid.find((item) => item.status?.podIP === ip);
   if (pod === undefined) return undefined;

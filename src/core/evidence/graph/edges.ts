@@ -9,6 +9,7 @@ import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
 import { toTarget } from '../finding.ts';
 import { memoizeByLists, memoizeByObject } from '../state/list-cache.ts';
 import type { ClusterState } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { findSettingAddresses } from './setting-addresses.ts';
 import { type LocatedSetting, listTemplateSettings } from './template-settings.ts';
 
@@ -94,32 +95,27 @@ export const listConfiguredCallers = (
   cluster: ClusterState,
   { metadata }: Pick<Service, 'metadata'>,
 ): readonly Caller[] =>
-  getCallerIndex(cluster, metadata.namespace).byService.get(`${metadata.namespace ?? ''}/${metadata.name}`) ??
-  noCallers;
+  getCallerIndex(cluster).byService.get(`${metadata.namespace ?? ''}/${metadata.name}`) ?? noCallers;
 
 /** Lists the running workloads that are configured to call the given nonexistent Service. */
 export const listCallersOfMissingService = (
   cluster: ClusterState,
   namespace: string | undefined,
   name: string,
-): readonly Caller[] =>
-  getCallerIndex(cluster, namespace).byMissingService.get(`${namespace ?? ''}/${name}`) ?? noCallers;
+): readonly Caller[] => getCallerIndex(cluster).byMissingService.get(`${namespace ?? ''}/${name}`) ?? noCallers;
 
 /** Returns one group of callers for each nonexistent Service that appears in configuration. */
-export const groupCallersByMissingService = (
-  cluster: ClusterState,
-  namespace: string | undefined,
-): readonly Caller[][] => [...getCallerIndex(cluster, namespace).byMissingService.values()];
+export const groupCallersByMissingService = (cluster: ClusterState): readonly Caller[][] => [
+  ...getCallerIndex(cluster).byMissingService.values(),
+];
 
 /** Lists the running workloads that read addresses from a ConfigMap, with one entry per address. */
 export const listConfigMapCallers = (cluster: ClusterState, configMap: KubeObject): readonly Caller[] =>
-  getCallerIndex(cluster, configMap.metadata.namespace).byConfigMap.get(configMap) ?? noCallers;
+  getCallerIndex(cluster).byConfigMap.get(configMap) ?? noCallers;
 
-const getCachedIndex = memoizeByLists(buildCallerIndex);
-const getCallerIndex = (cluster: ClusterState, namespace: string | undefined): CallerIndex =>
-  getCachedIndex(cluster, cluster.list('Pod', undefined).is === 'found' ? undefined : namespace);
+const getCallerIndex = memoizeByLists(buildCallerIndex);
 
-function buildCallerIndex(cluster: ClusterState, namespace: string | undefined): CallerIndex {
+function buildCallerIndex(cluster: ClusterState): CallerIndex {
   const index: CallerIndex = { byService: new Map(), byConfigMap: new Map(), byMissingService: new Map() };
   const add = <K>(map: Map<K, Caller[]>, key: K, caller: Caller) => {
     const existing = map.get(key);
@@ -127,7 +123,7 @@ function buildCallerIndex(cluster: ClusterState, namespace: string | undefined):
     else existing.push(caller);
   };
   for (const kind of workloadKinds) {
-    const listResult = cluster.list(kind, namespace);
+    const listResult = cluster.list(kind, readNamespaces);
     if (listResult.is === 'unknown') continue;
     for (const workload of filterTopLevel(listResult.objects)) {
       const viewResult = getWorkloadView(cluster, workload);

@@ -11,6 +11,7 @@ import { getLogSignals } from '../logs/workload-signals.ts';
 import { getCallerName, parseCallee, parseTraceHost } from '../metrics/traces.ts';
 import { memoizeByLists, memoizeByState } from '../state/list-cache.ts';
 import type { ClusterState } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { failedCallKinds } from './attribution.ts';
 import { detectDataStoreProducts } from './data-stores.ts';
 import {
@@ -75,23 +76,21 @@ export function isNodeName(cluster: ClusterState, host: string): boolean {
   return nodes.is === 'found' && nodes.objects.some(({ metadata }) => metadata.name === host);
 }
 
-const getLoggedCallers = memoizeByState((cluster, scope: string | undefined) =>
-  listWorkloadSummaries(cluster, scope)
+const listLoggedCallers = memoizeByState((cluster): readonly Caller[] =>
+  listWorkloadSummaries(cluster, readNamespaces)
     .filter(({ hasReplicas }) => hasReplicas)
     .flatMap(({ object }) => getLoggedEdges(cluster, object).map((edge) => ({ workload: object, edge }))),
 );
-const listLoggedCallers = (cluster: ClusterState, namespace: string | undefined): readonly Caller[] =>
-  getLoggedCallers(cluster, cluster.list('Pod', undefined).is === 'found' ? undefined : namespace);
 
 /** Finds the callers of a Service that are known only from their logs. */
 const findLoggedCallers = (cluster: ClusterState, service: Service): Caller[] =>
-  listLoggedCallers(cluster, service.metadata.namespace).filter(
+  listLoggedCallers(cluster).filter(
     ({ edge: { destination } }) => destination.to === 'service' && destination.service === service,
   );
 
 /** Lists the callers that log connection errors for a nonexistent Service. */
-export const listLoggedCallersOfMissingServices = (cluster: ClusterState, namespace: string | undefined): Caller[] =>
-  listLoggedCallers(cluster, namespace).filter(
+export const listLoggedCallersOfMissingServices = (cluster: ClusterState): Caller[] =>
+  listLoggedCallers(cluster).filter(
     ({ edge: { destination } }) => destination.to === 'missing' && destination.missing === 'service',
   );
 
@@ -189,7 +188,7 @@ function listMissingTracedServices(
 }
 
 const listMissingConfiguredServices = memoizeByLists((cluster, namespace: string | undefined): readonly KubeObject[] =>
-  groupCallersByMissingService(cluster, namespace).flatMap(([caller]) => {
+  groupCallersByMissingService(cluster).flatMap(([caller]) => {
     const destination = caller?.edge.destination;
     return destination?.to === 'missing' && destination.missing === 'service'
       ? toPlaceholderService(namespace, destination)
@@ -200,17 +199,14 @@ const listMissingConfiguredServices = memoizeByLists((cluster, namespace: string
 /** Lists nonexistent Services that running workloads call, as placeholder objects with only a name and namespace. */
 export function listMissingServices(cluster: ClusterState, namespace: string | undefined): readonly KubeObject[] {
   const services = [...listMissingConfiguredServices(cluster, namespace)];
-  for (const ref of [
-    ...listMissingTracedServices(cluster, namespace),
-    ...listMissingLoggedServices(cluster, namespace),
-  ])
+  for (const ref of [...listMissingTracedServices(cluster, namespace), ...listMissingLoggedServices(cluster)])
     if (!services.some(({ metadata }) => isSameRef(metadata, ref)))
       services.push(...toPlaceholderService(namespace, ref));
   return services;
 }
 
-const listMissingLoggedServices = (cluster: ClusterState, namespace: string | undefined): ServiceRef[] =>
-  listLoggedCallersOfMissingServices(cluster, namespace).flatMap(({ edge: { destination } }) =>
+const listMissingLoggedServices = (cluster: ClusterState): ServiceRef[] =>
+  listLoggedCallersOfMissingServices(cluster).flatMap(({ edge: { destination } }) =>
     destination.to === 'missing' ? destination : [],
   );
 

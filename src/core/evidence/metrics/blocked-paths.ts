@@ -11,6 +11,7 @@ import { type DependencyEdge, getDependencyEdges } from '../graph/edges.ts';
 import { findServiceCallers, getLoggedEdges } from '../graph/inferred-edges.ts';
 import { parseServices } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { listServingWorkloads } from './serving-workloads.ts';
 import { getCallerName, parseCallee } from './traces.ts';
 
@@ -35,10 +36,7 @@ export function findPathBlockers(cluster: ClusterState, view: WorkloadView): Tar
     kind: string;
     metadata: { namespace?: string | undefined; name: string };
   }) => kind === view.kind && metadata.name === view.name && metadata.namespace === view.namespace;
-  const blockingPolicies = [
-    ...listConfiguredBlockedConnections(cluster, view.namespace),
-    ...listObservedBlockedConnections(cluster, view.namespace),
-  ]
+  const blockingPolicies = [...listConfiguredBlockedConnections(cluster), ...listObservedBlockedConnections(cluster)]
     .filter(({ caller, service }) => isSameWorkload(caller.workload) || selectsWorkload(service, view))
     .flatMap(({ policies }) => policies.map((policy) => toTarget(policy)));
   const listed = cluster.list('Service', view.namespace);
@@ -64,7 +62,7 @@ function listOutboundEdges(cluster: ClusterState, view: WorkloadView): Dependenc
 
 /** Lists the Services that a workload calls, according to configuration, logs and traces. */
 function listDependencyServices(cluster: ClusterState, view: WorkloadView): Target[] {
-  const calls = cluster.signals('calls', undefined);
+  const calls = cluster.signals('calls', readNamespaces);
   const traced = (calls.is === 'found' ? calls.items : [])
     .filter((call) => getCallerName(call) === view.name)
     .map((call) => ({ kind: 'Service', namespace: view.namespace ?? '', ...parseCallee(call) }));
@@ -76,7 +74,7 @@ function listDependencyServices(cluster: ClusterState, view: WorkloadView): Targ
 
 /** Lists the cluster DNS workloads and their ConfigMaps, on which every workload depends. */
 const listDnsObjects = (cluster: ClusterState, view: WorkloadView): Target[] =>
-  listDnsServices(cluster, undefined)
+  listDnsServices(cluster)
     .flatMap((service) => listBackendWorkloads(cluster, service))
     .flatMap((workload) => [workload, ...listReferencedConfigMaps(cluster, workload)].map(toTarget))
     .filter(({ kind, name, namespace }) => kind !== view.kind || name !== view.name || namespace !== view.namespace);

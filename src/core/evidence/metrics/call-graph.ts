@@ -6,6 +6,7 @@ import { getDependencyEdges } from '../graph/edges.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import { parseServices } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { listServiceNames } from './lookup.ts';
 import { listServingWorkloads } from './serving-workloads.ts';
 import { getCallerName, parseCallee } from './traces.ts';
@@ -34,22 +35,22 @@ interface Member {
 
 /** Lists a workload's callees, excluding itself. Uses traces if there are any, and the pod template otherwise. */
 export const listCallees = (cluster: ClusterState, view: WorkloadView): readonly Callee[] =>
-  getCallGraph(cluster, view.namespace).callees.get(getWorkloadKey(view)) ?? [];
+  getCallGraph(cluster).callees.get(getWorkloadKey(view)) ?? [];
 /** Lists the workloads that call the given workload. */
 export const listCallers = (cluster: ClusterState, view: WorkloadView): readonly WorkloadView[] =>
-  getCallGraph(cluster, view.namespace).callers.get(getWorkloadKey(view)) ?? [];
+  getCallGraph(cluster).callers.get(getWorkloadKey(view)) ?? [];
 /** Lists the traced inbound calls of a workload. */
 export const listTracedCalls = (cluster: ClusterState, view: WorkloadView): readonly TracedCall[] =>
-  getCallGraph(cluster, view.namespace).traced.get(getWorkloadKey(view)) ?? [];
+  getCallGraph(cluster).traced.get(getWorkloadKey(view)) ?? [];
 /** Lists the Services that a workload calls. They may not exist. */
 export const listCalledServices = (cluster: ClusterState, view: WorkloadView): Target[] =>
-  (getCallGraph(cluster, view.namespace).names.get(getWorkloadKey(view)) ?? []).map((qualifiedName) => {
+  (getCallGraph(cluster).names.get(getWorkloadKey(view)) ?? []).map((qualifiedName) => {
     const [namespace = '', name = ''] = qualifiedName.split('/');
     return { kind: 'Service', ...(namespace !== '' && { namespace }), name };
   });
 /** Lists the callees in a workload's configuration, including untraced ones such as databases. */
 export function listConfiguredCallees(cluster: ClusterState, view: WorkloadView): Callee[] {
-  const { objects, byName } = getCallGraph(cluster, view.namespace);
+  const { objects, byName } = getCallGraph(cluster);
   const object = objects.get(getWorkloadKey(view));
   return object === undefined
     ? []
@@ -57,16 +58,11 @@ export function listConfiguredCallees(cluster: ClusterState, view: WorkloadView)
 }
 const getWorkloadKey = ({ kind, namespace, name }: WorkloadView): string => `${kind}/${namespace ?? ''}/${name}`;
 
-const getScopedGraph = memoizeByState(buildCallGraph);
-/** Returns the cluster-wide call graph, or that of one namespace if pods cannot be listed cluster-wide. */
-function getCallGraph(cluster: ClusterState, namespace: string | undefined): CallGraph {
-  const scope = cluster.list('Pod', undefined).is === 'found' ? undefined : namespace;
-  return getScopedGraph(cluster, scope);
-}
+const getCallGraph = memoizeByState(buildCallGraph);
 
-function buildCallGraph(cluster: ClusterState, namespace: string | undefined): CallGraph {
-  const { byName, members } = indexCallees(cluster, namespace);
-  const traced = cluster.signals('calls', namespace);
+function buildCallGraph(cluster: ClusterState): CallGraph {
+  const { byName, members } = indexCallees(cluster);
+  const traced = cluster.signals('calls', readNamespaces);
   const edges = traced.is === 'found' && traced.items.length > 0 ? groupByCaller(traced.items) : undefined;
   const callees = new Map<string, Callee[]>();
   const callers = new Map<string, WorkloadView[]>();
@@ -125,15 +121,15 @@ function getCalleeName(view: WorkloadView, call: TraceEdge): string {
 const getQualifiedName = ({ metadata }: Pick<KubeObject, 'metadata'>): string =>
   `${metadata.namespace ?? ''}/${metadata.name}`;
 
-function indexCallees(cluster: ClusterState, namespace: string | undefined) {
+function indexCallees(cluster: ClusterState) {
   const byName = new Map<string, Callee>();
   const members: Member[] = [];
-  const services = cluster.list('Service', namespace);
+  const services = cluster.list('Service', readNamespaces);
   // The backends of a Service without a selector are unknown.
   for (const service of services.is === 'found' ? parseServices(services.objects).valid : [])
     if (Object.keys(service.spec.selector ?? {}).length > 0)
       byName.set(getQualifiedName(service), { withoutPods: service });
-  for (const { object, view } of listServingWorkloads(cluster, namespace)) {
+  for (const { object, view } of listServingWorkloads(cluster, readNamespaces)) {
     if (view === undefined) {
       byName.set(getQualifiedName(object), { withoutPods: object });
       continue;

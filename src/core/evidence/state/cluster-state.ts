@@ -10,6 +10,7 @@ import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenanc
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
+import { readNamespaces } from '../types.ts';
 import { getListCacheKey, memoizeByObject } from './list-cache.ts';
 
 type ListResult = ReturnType<ClusterState['list']>;
@@ -61,6 +62,7 @@ export function createClusterState(
   };
 
   function readList(kind: Kind, namespace: string | undefined): ListResult {
+    if (namespace === readNamespaces) return joinLists(kind);
     const query = { verb: 'list', kind, namespace } as const;
     const exact = results.get(formatQuery(query));
     if (exact !== undefined) {
@@ -73,6 +75,15 @@ export function createClusterState(
     if (clusterWide.is === 'unknown')
       return clusterWide.reason === 'not collected' ? unknownResult(query, 'not collected') : clusterWide;
     return { is: 'found', objects: filterByNamespace(clusterWide.objects, namespace) };
+  }
+
+  function joinLists(kind: Kind): ListResult {
+    const clusterWide = list(kind, undefined);
+    if (clusterWide.is === 'found') return clusterWide;
+    const parts = listReadNamespaces(record).map((namespace) => list(kind, namespace));
+    const found = parts.filter((part) => part.is === 'found');
+    if (found.length > 1) return { is: 'found', objects: found.flatMap(({ objects }) => objects) };
+    return found[0] ?? parts[0] ?? clusterWide;
   }
 
   function list(kind: Kind, requestedNamespace: string | undefined): ListResult {
@@ -119,9 +130,20 @@ export function createClusterState(
     const key = formatQuery({ verb: 'signals', of: type, namespace });
     const cached = signalCache.get(key);
     if (cached !== undefined) return cached;
-    const found = readSignals(type, namespace);
+    const found = namespace === readNamespaces ? joinSignals(type) : readSignals(type, namespace);
     signalCache.set(key, found);
     return found;
+  }
+
+  function joinSignals(type: SignalType): ReturnType<ClusterState['signals']> {
+    const clusterWide = signals(type, undefined);
+    if (clusterWide.is !== 'absent') return clusterWide;
+    const parts = listReadNamespaces(record).map((namespace) => signals(type, namespace));
+    const found = parts.filter((part) => part.is === 'found');
+    if (found.length <= 1) return found[0] ?? parts[0] ?? clusterWide;
+    // An item without a namespace is in every part.
+    const distinct = new Map(found.flatMap(({ items }) => items.map((item) => [JSON.stringify(item), item] as const)));
+    return { is: 'found', items: [...distinct.values()] };
   }
 
   function readSignals(type: SignalType, namespace: string | undefined): ReturnType<ClusterState['signals']> {
@@ -136,11 +158,8 @@ export function createClusterState(
       : clusterWide;
   }
 
-  const [checks = []] = record.reads.flatMap(({ result }) => (result.is === 'checks' ? [result.items] : []));
-
   return {
     at: record.at,
-    nodeChecks: checks.filter(({ target }) => target.kind.toLowerCase() === 'node'),
     aws: record.aws,
     listCustomResources: () =>
       record.reads.flatMap(({ query, result }) =>
@@ -163,6 +182,13 @@ export function createClusterState(
       [...gaps].map(([source, reason]) => ({ source, reason })).sort((a, b) => compareStrings(a.source, b.source)),
   };
 }
+
+/** Lists the namespaces whose pods were requested one by one, sorted. */
+export const listReadNamespaces = memoizeByObject(({ reads }: ClusterStateRecord): string[] =>
+  [
+    ...new Set(reads.flatMap(({ query }) => (query.verb === 'list' && query.kind === 'Pod' && query.namespace) || [])),
+  ].sort(),
+);
 
 /** Returns the gap that an unknown result leaves. */
 export const toGap = ({ is: _, ...gap }: UnknownResult): FailedRead => gap;

@@ -8,7 +8,7 @@ import type { ClusterState } from '../types.ts';
  *
  * @param compute - Must depend only on lists, not on logs or signals.
  */
-export const memoizeByLists = <K, V>(compute: Lookup<K, V>): Lookup<K, V> =>
+export const memoizeByLists = <V, K = void>(compute: Lookup<K, V>): Lookup<K, V> =>
   memoize(compute, (cluster) => cluster.listCacheKey);
 
 /** Memoizes a function for one cluster state. It may depend on logs and signals. */

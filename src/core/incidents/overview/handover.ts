@@ -8,7 +8,7 @@ import {
 } from '../../../contracts/common/resource.ts';
 import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
@@ -106,9 +106,7 @@ export function describeFindings({
     changes: changes ? describeChanges(changes, canQuote) : [],
     ruledOut,
     notChecked: [
-      ...gaps
-        .slice(0, maxGaps)
-        .map(({ source, reason }) => truncateText(reason.startsWith(source) ? reason : `${source}: ${reason}`, 300)),
+      ...gaps.slice(0, maxGaps).map((gap) => truncateText(describeGap(gap), 300)),
       ...(gaps.length > maxGaps ? [`${gaps.length - maxGaps} more evidence gaps.`] : []),
       ...(changes?.gaps.slice(0, maxGaps).map((gap) => `Changes may be missing: ${gap}`) ?? []),
     ],

@@ -10,7 +10,7 @@ import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/i
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { ChangeFacts, suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
-import { earlierFixes } from '../../learning/revise-diagnosis.ts';
+import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { describeAttempts } from './attempts.ts';
 import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';

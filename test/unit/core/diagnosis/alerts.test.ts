@@ -1,3 +1,4 @@
+import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -8,10 +9,10 @@ import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectOfflineState } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { listTrialAlerts } from '../../../../tools/faults/replay.ts';
 import { Trial } from '../../../../tools/faults/trial.ts';
-import { collectIncident, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
+import { collectIncident, collectionSettings, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
 import { appLog, cluster, object } from '../../../support/builders/network.ts';
-import { ago, clusterRecord, crashLoopStatus, owner, pod, template } from '../../../support/builders/objects.ts';
+import { ago, collectedAt, clusterRecord, crashLoopStatus, owner, pod, template } from '../../../support/builders/objects.ts';
 import { workerNode } from '../../../support/builders/scheduling.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
 
@@ -62,6 +63,7 @@ describe('what a workload runs on', () => {
     });
     const daemonSet = {
       metadata: { creationTimestamp: ago(9000) },
+status: { desiredNumberScheduled: 1, numberReady: 0 },
       spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent') },
     };
     return [
@@ -129,9 +131,55 @@ describe('what a workload runs on', () => {
     expect(findings).toMatchObject([{ object: { name: 'node-1' }, cause: { id: 'node.daemon-stopped' } }]);
   });
 
+  const staleLease = object('Lease', 'kube-scheduler', { spec: { holderIdentity: 'a', renewTime: ago(900) } }, 'kube-system');
+  test.for<[string, KubeObject[], boolean, string[], string[] | undefined]>([
+    ['finds a critical daemon on its node', crashingDaemon('node-1', critical), true, ['agent'], ['kube-system']],
+    ['finds a stopped scheduler', [staleLease], true, ['kube-scheduler'], ['kube-system']],
+    ['ignores a daemon on another node', crashingDaemon('node-2', critical), true, [], ['kube-system']],
+    ['does not read a healthy kube-system', [], true, [], undefined],
+    ['does not read the kube-system of another project', crashingDaemon('node-1', critical), false, [], undefined],
+  ])('an incident in one namespace %s', async ([, objects, isVisible, names, read]) => {
+    const record = await collectClusterState({
+      cluster: createFakeCluster({ fixtures: [...healthy, ...objects] }),
+      source: 'test',
+      at: collectedAt,
+      settings: collectionSettings,
+      scope: { namespace: 'shop' },
+      mayFollow: () => isVisible,
+    });
+    const { findings, unrelated } = diagnose(record, { alerts: [{ namespace: 'shop', workload: 'front' }] });
+    expect(findings.map((finding) => finding.object.name)).toEqual(names);
+    expect(unrelated).toBeUndefined();
+    expect(record.calledNamespaces).toEqual(read);
+  });
+
+  test.for([
+    [600, ['node-1']],
+    [12 * 3600, []],
+  ] as const)('a fault of its node that is %i s older than the alert gives %j', ([seconds, findings]) => {
+    const conditions = [
+      { type: 'Ready', status: 'True', lastTransitionTime: ago(900_000) },
+      { type: 'KernelDeadlock', status: 'True', reason: 'DockerHung', lastTransitionTime: ago(seconds) },
+    ];
+    const objects = [...front, ...appWithService('prices'), { ...workerNode('node-1'), status: { conditions } }];
+    expect(explainAlert(objects)).toEqual({ findings, unrelated: 1 - findings.length });
+  });
+
   test('is unrelated if a dependency has a cause', () => {
     const prices = crashingApp('prices', 'FATAL: listen tcp :8080: bind: address already in use');
     const objects = [...front, ...prices.objects, workerNode('node-1'), ...crashingDaemon('node-1', critical)];
     expect(explainAlert(objects, prices.reads)).toEqual({ findings: ['prices'], unrelated: 1 });
   });
+});
+
+test('an alert that is explained does not end the search for the cause of another', () => {
+  const broken = ['mailer', 'stock'].map((name) => crashingApp(name, 'FATAL: listen tcp :8080: bind: address already in use'));
+  const objects = [
+    ...appWithService('front', { env: { CART_URL: 'http://cart' } }),
+    ...appWithService('cart', { env: { STOCK_URL: 'http://stock' } }),
+    ...broken.flatMap((app) => app.objects),
+  ];
+  const alerts = ['mailer', 'front'].map((workload) => ({ namespace: 'shop', workload }));
+  const { findings } = diagnose(cluster(objects, { reads: broken.flatMap(({ reads }) => reads) }), { alerts });
+  expect(findings.map((finding) => finding.object.name).sort()).toEqual(['mailer', 'stock']);
 });

@@ -29,11 +29,12 @@ test('a secret is masked in an event, although the check never looks at the Conf
   expect(events).toMatchObject({ objects: [{ message: expect.stringMatching(/^the server refused secret:\w+$/) }] });
 });
 
-test('another namespace is read only if it may be followed', async () => {
-  const scope = { namespace: 'shop', logsOf: [], mayFollow: (namespace: string) => namespace === 'depot' };
+test('another namespace is read only if it exists and may be followed', async () => {
+  const scope = { namespace: 'shop', logsOf: [], mayFollow: (namespace: string) => namespace !== 'bank' };
+  const namespaces = ['shop', 'depot', 'bank'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
   const list = (cluster: ClusterState) =>
-    ['shop', 'depot', 'bank', undefined].map((name) => cluster.list('Service', name).is);
-  expect(await createReader([]).evaluate(scope, list)).toEqual(['found', 'found', 'unknown', 'unknown']);
+    ['shop', 'depot', 'bank', 'com', undefined].filter((name) => cluster.list('Service', name).is === 'found');
+  expect(await createReader(namespaces).evaluate(scope, list)).toEqual(['shop', 'depot']);
 });
 
 test('an error of a check counts only once its evidence has been requested', async () => {

@@ -3,6 +3,7 @@ import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { type AdmissionWebhook, WebhookConfiguration } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Kind, KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
+import { listKnown } from '../../../actions/edit.ts';
 import {
   analyzeRejection,
   listRejectedWorkloads,
@@ -15,6 +16,7 @@ import { createFinding } from '../../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import { readNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { checkBackend } from './backends.ts';
 
@@ -61,6 +63,17 @@ function findWebhookConfigurations(cluster: ClusterState, webhook: string): Targ
 
 const readConfigurations = createListParser(WebhookConfiguration);
 
+/** Lists the namespaces that serve the webhooks whose failure blocks pods in this one. */
+export function listWebhookNamespaces(cluster: ClusterState, namespace: string): string[] {
+  const failed = listRejectedWorkloads(cluster, namespace).flatMap(({ rejection: { error } }) =>
+    error.is === 'webhook-unavailable' ? error.name : [],
+  );
+  return configurationKinds
+    .flatMap((kind) => readConfigurations(listKnown(cluster, kind, undefined)).valid)
+    .flatMap(({ webhooks }) => webhooks ?? [])
+    .flatMap(({ name, clientConfig }) => (failed.includes(name) && clientConfig?.service?.namespace) || []);
+}
+
 /** A webhook with `failurePolicy: Ignore` does not block requests. */
 const isFailClosed = (webhook: AdmissionWebhook): boolean => webhook.failurePolicy !== 'Ignore';
 
@@ -85,7 +98,7 @@ export const webhookUnreachable = defineCause({
     const configuration = readConfigurations([candidate]).valid[0];
     for (const webhook of configuration?.webhooks ?? []) {
       if (!isFailClosed(webhook)) continue;
-      const rejected = listRejectedWorkloads(cluster, undefined).filter(
+      const rejected = listRejectedWorkloads(cluster, readNamespaces).filter(
         ({ rejection: { error } }) => error.is === 'webhook-unavailable' && error.name === webhook.name,
       );
       const service = webhook.clientConfig?.service;

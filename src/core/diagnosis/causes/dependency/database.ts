@@ -189,7 +189,7 @@ export const dataStoreFailing = defineClientCause({
     const database = dependency.scope === 'unknown' ? `the database of ${view.name}` : dependency.name;
     const problem = isReadOnly ? 'rejects writes' : 'has no free connections';
     const products = dependency.scope === 'outside' ? [] : detectErrorProducts(signal);
-    const possibleServers = listVisibleServices(cluster, view.namespace)
+    const possibleServers = listVisibleServices(cluster)
       .filter((service) => detectServiceProducts(cluster, service).some((product) => products.includes(product)))
       .flatMap((service) => listBackendWorkloads(cluster, service));
     return {

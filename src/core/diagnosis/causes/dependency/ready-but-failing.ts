@@ -38,12 +38,8 @@ export const readyButFailing = defineServerCause({
     ...listFailingTargets(cluster, candidate),
     ...listUnhealthyDependencies(cluster, candidate),
     ...listSelectingServices(cluster, candidate),
-    ...errors.flatMap(({ client, signal, dependency: { service, workloads } }) => {
-      const namespace = workloads[0]?.metadata.namespace;
-      const blocked = [
-        ...listConfiguredBlockedConnections(cluster, namespace),
-        ...listObservedBlockedConnections(cluster, namespace),
-      ].filter(
+    ...errors.flatMap(({ client, signal, dependency: { service } }) => {
+      const blocked = [...listConfiguredBlockedConnections(cluster), ...listObservedBlockedConnections(cluster)].filter(
         ({ caller, service: { metadata } }) =>
           caller.workload === client && (service === undefined || metadata.name === service.metadata.name),
       );
@@ -85,7 +81,7 @@ function listFailingDependencies(cluster: ClusterState, candidate: KubeObject): 
 
 /** Proxies call pod IPs taken from a Service, so the Service can be the cause even if no log mentions it. */
 export const listSelectingServices = (cluster: ClusterState, candidate: KubeObject): Target[] =>
-  listVisibleServices(cluster, candidate.metadata.namespace)
+  listVisibleServices(cluster)
     .filter(
       (service) =>
         service.metadata.namespace === candidate.metadata.namespace &&

@@ -40,7 +40,7 @@ export const dataStoreAddressSuspect = defineClientCause({
     const source = secrets.length === 0 ? `the configuration of ${view.name}` : `Secret ${secrets.join(' or ')}`;
     const [variables] = detectErrorProducts(signal).flatMap(({ name }) => addressVariables[name] ?? []);
     const addresses = (service.spec.ports ?? []).map(({ port }) => `${service.metadata.name}:${port}`).join(' or ');
-    const policies = listObservedBlockedConnections(cluster, view.namespace)
+    const policies = listObservedBlockedConnections(cluster)
       .filter(({ caller }) => caller.workload === client)
       .flatMap((blocked) => blocked.policies);
     return {

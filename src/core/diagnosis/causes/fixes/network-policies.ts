@@ -26,10 +26,7 @@ import { isCallerUnhealthy } from '../network/address-helpers.ts';
 import { findSubject, getStableLabels } from './objects.ts';
 
 function listBlocked({ cluster, analysis: { object } }: FixContext): BlockedConnection[] {
-  const blocked = [
-    ...listConfiguredBlockedConnections(cluster, object.namespace),
-    ...listObservedBlockedConnections(cluster, object.namespace),
-  ];
+  const blocked = [...listConfiguredBlockedConnections(cluster), ...listObservedBlockedConnections(cluster)];
   return blocked.filter(({ policies }) =>
     policies.some(({ metadata }) => metadata.name === object.name && metadata.namespace === object.namespace),
   );
@@ -77,10 +74,10 @@ function toFix(cluster: ClusterState, rules: readonly AllowedTraffic[], reason: 
 
 /** Returns a rule for the cluster DNS if the policy blocks it. */
 function allowDns(context: FixContext): AllowedTraffic[] {
-  const { cluster, analysis } = context;
+  const { cluster } = context;
   const policy = findSubject(context);
   if (policy === undefined || findDnsBlock(cluster, policy) === undefined) return [];
-  const service = listDnsServices(cluster, analysis.object.namespace).find(({ spec }) => spec.selector);
+  const service = listDnsServices(cluster).find(({ spec }) => spec.selector);
   const listed = service && listServicePods(cluster, service);
   const pod = listed?.is === 'found' ? listed.pods[0] : undefined;
   const port = (service && pod && resolveTargetPort(service, 53, pod)?.number) ?? 53;

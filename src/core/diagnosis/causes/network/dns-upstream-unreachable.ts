@@ -18,6 +18,7 @@ import { findRecentLogLines } from '../../../evidence/logs/search.ts';
 import { memoizeByState } from '../../../evidence/state/list-cache.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import { readNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { askText, pickOnly } from '../fix.ts';
 import { findSubject } from '../fixes/objects.ts';
@@ -87,12 +88,12 @@ export const dnsUpstreamUnreachable = defineCause({
 });
 
 const listDnsWorkloads = (cluster: ClusterState): readonly KubeObject[] =>
-  listDnsServices(cluster, undefined).flatMap((service) => listBackendWorkloads(cluster, service));
+  listDnsServices(cluster).flatMap((service) => listBackendWorkloads(cluster, service));
 const isDnsWorkload = (cluster: ClusterState, candidate: KubeObject): boolean =>
   candidate.kind !== 'ConfigMap' && listDnsWorkloads(cluster).includes(candidate);
 
 const sampleDnsPods = (cluster: ClusterState) =>
-  listDnsServices(cluster, undefined).flatMap((service) => {
+  listDnsServices(cluster).flatMap((service) => {
     const selectedPods = listServicePods(cluster, service);
     return selectedPods.is === 'found' ? selectedPods.pods.slice(0, 2) : [];
   });
@@ -120,7 +121,7 @@ function findUpstreamFailure(cluster: ClusterState): UpstreamFailure | undefined
 }
 
 const findAffectedWorkloads = (cluster: ClusterState, name: string): KubeObject[] =>
-  listWorkloadSummaries(cluster, undefined).flatMap(({ object, hasReplicas }) => {
+  listWorkloadSummaries(cluster, readNamespaces).flatMap(({ object, hasReplicas }) => {
     if (!hasReplicas || !getDependencyEdges(cluster, object).some(({ address }) => address.host === name)) return [];
     const viewResult = getWorkloadView(cluster, object);
     const isAffected =

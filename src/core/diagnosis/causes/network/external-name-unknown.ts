@@ -53,9 +53,9 @@ export const externalNameUnknown = defineCause({
   fixes: [
     {
       action: 'service.set-external-name',
-      derive: ({ analysis, facts, cluster }) => {
+      derive: ({ facts, cluster }) => {
         const [name = '', namespace = '', ...domain] = facts.externalName.split('.');
-        const services = listVisibleServices(cluster, analysis.object.namespace).filter(
+        const services = listVisibleServices(cluster).filter(
           (service) => service.spec.type !== 'ExternalName' && isServing(cluster, service),
         );
         const similar = correctTypo(

@@ -80,7 +80,7 @@ function findIndirectEvidence(cluster: ClusterState, { workload }: Caller): Evid
 }
 
 const listBlockedByPolicy = (cluster: ClusterState, name: string, namespace: string | undefined): BlockedConnection[] =>
-  listConfiguredBlockedConnections(cluster, namespace).filter((connection) =>
+  listConfiguredBlockedConnections(cluster).filter((connection) =>
     isAttributedTo(cluster, connection, name, namespace),
   );
 
@@ -165,7 +165,7 @@ function findClientBlock(cluster: ClusterState, candidate: KubeObject) {
   const configured = listBlockedByPolicy(cluster, name, namespace);
   const isKnown = ({ caller }: BlockedConnection) =>
     configured.some((connection) => connection.caller.workload === caller.workload);
-  const observed = listObservedBlockedConnections(cluster, namespace).filter(
+  const observed = listObservedBlockedConnections(cluster).filter(
     (connection) => isAttributedTo(cluster, connection, name, namespace) && !isKnown(connection),
   );
   const blocked = [...configured, ...observed];

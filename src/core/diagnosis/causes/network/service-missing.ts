@@ -37,7 +37,7 @@ function findCallers(cluster: ClusterState, { metadata: { namespace, name } }: K
   if (configured.length > 0) return configured;
   const traced = findTracedCallers(cluster, namespace, name);
   if (traced.length > 0) return traced;
-  return listLoggedCallersOfMissingServices(cluster, namespace).filter(
+  return listLoggedCallersOfMissingServices(cluster).filter(
     ({ edge: { destination } }) =>
       destination.to === 'missing' && destination.name === name && destination.namespace === namespace,
   );
@@ -66,6 +66,8 @@ export const serviceMissing = defineCause({
   requiredKinds: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { workload: z.string().nullable() },
   recommendations: ['reference.create'],
+  // Clients retry, or compute what the Service would have returned.
+  explains: ['workload.cpu-saturated'],
   followUpQueries(cluster, candidate) {
     const callers = findCallers(cluster, candidate);
     if (callers.length === 0) return [];
@@ -127,7 +129,7 @@ export const serviceMissing = defineCause({
         const workload = listWorkloadSummaries(cluster, namespace).find(
           ({ object }) => object.metadata.name === facts.workload,
         );
-        const logged = listLoggedCallersOfMissingServices(cluster, namespace).filter(
+        const logged = listLoggedCallersOfMissingServices(cluster).filter(
           ({ edge: { destination } }) =>
             destination.to === 'missing' && destination.name === name && destination.namespace === namespace,
         );

@@ -33,7 +33,7 @@ export function listMissingObjects(
     [...new Set(listMissingNames(cluster, kind, workload))].map((name) => ({ name, requiredBy: workload })),
   );
   if (kind !== 'Service' || configured.length > 0) return configured;
-  return listLoggedCallersOfMissingServices(cluster, namespace).flatMap(({ workload, edge: { destination } }) =>
+  return listLoggedCallersOfMissingServices(cluster).flatMap(({ workload, edge: { destination } }) =>
     destination.to === 'missing' && destination.namespace === namespace
       ? [{ name: destination.name, requiredBy: workload }]
       : [],

@@ -3,8 +3,10 @@ import { NetworkPolicy } from '../../../../contracts/kubernetes/network-policy.t
 import { listClientErrors } from '../../graph/client-errors.ts';
 import { type Caller, listConfiguredCallers } from '../../graph/edges.ts';
 import { findTracedCallers, listFailingCalls } from '../../graph/inferred-edges.ts';
+import { memoizeByLists, memoizeByState } from '../../state/list-cache.ts';
 import { createListParser } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
+import { readNamespaces } from '../../types.ts';
 import { listVisibleServices } from '../network/resolve.ts';
 import {
   listServicePods,
@@ -28,29 +30,14 @@ export interface BlockedConnection {
   policies: readonly NetworkPolicy[];
 }
 
-const configuredCache = new WeakMap<ClusterState['listCacheKey'], Map<string, readonly BlockedConnection[]>>();
 /** Lists the configured dependencies that NetworkPolicies deny, cluster-wide if that data was collected. */
-export function listConfiguredBlockedConnections(
-  cluster: ClusterState,
-  namespace: string | undefined,
-): readonly BlockedConnection[] {
-  const clusterWide = cluster.list('NetworkPolicy', undefined);
-  const listResult = clusterWide.is === 'found' ? clusterWide : cluster.list('NetworkPolicy', namespace);
+export const listConfiguredBlockedConnections = memoizeByLists((cluster): readonly BlockedConnection[] => {
+  const listResult = cluster.list('NetworkPolicy', readNamespaces);
   if (listResult.is === 'unknown' || listResult.objects.length === 0) return [];
-  const byNamespace = configuredCache.get(cluster.listCacheKey) ?? new Map<string, readonly BlockedConnection[]>();
-  configuredCache.set(cluster.listCacheKey, byNamespace);
-  const key = clusterWide.is === 'found' ? '' : (namespace ?? '');
-  let blocked = byNamespace.get(key);
-  if (blocked === undefined) {
-    const policies = parseNetworkPolicies(listResult.objects).valid;
-    const getLabels = createNamespaceLabelLookup(cluster);
-    blocked = listVisibleServices(cluster, namespace).flatMap((service) =>
-      findBlockedCallers(cluster, service, policies, getLabels),
-    );
-    byNamespace.set(key, blocked);
-  }
-  return blocked;
-}
+  const policies = parseNetworkPolicies(listResult.objects).valid;
+  const getLabels = createNamespaceLabelLookup(cluster);
+  return listVisibleServices(cluster).flatMap((service) => findBlockedCallers(cluster, service, policies, getLabels));
+});
 
 function findBlockedCallers(
   cluster: ClusterState,
@@ -107,30 +94,18 @@ export function createNamespaceLabelLookup(cluster: ClusterState): (name: string
   return (name) => labelsByName.get(name);
 }
 
-const observedCache = new WeakMap<ClusterState, readonly BlockedConnection[]>();
-
 /**
  * Lists connections that fail according to logs or traces and that NetworkPolicies deny. This covers addresses that are
  * not in configuration, such as those an ingress controller discovers through the API server.
  */
-export function listObservedBlockedConnections(
-  cluster: ClusterState,
-  namespace: string | undefined,
-): readonly BlockedConnection[] {
-  let blocked = observedCache.get(cluster);
-  if (blocked === undefined) {
-    blocked = findObservedBlocks(cluster, cluster.list('Pod', undefined).is === 'found' ? undefined : namespace);
-    observedCache.set(cluster, blocked);
-  }
-  return blocked;
-}
+export const listObservedBlockedConnections = memoizeByState(findObservedBlocks);
 
-function findObservedBlocks(cluster: ClusterState, namespace: string | undefined): BlockedConnection[] {
-  const listResult = cluster.list('NetworkPolicy', namespace);
+function findObservedBlocks(cluster: ClusterState): BlockedConnection[] {
+  const listResult = cluster.list('NetworkPolicy', readNamespaces);
   if (listResult.is === 'unknown' || listResult.objects.length === 0) return [];
   const policies = parseNetworkPolicies(listResult.objects).valid;
   const getLabels = createNamespaceLabelLookup(cluster);
-  const traced = listVisibleServices(cluster, namespace).flatMap((service) => {
+  const traced = listVisibleServices(cluster).flatMap((service) => {
     const { metadata } = service;
     if (listFailingCalls(cluster, metadata.namespace, metadata.name).length === 0) return [];
     const selectedPods = listServicePods(cluster, service);
@@ -144,7 +119,7 @@ function findObservedBlocks(cluster: ClusterState, namespace: string | undefined
       return block === undefined ? [] : [{ caller, service, traffic: { from, to, port }, ...block }];
     });
   });
-  const logged = listWorkloadSummaries(cluster, namespace).flatMap((workload) =>
+  const logged = listWorkloadSummaries(cluster, readNamespaces).flatMap((workload) =>
     listClientErrors(cluster, workload.object).flatMap(({ client, signal, dependency }): BlockedConnection[] => {
       const service = dependency.service ?? findSelectingService(cluster, workload);
       const selectedPods = service === undefined ? undefined : listServicePods(cluster, service);
@@ -179,7 +154,7 @@ function findObservedBlocks(cluster: ClusterState, namespace: string | undefined
 }
 
 const findSelectingService = (cluster: ClusterState, workload: WorkloadSummary): Service | undefined =>
-  listVisibleServices(cluster, workload.object.metadata.namespace).find(
+  listVisibleServices(cluster).find(
     (service) =>
       service.metadata.namespace === workload.object.metadata.namespace && matchesServiceSelector(service, workload),
   );

@@ -23,7 +23,7 @@ interface BlockedWorkload {
 /** Finds the workloads selected by a policy that cannot reach any cluster DNS pod. */
 function findBlockedWorkloads(cluster: ClusterState, policy: NetworkPolicy): BlockedWorkload[] {
   const { namespace } = policy.metadata;
-  const visibleServers = listDnsServices(cluster, namespace).flatMap((service) => {
+  const visibleServers = listDnsServices(cluster).flatMap((service) => {
     const selectedPods = listServicePods(cluster, service);
     return selectedPods.is === 'found'
       ? selectedPods.pods.map((to) => ({ to, port: resolveDnsPort(service, to) }))

@@ -9,8 +9,8 @@ import { listVisibleServices } from './resolve.ts';
 import { listSelectedWorkloads } from './services.ts';
 
 /** Lists the cluster DNS Services. Names vary by distribution, so they are identified by namespace and UDP port 53. */
-export const listDnsServices = memoizeByLists((cluster, namespace: string | undefined): readonly Service[] =>
-  listVisibleServices(cluster, namespace).filter(
+export const listDnsServices = memoizeByLists((cluster): readonly Service[] =>
+  listVisibleServices(cluster).filter(
     ({ metadata, spec }) =>
       isDnsNamespace(metadata.namespace) &&
       (spec.ports ?? []).some((port) => port.port === 53 && port.protocol === 'UDP'),
@@ -24,7 +24,7 @@ const isDnsNamespace = (namespace: string | undefined): boolean =>
 export function findDnsServiceForWorkload(cluster: ClusterState, workload: KubeObject): Service | undefined {
   const { namespace } = workload.metadata;
   if (!isDnsNamespace(namespace)) return undefined;
-  return listDnsServices(cluster, namespace).find((service) =>
+  return listDnsServices(cluster).find((service) =>
     listSelectedWorkloads(cluster, service).some((item) => item.object === workload),
   );
 }
@@ -59,11 +59,9 @@ export function findDnsSettingsProblem(
   const servers = toStrings(asRecord(dnsConfig).nameservers);
   const searches = toStrings(asRecord(dnsConfig).searches);
   if (policy === 'None') {
-    const clusterDnsIps = listDnsServices(cluster, namespace).map(({ spec }) =>
-      String((spec as UnknownRecord).clusterIP),
-    );
+    const clusterDnsIps = listDnsServices(cluster).map(({ spec }) => String((spec as UnknownRecord).clusterIP));
     // If the DNS Service cannot be read, its address is still in the range of the other Services, which is at most a /12.
-    const ranges = listVisibleServices(cluster, namespace).flatMap(({ spec }) => toRange(String(spec.clusterIP)) ?? []);
+    const ranges = listVisibleServices(cluster).flatMap(({ spec }) => toRange(String(spec.clusterIP)) ?? []);
     const mayBeService = (server: string) =>
       ranges.length === 0 ? privateAddress.test(server) : ranges.some((range) => range === toRange(server));
     // NodeLocal DNSCache listens on a link-local address.

@@ -129,7 +129,7 @@ export function listRoutesToService(cluster: ClusterState, { metadata }: Service
 export function findIngressControllerServices(cluster: ClusterState, ingress: KubeObject): Service[] {
   const addresses = getLoadBalancerAddresses(ingress);
   if (addresses.length === 0) return [];
-  const services = listVisibleServices(cluster, ingress.metadata.namespace);
+  const services = listVisibleServices(cluster);
   const exposed = services.filter((service) =>
     getLoadBalancerAddresses(service).some((address) => addresses.includes(address)),
   );

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Evidence } from '../../finding.ts';
 import { parseTraceHost } from '../../metrics/traces.ts';
 import type { ClusterState } from '../../types.ts';
+import { readNamespaces } from '../../types.ts';
 
 interface CheckIndex {
   byObject: Map<string, ExternalCheck[]>;
@@ -32,11 +33,10 @@ export function listHostChecks(
   return index === undefined ? noChecks : hosts.flatMap((host) => index.byHost.get(host) ?? noChecks);
 }
 
-/** Lists the checks of a namespace, or of the cluster. If only a namespace was read, the latter are those of the nodes. */
+/** Lists the checks of a namespace, or all that were read. Nodes are in no namespace, so every read has their checks. */
 export function listChecks(cluster: ClusterState, namespace: string | undefined): readonly ExternalCheck[] {
-  const checks = cluster.signals('checks', namespace);
-  if (checks.is === 'found') return checks.items;
-  return namespace === undefined ? cluster.nodeChecks : noChecks;
+  const checks = cluster.signals('checks', namespace ?? readNamespaces);
+  return checks.is === 'found' ? checks.items : noChecks;
 }
 
 function getCheckIndex(cluster: ClusterState, namespace: string | undefined): CheckIndex | undefined {

@@ -4,6 +4,7 @@ import type { LogSignal } from '../../logs/signal.ts';
 import { getLogSignals } from '../../logs/workload-signals.ts';
 import { listServingWorkloads } from '../../metrics/serving-workloads.ts';
 import type { ClusterState } from '../../types.ts';
+import { readNamespaces } from '../../types.ts';
 import { findMount } from '../pods/mounts.ts';
 import { listPvcReferences } from './pvcs.ts';
 
@@ -39,16 +40,14 @@ export function findDiskFullEvidence(
 ): Evidence | undefined {
   let evidenceByPvc = cache.get(cluster);
   if (evidenceByPvc === undefined) {
-    evidenceByPvc = new Map(
-      collectDiskFullErrors(cluster, cluster.list('Pod', undefined).is === 'found' ? undefined : namespace),
-    );
+    evidenceByPvc = new Map(collectDiskFullErrors(cluster));
     cache.set(cluster, evidenceByPvc);
   }
   return evidenceByPvc.get(`${namespace ?? ''}/${pvcName}`);
 }
 
-const collectDiskFullErrors = (cluster: ClusterState, namespace: string | undefined): [string, Evidence][] =>
-  listServingWorkloads(cluster, namespace).flatMap(({ view }) => {
+const collectDiskFullErrors = (cluster: ClusterState): [string, Evidence][] =>
+  listServingWorkloads(cluster, readNamespaces).flatMap(({ view }) => {
     if (view === undefined) return [];
     const signals = [
       ...getLogSignals(cluster, view, { kinds: ['disk-full'] }).signals,

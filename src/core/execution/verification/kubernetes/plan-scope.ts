@@ -29,10 +29,8 @@ export async function loadPlanScope({ ports, proposal }: CheckContext): Promise<
     rules,
     namespace: getPlanNamespace(plan),
     logsOf: [...listPlanObjects(plan), ...listAffected(plan)].filter((object) => !isAwsResource(object)),
-    // Pods are known to be stuck only next to their dependencies. Without those, they would seem to have recovered.
-    mayFollow: causes.includes(podsStuck.id)
-      ? isVisibleToProject(ports.store, proposal, requireCluster(proposal))
-      : undefined,
+    // A diagnosis reads dependencies in other namespaces. Without those, its finding would seem to have changed or ended.
+    mayFollow: isVisibleToProject(ports.store, proposal, requireCluster(proposal)),
     listQueries: (cluster) =>
       plan.preconditions.flatMap((precondition) => {
         if (!isRuleCause(precondition.cause)) return listPreconditionQueries(precondition, cluster);
