@@ -3,8 +3,10 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine, truncateText } from '../../../contracts/common/text.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { type Actor, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
 import type { Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
 import { type AccessScope, isInScope } from '../../../contracts/tenancy/project.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -186,9 +188,18 @@ function assertCurrent({ name, version, author }: RunbookVersion, base: SaveOpti
 }
 
 /**
+ * Returns the part of a runbook that the confirmation of a step covers. The connection, the parameters and the match
+ * decide what the step runs and where. The checks and the earlier steps decide whether it runs, and supply values.
+ */
+function selectConfirmedPart(definition: RunbookDefinition, index: number): object {
+  const { title: _title, description: _description, leftOut: _leftOut, steps, ...shared } = definition;
+  return { ...shared, steps: steps.slice(0, index + 1) };
+}
+
+/**
  * Returns the numbers of the steps that a reviewer must confirm, from 1. In a drafted runbook, these are the steps that
- * the guard does not judge read-only and that the active version does not have. The method of drafting does not matter,
- * because the untrusted LLM worker reports it.
+ * the guard does not judge read-only and that may run differently than in the active version. The method of drafting
+ * does not matter, because the untrusted LLM worker reports it.
  */
 export async function listStepsToConfirm(
   store: Store,
@@ -198,20 +209,22 @@ export async function listStepsToConfirm(
 ): Promise<number[]> {
   if (origin === undefined) return [];
   const current = active && (await requireRunbookVersion(store, tenant, name, active.version));
-  const confirmed = new Set(current?.definition.steps.map((step) => JSON.stringify(step)));
+  const isConfirmed = (index: number) =>
+    current !== undefined &&
+    isJsonEqual(selectConfirmedPart(current.definition, index), selectConfirmedPart(definition, index));
   const issues = validateDefinition(definition, guard).filter(({ severity }) => severity === 'review');
   return definition.steps.flatMap((step, index) => {
     const mayChange =
       (step.uses ?? step.manual) !== undefined || issues.some(({ path }) => path[0] === 'steps' && path[1] === index);
-    return mayChange && !confirmed.has(JSON.stringify(step)) ? index + 1 : [];
+    return mayChange && !isConfirmed(index) ? index + 1 : [];
   });
 }
 
 /**
  * Makes a version the one that runs.
  *
- * @throws MendgateError `Unprocessable` if it has an error, such as a command that the guard refuses, or if a step of a
- * drafted runbook is not confirmed.
+ * @throws MendgateError `Unprocessable` if it has an error, such as a command that the guard refuses, if a step of a
+ * drafted runbook is not confirmed, or if a confirmed step does not exist.
  */
 export async function activateRunbook(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
@@ -219,7 +232,14 @@ export async function activateRunbook(
   { tenant, actor, now }: RunbookChange,
 ): Promise<Runbook> {
   const selected = await requireRunbookVersion(store, tenant, name, version);
-  const { source } = selected;
+  const { source, definition } = selected;
+  const unknown = confirmedSteps.filter((number) => definition.steps[number - 1] === undefined);
+  if (unknown.length > 0)
+    throw new MendgateError(
+      'Unprocessable',
+      `version ${version} of runbook ${name} has no step ${unknown.join(', ')}`,
+      `Read its steps with \`mendgate runbooks show ${name} ${version}\`.`,
+    );
   const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
   const active = { version, by: actor.id, at: now, match: requireValidRunbook(source, guard).match };
   await commit(store, { tenant, incident: tenantLogId }, async () => {

@@ -243,11 +243,28 @@ test('the steps that an LLM proposes are activated only when each change is conf
   await save(server, { source: edited });
   expect((await show(server, name)).stepsToConfirm).toEqual([2, 3]);
   expect((await activate(server, 2, 'owner', name, [1, 3])).body.detail).toContain('not confirmed: 2');
+  expect
+    .soft((await activate(server, 2, 'owner', name, [2, 3, 99])).body.detail)
+    .toEqual(expect.stringContaining('has no step 99'));
   expect((await activate(server, 2, 'owner', name, [2, 3])).status).toBe(200);
   const log = await loadItems(server.ports.store, schemas.log, incidentPartition(tenant, tenantLogId), prefixes.log);
   expect(log.at(-1)?.value).toMatchObject({ event: 'runbook_activated', detail: { confirmedSteps: [2, 3] } });
-  await save(server, { source: edited.replace('systemctl restart', 'systemctl stop') });
-  expect((await show(server, name)).stepsToConfirm).toEqual([2]);
+
+  const [first, second, third] = definition.steps;
+  const changes: [object, number[]][] = [
+    [{ title: 'Another title' }, []],
+    [{ steps: [first, second, { ...third, manual: 'Call billing.' }] }, [3]],
+    [{ connection: 'payroll' }, [2, 3]],
+    [{ parameters: { unit: { default: 'sshd' } } }, [2, 3]],
+    [{ match: { alerts: ['*'] } }, [2, 3]],
+    [{ prerequisites: [] }, [2, 3]],
+    [{ steps: [{ ...first, run: 'df -h /' }, second, third] }, [2, 3]],
+    [{ steps: [first, third, second] }, [2, 3]],
+  ];
+  for (const [change, expected] of changes) {
+    await save(server, { source: JSON.stringify({ ...definition, connection: 'billing', ...change }) });
+    expect.soft((await show(server, name)).stepsToConfirm, JSON.stringify(change)).toEqual(expected);
+  }
 });
 
 test('a successful fix becomes a template that plans the fix in another cluster', async () => {
