@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import { gitOpsKinds } from '../../../../contracts/gitops/source.ts';
-import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { FileTree } from '../../../platform/ports/git.ts';
@@ -18,7 +18,7 @@ import {
   listArgoValueFiles,
 } from '../objects.ts';
 import { parseYaml } from '../sources/yaml.ts';
-import { isDefinition, parseObjects } from './compare.ts';
+import { isDefinition, listItems, parseObjects, readObject } from './documents.ts';
 import { findKustomization } from './kustomize.ts';
 import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
 import {
@@ -67,9 +67,9 @@ export function listDeclared(tree: FileTree): Declared[] {
           if (bytes > maxScannedBytes)
             throw cannotRender('the repository is too large to search for other environments');
           return attempt(() => parseYaml(text, file))
-            .flatMap((document) => [readField(document, ['items']) ?? document].flat())
+            .flatMap(listItems)
             .flatMap((content) => {
-              const object = KubeObject.safeParse(content).data;
+              const object = readObject(content);
               return object && isGitOpsVersion(object.apiVersion) ? [{ file, object }] : [];
             });
         }),

@@ -9,15 +9,8 @@ import type { FileTree } from '../../../platform/ports/git.ts';
 import { formatFieldPath, isSourceOf, readField, withField } from '../../source-changes.ts';
 import { isOwner, listReferenced } from '../objects.ts';
 import type { FileEdit } from '../sources/checkout.ts';
-import {
-  type Difference,
-  describeDifference,
-  isDefinition,
-  listDeviations,
-  listDifferences,
-  parseObjects,
-  type Renderings,
-} from './compare.ts';
+import { type Difference, describeDifference, listDeviations, listDifferences, type Renderings } from './compare.ts';
+import { isDefinition, parseObjects } from './documents.ts';
 import { isChecksum, isVersionLabel, listEffects } from './effects.ts';
 import { type Declared, listDeclared, listOtherApplications, listOtherSources, type Survey } from './environments.ts';
 import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';

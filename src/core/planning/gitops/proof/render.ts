@@ -3,7 +3,7 @@ import { RenderCommand } from '../../../../contracts/gitops/rendering.ts';
 import type { SourceMapping } from '../../../../contracts/gitops/repository.ts';
 import type { ChartRef, FileTree } from '../../../platform/ports/git.ts';
 import { parseYaml } from '../sources/yaml.ts';
-import { isDefinition, parseObjects } from './compare.ts';
+import { isDefinition, parseObjects } from './documents.ts';
 import { collectChart, fetchChart, listDependencies } from './helm.ts';
 import { buildKustomizeJob, findKustomization, type Overrides } from './kustomize.ts';
 import {
@@ -70,24 +70,34 @@ export async function renderSource(context: RenderContext, edited: FileTree, sou
     rejectLinks(tree, directory);
     for (const path of listManifests(tree, directory, source.recursive))
       documents.push(
-        ...(tree.files.has(path) ? splitDocuments(readText(tree, path)) : await kustomize(tree, path, {})),
+        ...(tree.files.has(path)
+          ? splitDocuments(readText(tree, path)).filter(mayBeObject)
+          : await kustomize(tree, path, {})),
       );
   }
   if (Object.keys(overrides).length === 0) return documents;
   // Flux often sets only the namespace, and plain manifests must not need a program for that.
   if (Object.keys(overrides).join() === 'namespace' && !isChart(tree, directory))
-    return parseObjects(documents.filter((text) => !isDefinition(text))).map((object) =>
-      JSON.stringify({ ...object, metadata: { ...object.metadata, namespace: overrides.namespace } }),
-    );
+    return [
+      ...documents.filter(isDefinition),
+      ...parseObjects(documents.filter((text) => !isDefinition(text))).map((object) =>
+        JSON.stringify({ ...object, metadata: { ...object.metadata, namespace: overrides.namespace } }),
+      ),
+    ];
   const wrapper = [
     { path: requirePath(directory, 'kustomization.yaml'), after: 'resources: [.rendered]' },
     {
       path: requirePath(directory, '.rendered'),
-      after: documents.filter((text) => /^kind:/m.test(text)).join('\n---\n'),
+      after: documents.filter(hasContent).join('\n---\n'),
     },
   ];
   return kustomize(withFiles(tree, wrapper), directory, overrides);
 }
+
+/** A directory of manifests can also hold files that are not deployed, such as the values of a chart. */
+const mayBeObject = (text: string): boolean => text.includes('apiVersion') && text.includes('kind');
+
+const hasContent = (text: string): boolean => /^[ \t]*[^\s#]/m.test(text);
 
 /** Whether a directory has a Chart.yaml. */
 export const isChart = ({ files }: FileTree, directory: string): boolean =>
