@@ -4,6 +4,7 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { diffSource, formatFieldPath, readField, withField } from '../../source-changes.ts';
 import { hasGeneratedName, parseObjects } from './documents.ts';
+import { isRandomChange } from './random.ts';
 import { cannotRender } from './tree.ts';
 
 /** The documents of a source without and with an edit. `again` is rendered last, without it, to find what varies anyway. */
@@ -20,7 +21,7 @@ export interface Difference {
   before: KubeObject | undefined;
   after: KubeObject | undefined;
   changes: SourceChange[];
-  /** The formatted paths of the fields that differ in every rendering. They are not in `changes`. */
+  /** The formatted paths of the fields that differ only in their random parts. They are not in `changes`. */
   unstable: string[];
 }
 
@@ -71,7 +72,9 @@ export function listDifferences(renderings: Renderings): Difference[] {
     const [before, after, again] = [old, edited, repeated].map((objects) => objects.get(key));
     const label = `${kind} ${metadata.name}`;
     if (before && !again) throw cannotRender(`the name of ${label} differs in every rendering`);
-    const unstable = diffSource(before, again).map(({ path }) => formatFieldPath(path));
+    const unstable = diffSource(before, again)
+      .filter((change) => isRandomChange(change.before, readField(after, change.path), change.after))
+      .map(({ path }) => formatFieldPath(path));
     const changes = diffSource(before, after).filter(({ path }) => !unstable.includes(formatFieldPath(path)));
     return { label, before, after, changes, unstable };
   });
