@@ -81,6 +81,7 @@ function listArguments(command: RenderCommand): string[] {
   return [
     `--namespace=${command.namespace}`,
     '--skip-tests',
+    ...(command.isUpgrade ? ['--is-upgrade'] : []),
     ...command.valueFiles.map((file) => `--values=${file}`),
     ...command.parameters.map(
       ({ name, value, forceString }) => `--set${forceString ? '-string' : ''}=${name}=${value}`,

@@ -11,6 +11,8 @@ export const RenderCommand = z.discriminatedUnion('program', [
     program: z.literal('helm'),
     release: z.string().regex(/^[a-z0-9][a-z0-9.-]*$/),
     namespace: z.string(),
+    /** The value of `.Release.IsUpgrade`. */
+    isUpgrade: z.boolean(),
     /** Later files override earlier ones. */
     valueFiles: z.array(z.string().regex(/^values-\d+\.yaml$/)),
     parameters: z.array(z.object({ name: z.string(), value: z.string(), forceString: z.boolean().optional() })),

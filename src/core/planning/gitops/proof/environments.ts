@@ -235,7 +235,11 @@ function listSiblingReleases(tree: FileTree, source: RenderSource, known: readon
   const common = helm.valueFiles.slice(0, -1);
   return listEnvironmentFiles(tree, chart)
     .filter((path) => !used.has(path))
-    .map((path) => ({ ...source, label: path, helm: { release: helm.release, valueFiles: [...common, { path }] } }));
+    .map((path) => ({
+      ...source,
+      label: path,
+      helm: { release: helm.release, isUpgrade: helm.isUpgrade, valueFiles: [...common, { path }] },
+    }));
 }
 
 /** Lists the files of a chart that may hold an environment's values, whatever their names. */

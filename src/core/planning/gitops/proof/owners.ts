@@ -39,8 +39,12 @@ export async function describeOwner(context: OwnerContext, owner: KubeObject): P
   return { label, ...(await (owner.kind === 'HelmRelease' ? describeRelease : describeKustomization)(context, owner)) };
 }
 
-/** Describes what a mapping renders. It does not have a release name, so the caller supplies one. */
-export function describeMapping(mapping: Repository['mappings'][number], release: string): RenderSource {
+/** Describes what a mapping renders. It says nothing about the release, so the caller does. */
+export function describeMapping(
+  mapping: Repository['mappings'][number],
+  release: string,
+  isUpgrade = false,
+): RenderSource {
   const path = fromRoot(mapping.path);
   const valueFiles = (mapping.valueFiles ?? []).map((file) => ({ path: resolveFile(path, file) }));
   const label = `the mapping of ${[mapping.cluster, mapping.namespace, mapping.name ?? []].flat().join('/')}`;
@@ -50,7 +54,7 @@ export function describeMapping(mapping: Repository['mappings'][number], release
     from: { path },
     namespace: mapping.namespace,
     recursive: true,
-    helm: { release, valueFiles },
+    helm: { release, isUpgrade, valueFiles },
   };
 }
 
@@ -170,7 +174,7 @@ async function describeRelease(context: OwnerContext, owner: KubeObject): Promis
     from,
     namespace: spec.targetNamespace ?? namespace,
     overrides: spec.postRenderers[0]?.kustomize ?? {},
-    helm: { release, valueFiles, values: [...values, JSON.stringify(spec.values ?? {})], parameters },
+    helm: { release, isUpgrade: true, valueFiles, values: [...values, JSON.stringify(spec.values ?? {})], parameters },
     gaps,
   };
 }

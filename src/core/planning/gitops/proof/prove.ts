@@ -140,8 +140,8 @@ async function findLevel(context: ProofContext, owners: OwnerContext, deploys: K
   );
   const mapping = mappings.find((item) => item.name === name) ?? mappings.find((item) => item.name === undefined);
   const release = annotations?.['meta.helm.sh/release-name'] ?? labels?.['app.kubernetes.io/instance'] ?? name;
-  if (mapping !== undefined) return { deploys, source: describeMapping(mapping, release) };
   const ref = findResourceManager(deploys)?.definedBy;
+  if (mapping !== undefined) return { deploys, source: describeMapping(mapping, release, ref?.kind === 'HelmRelease') };
   const [owner, other] = ref ? await listReferenced(context.cluster, ref) : [];
   if (owner === undefined || other !== undefined)
     throw cannotRender(`the source of ${deploys.kind} ${name} is unknown`);

@@ -43,6 +43,8 @@ export interface RenderSource {
   overrides?: Overrides;
   helm?: {
     release: string;
+    /** Flux upgrades a release. Argo CD renders each revision as an installation. */
+    isUpgrade?: boolean | undefined;
     valueFiles: Place[];
     skipsMissingFiles?: boolean;
     /** YAML documents that override the files. */
@@ -125,6 +127,7 @@ async function renderChart(
     program: 'helm',
     release: helm?.release ?? 'release',
     namespace,
+    isUpgrade: helm?.isUpgrade ?? false,
     valueFiles: values.map(([name]) => name),
     parameters: helm?.parameters ?? [],
   }).data;
