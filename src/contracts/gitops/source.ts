@@ -99,9 +99,10 @@ export type RenderedEffect = z.infer<typeof RenderedEffect>;
 
 /** Formats an effect as one line that needs no heading. */
 export function formatEffect({ type, object, field, before, after }: RenderedEffect): string {
-  const subject = { added: `adds ${object}`, changed: `changes ${field} of ${object}`, removed: `removes ${object}` };
+  const verb = { added: 'adds', changed: 'changes', removed: 'removes' }[type];
+  const subject = field === undefined ? object : `${field} of ${object}`;
   const values = [before, after].filter((value) => value !== undefined).join(' -> ');
-  return `Also ${subject[type]}${values && `: ${values}`}`;
+  return `Also ${verb} ${subject}${values && `: ${values}`}`;
 }
 
 /** A pull request that a plan will open. */

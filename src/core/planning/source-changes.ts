@@ -1,7 +1,7 @@
 import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
-import { diffValues } from '../platform/common/diff.ts';
+import { diffValues, diffWhole } from '../platform/common/diff.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 
@@ -36,6 +36,37 @@ function diffByMergeKey(before: unknown, after: unknown, path: FieldPath): Sourc
     const element = { key, value, index };
     return diffSource(readField(before, [element]), readField(after, [element]), [...path, element]);
   });
+}
+
+/**
+ * Lists the changes of order that affect a pod, which {@link diffSource} leaves out. The values are the names of the
+ * elements that both versions have.
+ */
+export const diffOrder = (before: unknown, after: unknown, path: FieldPath = []): SourceChange[] =>
+  diffValues(before, after, path, diffNameOrder);
+
+function diffNameOrder(before: unknown, after: unknown, path: FieldPath): SourceChange[] | undefined {
+  if (isRecord(before) && isRecord(after)) return undefined;
+  const field = path.at(-1);
+  // Containers start in order, and a variable can only refer to earlier ones.
+  const isOrdered =
+    field === 'containers' || field === 'initContainers' || (field === 'env' && JSON.stringify([after]).includes('$('));
+  if (!isOrdered) return [];
+  const listNames = (list: unknown) =>
+    new Set<string>(Array.isArray(list) && hasUniqueKey(list, 'name') ? list.map(({ name }) => name) : []);
+  const [old, edited] = [listNames(before), listNames(after)];
+  const kept = [...old].filter((name) => edited.has(name));
+  return [
+    ...diffWhole(
+      kept,
+      [...edited].filter((name) => old.has(name)),
+      path,
+    ),
+    ...kept.flatMap((value, index) => {
+      const element = { key: 'name', value, index };
+      return diffOrder(readField(before, [element]), readField(after, [element]), [...path, element]);
+    }),
+  ];
 }
 
 function hasUniqueKey(list: unknown[], key: string): boolean {

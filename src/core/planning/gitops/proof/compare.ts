@@ -2,7 +2,7 @@ import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
-import { diffSource, formatFieldPath, readField, withField } from '../../source-changes.ts';
+import { diffOrder, diffSource, formatFieldPath, readField, withField } from '../../source-changes.ts';
 import { hasGeneratedName, parseObjects } from './documents.ts';
 import { isRandomChange } from './random.ts';
 import { cannotRender } from './tree.ts';
@@ -21,6 +21,8 @@ export interface Difference {
   before: KubeObject | undefined;
   after: KubeObject | undefined;
   changes: SourceChange[];
+  /** The lists whose order changes, with the names of their elements. */
+  reorders: SourceChange[];
   /** The formatted paths of the fields that differ only in their random parts. They are not in `changes`. */
   unstable: string[];
 }
@@ -76,15 +78,17 @@ export function listDifferences(renderings: Renderings): Difference[] {
       .filter((change) => isRandomChange(change.before, readField(after, change.path), change.after))
       .map(({ path }) => formatFieldPath(path));
     const changes = diffSource(before, after).filter(({ path }) => !unstable.includes(formatFieldPath(path)));
-    return { label, before, after, changes, unstable };
+    const shuffled = diffOrder(before, again).map(({ path }) => formatFieldPath(path));
+    const reorders = diffOrder(before, after).filter(({ path }) => !shuffled.includes(formatFieldPath(path)));
+    return { label, before, after, changes, reorders, unstable };
   });
-  return differences.filter(({ changes }) => changes.length > 0);
+  return differences.filter(({ changes, reorders }) => changes.length + reorders.length > 0);
 }
 
 /** Says what an edit does to an object, without any value. */
-export function describeDifference({ label, before, after, changes }: Difference): string {
+export function describeDifference({ label, before, after, changes, reorders }: Difference): string {
   if (before === undefined || after === undefined) return `${before ? 'removes' : 'adds'} ${label}`;
-  return `changes ${formatFieldPath(changes[0]?.path ?? [])} of ${label}`;
+  return `changes ${formatFieldPath((changes[0] ?? reorders[0])?.path ?? [])} of ${label}`;
 }
 
 /** Lists the fields in which the edited object is not what the plan expects. */

@@ -340,7 +340,7 @@ function checkOwner(
       ? !isJsonEqual(omitRendered(before), omitRendered(after))
       : !renderedField.test(formatFieldPath(path)),
   );
-  return changes.length > 0 ? `also ${describeDifference({ ...target, changes })}` : undefined;
+  return changes.length + target.reorders.length > 0 ? `also ${describeDifference({ ...target, changes })}` : undefined;
 }
 
 /** Returns the other effects of an edit that makes the planned change, or else the effect that disproves it. */
@@ -382,7 +382,7 @@ function checkObject(
   const own = rendered.metadata.namespace ?? namespace;
   for (const other of others) {
     const object = other.after ?? other.before;
-    if (object !== undefined && !other.changes.every(follows)) {
+    if (object !== undefined && ![...other.changes, ...other.reorders].every(follows)) {
       // One source can hold several environments, each in its namespace.
       const place = object.metadata.namespace ?? namespace;
       if (place !== own) return `also ${describeDifference(other)} in namespace ${place}`;
