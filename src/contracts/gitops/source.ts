@@ -115,8 +115,6 @@ export const PlannedPullRequest = z.strictObject({
   edit: SourceEdit,
   /** The hash of the added and removed lines and their fields. Execution edits the latest commit and must get the same. */
   digest: z.string(),
-  /** All that rendering `commit` with the edit changes besides the planned fields. */
-  effects: z.array(RenderedEffect).optional(),
   /** Why rendering could not prove the edit. Only a revert gets a pull request then. */
   unprovenReason: z.string().optional(),
   /** The edit, if an LLM found it instead of tracing. Such an edit is always proven. */

@@ -142,7 +142,7 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
 function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
   if (kind === 'confirmation' && confirmation?.command !== undefined)
     return [{ label: 'Command', text: confirmation.command, hasSteps: true }];
-  const effects = plan.steps.flatMap((step) => (step.type === 'git.change' && step.pullRequest?.effects) || []);
+  const effects = plan.steps.flatMap((step) => (step.type === 'git.change' && step.effects) || []);
   const listEffects = (isMetadata: boolean) =>
     effects
       .filter((effect) => Boolean(effect.isMetadata) === isMetadata)

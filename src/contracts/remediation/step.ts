@@ -4,7 +4,7 @@ import { Json, PatchOp } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { ConnectionInfo } from '../connectors/request.ts';
-import { PlannedPullRequest, SourceChange } from '../gitops/source.ts';
+import { PlannedPullRequest, RenderedEffect, SourceChange } from '../gitops/source.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
 import { RunbookStep } from '../runbooks/definition.ts';
 
@@ -74,6 +74,8 @@ export const GitStep = StepBase.extend({
   /** The direct patch with the same effect. It is only dry-run. */
   equivalent: PatchStep,
   changes: z.array(SourceChange),
+  /** What the edit of the pull request, or the suggested one, changes in the rendering besides the planned fields. */
+  effects: z.array(RenderedEffect).optional(),
   /** Without one, a human commits the plan's patch. */
   pullRequest: PlannedPullRequest.optional(),
 });

@@ -131,19 +131,32 @@ async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitSte
   };
 }
 
-/** Returns the diff of a choice, and the files that it edits. */
-function describeChoice(choice: Choice): { diff: string; paths: string } {
-  const { files } = choice.candidate;
-  const diff = files.map(renderFileDiff).join('');
-  if (diff.length + choice.effects.map(formatEffect).join('').length > maxReviewLength)
+const formatPaths = ({ candidate }: Choice): string => candidate.files.map(({ path }) => path).join(', ');
+
+/**
+ * Replaces a step of the plan, and adds the diff and the effects of its edit. The safety check and the policy only see
+ * the planned change, so other or unknown effects get a warning, which requires approval.
+ */
+function addEdit(plan: Plan, index: number, step: GitStep, choice: Choice): void {
+  const { candidate, effects } = choice;
+  const diff = candidate.files.map(renderFileDiff).join('');
+  if (diff.length + effects.map(formatEffect).join('').length > maxReviewLength)
     throw cannotEdit('the diff and its rendered effects are too large to review');
-  return { diff, paths: files.map(({ path }) => path).join(', ') };
+  plan.steps[index] = { ...step, ...(effects.length > 0 && { effects }) };
+  plan.diff = diff + plan.diff;
+  const addWarning = (text: string) => {
+    const message = toLine(`The edit to ${formatPaths(choice)} ${text}.`);
+    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message }];
+  };
+  const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));
+  if (objects.size > 0) addWarning(`has other effects, on ${[...objects].join(', ')}`);
+  if (choice.is !== 'proven') addWarning(`may have effects that are not shown, because ${choice.reason}`);
 }
 
 function addSuggestion(plan: Plan, index: number, step: GitStep, choice: Choice & { reason: string }): void {
-  const { diff, paths } = describeChoice(choice);
-  plan.steps[index] = { ...step, title: `${step.title}. The diff of ${paths} is a suggestion that is NOT PROVEN` };
-  plan.diff = diff + plan.diff;
+  const paths = formatPaths(choice);
+  const title = `${step.title}. The diff of ${paths} is a suggestion that is NOT PROVEN`;
+  addEdit(plan, index, { ...step, title }, choice);
   plan.solution += describeRefusal(`rendering cannot prove the edit: ${toLine(choice.reason)}`);
   plan.solution += ` The diff of ${paths} is a suggestion: check that it makes this change, and none in another environment.`;
 }
@@ -157,13 +170,11 @@ function addPullRequest(
   suggested?: Assignment[],
 ): void {
   const { files, reverts } = choice.candidate;
-  const { diff, paths } = describeChoice(choice);
-  const { effects } = choice;
+  const paths = formatPaths(choice);
   const unprovenReason = choice.is === 'proven' ? undefined : toLine(choice.reason);
   const pullRequest: PlannedPullRequest = {
     ...planned,
     digest: digestEdits(files),
-    ...(effects.length > 0 && { effects }),
     ...(unprovenReason !== undefined && { unprovenReason }),
     ...(suggested && { suggested }),
   };
@@ -171,20 +182,13 @@ function addPullRequest(
     ? `The revert is NOT PROVEN, because ${unprovenReason}`
     : 'The edit is proven by rendering';
   const title = `Open a pull request for ${paths} on ${planned.branch} of ${planned.repository}, then wait for the merge and sync. ${status}`;
-  plan.steps[index] = { ...step, title, pullRequest };
-  plan.diff = diff + plan.diff;
+  addEdit(plan, index, { ...step, title, pullRequest }, choice);
   if (reverts)
     plan.solution += ` The pull request reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
   if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
   plan.solution += unprovenReason
     ? ` The edit to ${paths} is not proven: check that it makes this change and no other.`
     : ` Rendering ${paths} shows this change, and none in another environment of the repository.`;
-  const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));
-  // The safety check and the policy only see the planned change. A warning makes a human review the rest.
-  if (objects.size > 0) {
-    const message = toLine(`The edit to ${paths} has other effects, on ${[...objects].join(', ')}.`);
-    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message }];
-  }
 }
 
 /** Returns the latest commit of a branch. The name may come from the cluster. */

@@ -1,6 +1,6 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
-import { formatEffect, type PlannedPullRequest } from '../../../contracts/gitops/source.ts';
+import { formatEffect, type PlannedPullRequest, type RenderedEffect } from '../../../contracts/gitops/source.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -132,12 +132,14 @@ const quote = (lines: readonly string[]): string =>
   ['```text', ...lines.map((line) => `- ${toSafeLine(line).replaceAll('`', "'")}`), '```'].join('\n');
 
 function describePullRequest(
-  { proposal: { plan, incident, cluster }, planned, isRevert }: PullRequestJob,
+  { proposal: { plan, incident, cluster }, planned, index, isRevert }: PullRequestJob,
   parent: string,
   isPublic: boolean,
 ): string {
   if (isRevert)
     return `Reverts the fix for Mendgate incident \`${incident}\`, which did not end in a verified recovery. Close this to keep the fix.`;
+  const step = plan.steps[index];
+  const effects = (step?.type === 'git.change' && step.effects) || [];
   const details = [
     '## Cause and fix',
     quote([
@@ -151,13 +153,18 @@ function describePullRequest(
   ];
   return [
     `The approved fix for Mendgate incident \`${incident}\`. After the merge, Mendgate waits for the sync and verifies recovery. Close this to cancel the fix.`,
-    ...describeProof(planned, parent, isPublic),
+    ...describeProof(planned, effects, parent, isPublic),
     ...(isPublic ? ['This repository is public, so the evidence is only shown in Mendgate.'] : details),
   ].join('\n\n');
 }
 
-function describeProof(planned: PlannedPullRequest, parent: string, isPublic: boolean): string[] {
-  const { effects = [], unprovenReason, suggested, commit } = planned;
+function describeProof(
+  planned: PlannedPullRequest,
+  effects: readonly RenderedEffect[],
+  parent: string,
+  isPublic: boolean,
+): string[] {
+  const { unprovenReason, suggested, commit } = planned;
   // A rendered value can come from the cluster.
   const shown = effects.map((effect) => (isPublic ? { ...effect, before: undefined, after: undefined } : effect));
   const others = shown.length > 0 ? ['## Other effects', quote(shown.map(formatEffect))] : [];

@@ -29,7 +29,7 @@ async function push(approved: string, current: string, isRevert: boolean): Promi
   await openPullRequest({
     git: git as unknown as GitRepository,
     planned: { repository: 'deploy', branch: 'main', commit: '0', edit, digest: digestEdits(best?.files ?? []) },
-    proposal: { plan: { title: 'Scale cart', evidence: [] } } as unknown as Proposal,
+    proposal: { plan: { title: 'Scale cart', evidence: [], steps: [] } } as unknown as Proposal,
     index: 0,
     isRevert,
   });
