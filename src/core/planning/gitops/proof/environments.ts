@@ -20,7 +20,7 @@ import {
 import { parseYaml } from '../sources/yaml.ts';
 import { isDefinition, listItems, parseObjects, readObject } from './documents.ts';
 import { findKustomization } from './kustomize.ts';
-import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
+import { buildMappingSource, buildOwnerSource, type OwnerContext } from './owners.ts';
 import {
   attempt,
   isChart,
@@ -118,55 +118,76 @@ export async function listOtherSources(
     const contains = (path: string) => 'path' in from && !from.remote && isWithin(path, from.path);
     return files.some((path) => inputs.has(path) || (unfollowed.includes(path) && contains(path)));
   };
-  const gaps = listHiddenUses(survey, edited);
+  const generated = await listGenerated(survey);
   const roots = listRootKustomizations(tree);
-  const sources: RenderSource[] = [];
-  const known = [...own];
-  const unmatched = new Set(own);
-  const describe = (object: KubeObject, place: string) =>
-    describeOwner(survey.owners, object).catch((error) => {
-      const label = `${object.kind} ${object.metadata.name}`;
-      const same = [...unmatched].find((item) => item.label === label && 'problem' in item.from);
-      if (same !== undefined) unmatched.delete(same);
-      else if (mayRead(survey, object, edited))
-        gaps.push(
-          `${label} in ${place} may read an edited file and cannot be rendered (${toMendgateError(error).message})`,
-        );
-      return undefined;
-    });
-  for (const { file, object } of [...survey.declared, ...(await listGenerated(survey, gaps))]) {
-    const source = isOwner(object) ? await describe(object, file) : undefined;
-    if (source === undefined) continue;
-    known.push(source);
-    if (!reads(source)) continue;
-    // Each of the object's own sources is declared once. A second declaration is for another cluster.
-    const same = [...unmatched].find(
-      (item) => identify(item) === identify(source) && (item.label === source.label || item.mapping !== undefined),
-    );
-    if (same === undefined || !unmatched.delete(same)) sources.push({ ...source, label: `${source.label} in ${file}` });
-    else if (roots.filter((root) => reads(root, [file])).length > 1)
-      gaps.push(`several kustomizations deploy ${source.label}`);
-  }
-  unmatched.clear();
-  for (const application of survey.applications) {
-    const source = await describe(application, 'the cluster');
-    if (source === undefined) continue;
-    known.push(source);
-    const isDeclared = sources.some((item) => isJsonEqual({ ...item, label: '' }, { ...source, label: '' }));
-    if (!isDeclared && reads(source)) sources.push({ ...source, label: `${source.label} in the cluster` });
-  }
-  const mapped: RenderSource[] = [];
-  for (const source of survey.mappings.map((mapping) => describeMapping(mapping, 'release')))
-    if (reads(source) && !(await isOwnMapping(survey, own, source))) mapped.push(source);
+  const inGit = await Promise.all(
+    [...survey.declared, ...generated.declared]
+      .filter(({ object }) => isOwner(object))
+      .map(({ object, file }) => resolveOwner(survey, object, file)),
+  );
+  const inCluster = await Promise.all(survey.applications.map((object) => resolveOwner(survey, object, 'the cluster')));
+  const isReader = ({ object, source }: Owner) =>
+    'problem' in source.from ? mayRead(survey, object, edited) : reads(source);
+  // The Applications from the cluster already exclude the object's owners.
+  const ownDeclarations = findDeclarations(
+    own,
+    inGit.filter(({ source }) => 'problem' in source.from || reads(source)),
+  );
+  const declared = inGit.filter((owner) => !ownDeclarations.includes(owner) && isReader(owner));
+  // An Application is often both in Git and in the cluster. Equal sources are rendered once.
+  const readers = [...declared, ...inCluster.filter(isReader)]
+    .filter(
+      ({ source }, index, all) =>
+        !all.slice(0, index).some((item) => isJsonEqual({ ...item.source, label: '' }, { ...source, label: '' })),
+    )
+    .map(({ source, place }) => ({ ...source, label: `${source.label} in ${place}` }));
+  const known = [...own, ...[...inGit, ...inCluster].map(({ source }) => source)];
+  const mapped = survey.mappings
+    .map((mapping) => buildMappingSource(mapping, 'release'))
+    .filter((source) => reads(source));
+  const isOwn = await Promise.all(mapped.map((source) => isOwnMapping(survey, own, source)));
   const implied = [
-    ...mapped,
+    ...mapped.filter((_, index) => !isOwn[index]),
     ...roots.filter((root) => !ownInputs.some((inputs) => inputs.has(getDirectoryOf(root) ?? ''))),
     ...own.flatMap((source) => listSiblingReleases(tree, source, known)),
   ];
-  return { sources: [...sources, ...implied.filter((source) => reads(source))], gaps };
+  return {
+    sources: [...readers.filter(({ from }) => !('problem' in from)), ...implied.filter((source) => reads(source))],
+    gaps: [
+      ...listHiddenUses(survey, edited),
+      ...generated.gaps,
+      ...readers.flatMap(({ label, from }) =>
+        'problem' in from ? `${label} may read an edited file and cannot be rendered (${from.problem})` : [],
+      ),
+      ...ownDeclarations
+        .filter(({ source, place }) => reads(source) && roots.filter((root) => reads(root, [place])).length > 1)
+        .map(({ source }) => `several kustomizations deploy ${source.label}`),
+    ],
+  };
 }
 
-/** Whether an owner that cannot be described names a path that leads to an edited file. */
+/** An Application, Kustomization or HelmRelease, with what it renders. */
+interface Owner {
+  object: KubeObject;
+  /** The file that declares it, or `the cluster`. */
+  place: string;
+  source: RenderSource;
+}
+
+async function resolveOwner({ owners }: Survey, object: KubeObject, place: string): Promise<Owner> {
+  return { object, place, source: await buildOwnerSource(owners, object) };
+}
+
+/** Finds the first declaration of each source. A second one is for another cluster. */
+function findDeclarations(sources: readonly RenderSource[], owners: readonly Owner[]): Owner[] {
+  const isSame = (a: RenderSource, b: RenderSource) =>
+    'problem' in a.from === 'problem' in b.from &&
+    identify(a) === identify(b) &&
+    (a.label === b.label || a.mapping !== undefined);
+  return sources.flatMap((source) => owners.find((owner) => isSame(source, owner.source)) ?? []);
+}
+
+/** Whether an owner whose source cannot be built names a path that leads to an edited file. */
 function mayRead({ tree, owners }: Survey, owner: KubeObject, edited: readonly string[]): boolean {
   return listNamedPaths(owners, owner).some((named) => {
     const path = findPath('', named.replace(/^\/+/, ''));
@@ -264,11 +285,12 @@ const mayHoldValues = (path: string): boolean =>
 const isManifest = (text: string): boolean => /^apiVersion:/m.test(text) && /^kind:/m.test(text);
 
 /** Renders the charts whose templates are Applications, with each of their values files. */
-async function listGenerated({ tree, renderer }: Survey, gaps: string[]): Promise<Declared[]> {
+async function listGenerated({ tree, renderer }: Survey): Promise<{ declared: Declared[]; gaps: string[] }> {
   const charts = listFiles(tree, '')
     .filter((file) => /(?:^|\/)templates\//.test(file) && /^kind: *Application\s*$/m.test(readText(tree, file)))
     .map((file) => file.replace(/(?:^|\/)templates\/.*/, ''))
     .filter((chart) => tree.files.has(findPath(chart, 'Chart.yaml') ?? ''));
+  const gaps: string[] = [];
   const generated = new Map<string, Declared>();
   for (const chart of new Set(charts)) {
     const variants = listEnvironmentFiles(tree, chart);
@@ -287,7 +309,7 @@ async function listGenerated({ tree, renderer }: Survey, gaps: string[]): Promis
       }
     }
   }
-  return [...generated.values()];
+  return { declared: [...generated.values()], gaps };
 }
 
 /** Finds uses of the edited files that cannot be rendered. */

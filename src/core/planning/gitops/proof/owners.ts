@@ -1,3 +1,4 @@
+import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
@@ -29,18 +30,24 @@ export interface OwnerContext {
 }
 
 /**
- * Describes what an Application, a Flux Kustomization or a HelmRelease renders.
- *
- * @throws MendgateError `Unprocessable` if it uses a plugin or a source that cannot be read.
+ * Builds the source that an Application, a Flux Kustomization or a HelmRelease renders.
+ * It has a `problem` if the owner uses a plugin or a source that cannot be read.
  */
-export async function describeOwner(context: OwnerContext, owner: KubeObject): Promise<RenderSource> {
+export async function buildOwnerSource(context: OwnerContext, owner: KubeObject): Promise<RenderSource> {
   const label = `${owner.kind} ${owner.metadata.name}`;
-  if (owner.kind === 'Application') return { label, ...describeApplication(context, owner) };
-  return { label, ...(await (owner.kind === 'HelmRelease' ? describeRelease : describeKustomization)(context, owner)) };
+  try {
+    if (owner.kind === 'Application') return { label, ...buildApplicationSource(context, owner) };
+    return {
+      label,
+      ...(await (owner.kind === 'HelmRelease' ? buildReleaseSource : buildKustomizationSource)(context, owner)),
+    };
+  } catch (error) {
+    return { label, from: { problem: toMendgateError(error).message }, namespace: 'default' };
+  }
 }
 
-/** Describes what a mapping renders. It says nothing about the release, so the caller does. */
-export function describeMapping(
+/** Builds the source that a mapping renders. It says nothing about the release, so the caller does. */
+export function buildMappingSource(
   mapping: Repository['mappings'][number],
   release: string,
   isUpgrade = false,
@@ -69,9 +76,9 @@ const sharedOverrides = ['namePrefix', 'nameSuffix', 'patches', 'components', 'i
 const pinVersion = (version: string | undefined, ...deployed: unknown[]): string =>
   [version, ...deployed].find((item): item is string => typeof item === 'string' && isExactVersion(item)) ?? '';
 
-type Described = Omit<RenderSource, 'label'>;
+type UnlabeledSource = Omit<RenderSource, 'label'>;
 
-function describeApplication({ isEdited }: OwnerContext, owner: KubeObject): Described {
+function buildApplicationSource({ isEdited }: OwnerContext, owner: KubeObject): UnlabeledSource {
   const spec = parseSpec(ApplicationSpec, owner);
   const sources = listArgoSources(spec);
   const rendered = sources.filter(isRendered);
@@ -145,7 +152,7 @@ async function openGitSource(
   return (path) => ({ path: fromRoot(path), ...(!context.isEdited(url, revision) && { remote: { url, revision } }) });
 }
 
-async function describeKustomization(context: OwnerContext, owner: KubeObject): Promise<Described> {
+async function buildKustomizationSource(context: OwnerContext, owner: KubeObject): Promise<UnlabeledSource> {
   const { sourceRef, path, targetNamespace, ...fields } = parseSpec(KustomizationSpec, owner);
   return {
     from: (await openGitSource(context, owner, sourceRef))(path),
@@ -155,7 +162,7 @@ async function describeKustomization(context: OwnerContext, owner: KubeObject): 
   };
 }
 
-async function describeRelease(context: OwnerContext, owner: KubeObject): Promise<Described> {
+async function buildReleaseSource(context: OwnerContext, owner: KubeObject): Promise<UnlabeledSource> {
   const { name, namespace = 'default' } = owner.metadata;
   const spec = parseSpec(HelmReleaseSpec, owner);
   const values: string[] = [];

@@ -13,7 +13,7 @@ import { type Difference, describeDifference, listDeviations, listDifferences, t
 import { isDefinition, parseObjects } from './documents.ts';
 import { isChecksum, isVersionLabel, listEffects } from './effects.ts';
 import { type Declared, listDeclared, listOtherApplications, listOtherSources, type Survey } from './environments.ts';
-import { describeMapping, describeOwner, type OwnerContext } from './owners.ts';
+import { buildMappingSource, buildOwnerSource, type OwnerContext } from './owners.ts';
 import { listInputs, type RenderSource, renderSource } from './render.ts';
 import { cannotRender, memoize, type RenderContext, readText, withFiles } from './tree.ts';
 
@@ -29,8 +29,13 @@ const renderedField =
  */
 export type Proof =
   | { verdict: 'proven'; effects: RenderedEffect[] }
-  | { verdict: 'disproved'; reason: string }
+  | Disproof
   | { verdict: 'unproven'; reason: string; effects: RenderedEffect[]; mayBeShared: boolean };
+
+interface Disproof {
+  verdict: 'disproved';
+  reason: string;
+}
 
 /** The repository and the cluster in which an edit is proven. */
 export interface ProofContext {
@@ -98,14 +103,14 @@ export async function openProver(
 }
 
 function createOwnerContext({ cluster, isEdited }: ProofContext, declared: readonly Declared[]): OwnerContext {
-  const found = new Map<string, KubeObject[]>();
+  const findRepositories = memoize(
+    async (name: string) => (await cluster.findGitOpsObjects?.('GitRepository', name)) ?? [],
+  );
   return {
     isEdited,
     async find({ kind, name, namespace }) {
       // The reader may not list Helm and OCI repositories, so they are taken from Git.
-      if (kind === 'GitRepository' && !found.has(name))
-        found.set(name, (await cluster.findGitOpsObjects?.(kind, name)) ?? []);
-      const inCluster = kind === 'GitRepository' ? (found.get(name) ?? []) : [];
+      const inCluster = kind === 'GitRepository' ? await findRepositories(name) : [];
       const inGit = declared
         .map(({ object }) => object)
         .filter((item) => item.kind === kind && item.metadata.name === name);
@@ -141,16 +146,12 @@ async function findLevel(context: ProofContext, owners: OwnerContext, deploys: K
   const mapping = mappings.find((item) => item.name === name) ?? mappings.find((item) => item.name === undefined);
   const release = annotations?.['meta.helm.sh/release-name'] ?? labels?.['app.kubernetes.io/instance'] ?? name;
   const ref = findResourceManager(deploys)?.definedBy;
-  if (mapping !== undefined) return { deploys, source: describeMapping(mapping, release, ref?.kind === 'HelmRelease') };
+  if (mapping !== undefined)
+    return { deploys, source: buildMappingSource(mapping, release, ref?.kind === 'HelmRelease') };
   const [owner, other] = ref ? await listReferenced(context.cluster, ref) : [];
   if (owner === undefined || other !== undefined)
     throw cannotRender(`the source of ${deploys.kind} ${name} is unknown`);
-  const source = await describeOwner(owners, owner).catch((error) => ({
-    label: `${owner.kind} ${owner.metadata.name}`,
-    from: { problem: toMendgateError(error).message },
-    namespace: 'default',
-  }));
-  return { deploys, owner, source };
+  return { deploys, owner, source: await buildOwnerSource(owners, owner) };
 }
 
 interface Setup extends ProofContext, Survey {
@@ -160,11 +161,24 @@ interface Setup extends ProofContext, Survey {
   renderOriginal(source: RenderSource): Promise<string[]>;
 }
 
-/** What an edit does to the sources that deploy the object. */
-interface OwnResult {
+/** What a check found about an edit that it does not disprove. */
+interface Findings {
   differences: Difference[];
   effects: RenderedEffect[];
+  /** Why the check is incomplete. With any, the edit is not proven. */
+  gaps: string[];
 }
+
+/** The result of every check. A check throws only if it cannot be made, which `proveEdit` reports as a gap. */
+type Outcome = Findings | Disproof;
+
+const disprove = (effect: string): Disproof => ({ verdict: 'disproved', reason: `it ${effect}` });
+const isDisproof = (result: object): result is Disproof => 'verdict' in result;
+const collectFindings = (...parts: Partial<Findings>[]): Findings => ({
+  differences: parts.flatMap(({ differences = [] }) => differences),
+  effects: parts.flatMap(({ effects = [] }) => effects),
+  gaps: parts.flatMap(({ gaps = [] }) => gaps),
+});
 
 /** Renders without and with the edit. The order lets the third rendering show any change of the time. */
 async function renderBoth(
@@ -172,16 +186,16 @@ async function renderBoth(
   edited: FileTree,
   from: RenderSource,
   to = from,
-): Promise<Renderings | string> {
+): Promise<Renderings | Disproof> {
   const before = await renderOriginal(from);
-  const after = await renderSource(renderer, edited, to).catch((error) => toMendgateError(error).message);
-  if (typeof after !== 'string' && isJsonEqual(before, after)) return { before, after, again: before };
+  const after = await renderSource(renderer, edited, to).catch((error) =>
+    disprove(`breaks ${from.label} (${toMendgateError(error).message})`),
+  );
+  if (!isDisproof(after) && isJsonEqual(before, after)) return { before, after, again: before };
   // This also fails if the rendering with the edit failed only because the time is up.
   const again = await renderSource(renderer, tree, from);
-  return typeof after === 'string' ? `breaks ${from.label} (${after})` : { before, after, again };
+  return isDisproof(after) ? after : { before, after, again };
 }
-
-const disprove = (effect: string): Proof => ({ verdict: 'disproved', reason: `it ${effect}` });
 
 async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proof> {
   const { tree, levels } = setup;
@@ -189,46 +203,50 @@ async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proo
   const stale = files.find(({ path, before }) => readText(tree, path) !== before.replace(/^\uFEFF/, ''));
   if (stale) throw cannotRender(`${stale.path} differs in the archive of the repository`);
   const edited = withFiles(tree, files);
-  const gaps: string[] = [];
   // Another environment can disprove an edit even if the object's own source cannot be rendered.
-  const own = await checkOwnSources(setup, edited, paths, gaps).catch((error): OwnResult => {
-    gaps.unshift(toMendgateError(error).message);
-    return { differences: [], effects: [] };
-  });
-  if (typeof own === 'string') return disprove(own);
+  const own = await checkOwnSources(setup, edited, paths).catch((error) =>
+    collectFindings({ gaps: [toMendgateError(error).message] }),
+  );
+  if (isDisproof(own)) return own;
 
   const sources = levels.map(({ source }) => source);
   const others = await listOtherSources(setup, sources, paths);
-  gaps.push(...others.gaps);
-  if (others.sources.length > maxOtherSources)
-    gaps.push(`more than ${maxOtherSources} other sources read the edited files`);
+  const excess =
+    others.sources.length > maxOtherSources ? [`more than ${maxOtherSources} other sources read the edited files`] : [];
+  let findings = collectFindings(own, { gaps: [...others.gaps, ...excess] });
   for (const source of others.sources.slice(0, maxOtherSources)) {
-    try {
-      const renderings = await renderBoth(setup, edited, source);
-      if (typeof renderings === 'string') return disprove(renderings);
-      const differences = listDifferences(renderings).filter((item) => !isOutsideMapping(setup, source, item));
-      // A kustomization that only collects the object's own directory may or may not be deployed.
-      const inputs = listInputs(tree, source);
-      const isCollection = sources.some(({ from }) => 'path' in from && source.isAssumed && inputs.has(from.path));
-      const foreign = differences.find(
-        ({ after }) => !isCollection || !own.differences.some((item) => isJsonEqual(item.after, after)),
-      );
-      if (foreign) return disprove(`also ${describeDifference(foreign)} for ${source.label}`);
-      if (differences.length > 0)
-        gaps.unshift(`it also changes what ${source.label} renders, which may be another environment`);
-      gaps.push(...(source.gaps ?? []));
-    } catch (error) {
-      gaps.push(`${source.label} reads an edited file and cannot be rendered (${toMendgateError(error).message})`);
-    }
+    const outcome = await checkOtherSource(setup, edited, source, own).catch((error) =>
+      collectFindings({
+        gaps: [`${source.label} reads an edited file and cannot be rendered (${toMendgateError(error).message})`],
+      }),
+    );
+    if (isDisproof(outcome)) return outcome;
+    // Only the first gap is reported, and a source that is known to change matters most.
+    findings = outcome.differences.length > 0 ? collectFindings(outcome, findings) : collectFindings(findings, outcome);
   }
-  const [reason] = gaps;
-  if (reason === undefined) return { verdict: 'proven', effects: own.effects };
-  return {
-    verdict: 'unproven',
-    reason,
-    effects: own.effects,
-    mayBeShared: others.sources.length + others.gaps.length > 0,
-  };
+  const { effects, gaps } = findings;
+  if (gaps[0] === undefined) return { verdict: 'proven', effects };
+  return { verdict: 'unproven', reason: gaps[0], effects, mayBeShared: others.sources.length + others.gaps.length > 0 };
+}
+
+/** Checks that a source that does not deploy the object renders the same with the edit. */
+async function checkOtherSource(setup: Setup, edited: FileTree, source: RenderSource, own: Findings): Promise<Outcome> {
+  const renderings = await renderBoth(setup, edited, source);
+  if (isDisproof(renderings)) return renderings;
+  const differences = listDifferences(renderings).filter((item) => !isOutsideMapping(setup, source, item));
+  if (differences.length === 0) return collectFindings({ gaps: source.gaps ?? [] });
+  // A kustomization that only collects the object's own directory may or may not be deployed.
+  const inputs = listInputs(setup.tree, source);
+  const isCollection =
+    source.isAssumed && setup.levels.some(({ source: { from } }) => 'path' in from && inputs.has(from.path));
+  const foreign = differences.find(
+    ({ after }) => !isCollection || !own.differences.some((item) => isJsonEqual(item.after, after)),
+  );
+  if (foreign) return disprove(`also ${describeDifference(foreign)} for ${source.label}`);
+  return collectFindings({
+    differences,
+    gaps: [`it also changes what ${source.label} renders, which may be another environment`],
+  });
 }
 
 /** One directory can hold the manifests of several namespaces of a cluster, each with its own mapping. */
@@ -239,15 +257,8 @@ const isOutsideMapping = ({ clusterName }: Setup, { mapping }: RenderSource, { b
 /**
  * Renders from the outermost source that reads an edited file down to the object. Each level may only change the owner
  * of the next, and that change is applied to the live owner, which has its variables substituted.
- *
- * @returns What differs at all levels, or the effect that disproves the edit.
  */
-async function checkOwnSources(
-  setup: Setup,
-  edited: FileTree,
-  paths: readonly string[],
-  gaps: string[],
-): Promise<OwnResult | string> {
+async function checkOwnSources(setup: Setup, edited: FileTree, paths: readonly string[]): Promise<Outcome> {
   const { levels, tree, owners } = setup;
   for (const { source } of levels) if ('problem' in source.from) throw cannotRender(source.from.problem);
   const inputs = levels.map(({ source }) => listInputs(tree, source));
@@ -258,21 +269,20 @@ async function checkOwnSources(
     ({ deploys }, index) =>
       paths.some((path) => inputs[index]?.has(path)) || readField(deploys, ['spec', 'valuesFrom', '0']) !== undefined,
   );
-  const result: OwnResult = { differences: [], effects: [] };
+  let findings = collectFindings();
   let outer: Renderings = { before: [], after: [], again: [] };
   let ownerChanges: readonly SourceChange[] = [];
   for (const level of levels.slice(0, top + 1).reverse()) {
-    const describe = async (documents: string[], changes: readonly SourceChange[]) => {
+    const buildSource = async (documents: string[], changes: readonly SourceChange[]) => {
       if (level.owner === undefined) return level.source;
       const owner = changes.reduce<unknown>((object, { path, after }) => withField(object, path, after), level.owner);
       const find: OwnerContext['find'] = async (ref) =>
         ref.kind === 'ConfigMap' ? findObjects(documents, ref, ref.namespace)[0] : owners.find(ref);
-      return describeOwner({ ...owners, find }, owner as KubeObject);
+      return buildOwnerSource({ ...owners, find }, owner as KubeObject);
     };
-    const source = await describe(outer.before, []);
-    gaps.push(...(source.gaps ?? []));
-    const renderings = await renderBoth(setup, edited, source, await describe(outer.after, ownerChanges));
-    if (typeof renderings === 'string') return renderings;
+    const source = await buildSource(outer.before, []);
+    const renderings = await renderBoth(setup, edited, source, await buildSource(outer.after, ownerChanges));
+    if (isDisproof(renderings)) return renderings;
     const { kind, metadata } = level.deploys;
     const [rendered, twin] = findObjects(renderings.before, { kind, name: metadata.name }, metadata.namespace);
     if (rendered === undefined || twin !== undefined)
@@ -282,17 +292,16 @@ async function checkOwnSources(
       ({ before }) => before?.kind === kind && isJsonEqual(before.metadata, rendered.metadata),
     );
     const others = differences.filter((item) => item !== target);
-    const effects =
+    const outcome =
       level === levels[0]
         ? checkObject(setup, source, renderings, rendered, target, others)
-        : (checkOwner(level.deploys, renderings, target, others) ?? []);
-    if (typeof effects === 'string') return effects;
-    result.differences.push(...differences);
-    result.effects.push(...effects);
+        : checkOwner(level.deploys, renderings, target, others);
+    if (isDisproof(outcome)) return outcome;
+    findings = collectFindings(findings, outcome, { differences, gaps: source.gaps ?? [] });
     outer = renderings;
     ownerChanges = target?.changes ?? [];
   }
-  return result;
+  return findings;
 }
 
 function findObjects(
@@ -310,19 +319,25 @@ function findObjects(
   );
 }
 
+/** Whether the object that differs is a ConfigMap from which a HelmRelease takes values. */
+function isValuesOf(release: unknown, { before, after }: Difference): boolean {
+  const object = after ?? before;
+  const refs = [readField(release, ['spec', 'valuesFrom']) ?? []].flat();
+  return (
+    object?.kind === 'ConfigMap' &&
+    refs.some((ref) => readField(ref, ['kind']) === 'ConfigMap' && readField(ref, ['name']) === object.metadata.name)
+  );
+}
+
 /** Any other change at the level of an owner is refused, because what follows from it is not rendered. */
 function checkOwner(
   live: KubeObject,
   { after }: Renderings,
   target: Difference | undefined,
   others: readonly Difference[],
-): string | undefined {
-  const isValuesOf = (owner: unknown, { label }: Difference) =>
-    [readField(owner, ['spec', 'valuesFrom']) ?? []]
-      .flat()
-      .some((ref) => label === `ConfigMap ${readField(ref, ['name'])}`);
+): Outcome {
   const other = others.find((item) => !isValuesOf(live, item) && !isValuesOf(target?.after, item));
-  if (other) return `also ${describeDifference(other)}`;
+  if (other) return disprove(`also ${describeDifference(other)}`);
   const releases = parseObjects(after.filter((text) => text.includes('valuesFrom') && !isDefinition(text)));
   const sharing = releases.find(
     ({ metadata, spec }) =>
@@ -330,8 +345,8 @@ function checkOwner(
       (metadata.namespace ?? live.metadata.namespace) === live.metadata.namespace &&
       others.some((item) => isValuesOf({ spec }, item)),
   );
-  if (sharing) return `also changes the values of ${sharing.kind} ${sharing.metadata.name}`;
-  if (target === undefined) return undefined;
+  if (sharing) return disprove(`also changes the values of ${sharing.kind} ${sharing.metadata.name}`);
+  if (target === undefined) return collectFindings();
   // The list of sources is compared as a whole.
   const omitRendered = (sources: unknown) =>
     Array.isArray(sources) && sources.map((item) => ({ ...item, helm: null, kustomize: null }));
@@ -340,10 +355,12 @@ function checkOwner(
       ? !isJsonEqual(omitRendered(before), omitRendered(after))
       : !renderedField.test(formatFieldPath(path)),
   );
-  return changes.length + target.reorders.length > 0 ? `also ${describeDifference({ ...target, changes })}` : undefined;
+  return changes.length + target.reorders.length > 0
+    ? disprove(`also ${describeDifference({ ...target, changes })}`)
+    : collectFindings();
 }
 
-/** Returns the other effects of an edit that makes the planned change, or else the effect that disproves it. */
+/** Checks that an edit makes the planned change, and lists its other effects. */
 function checkObject(
   { planned }: Setup,
   { namespace }: RenderSource,
@@ -351,7 +368,7 @@ function checkObject(
   rendered: KubeObject,
   target: Difference | undefined,
   others: readonly Difference[],
-): RenderedEffect[] | string {
+): Outcome {
   const label = `${rendered.kind} ${rendered.metadata.name}`;
   const [repeated] = findObjects(
     again,
@@ -366,11 +383,11 @@ function checkObject(
     if (value !== undefined && !isSourceOf(value, before))
       throw cannotRender(`${field} differs between Git and the cluster`);
   }
-  if (target === undefined) return `does not change ${label}`;
-  if (target.after === undefined) return describeDifference(target);
+  if (target === undefined) return disprove(`does not change ${label}`);
+  if (target.after === undefined) return disprove(describeDifference(target));
   const deviations = listDeviations(target, planned);
   const missed = deviations.find(({ path }) => planned.some((change) => overlaps(change.path, path)));
-  if (missed) return `gives ${formatFieldPath(missed.path)} of ${label} a value that is not planned`;
+  if (missed) return disprove(`gives ${formatFieldPath(missed.path)} of ${label} a value that is not planned`);
   const effects = listEffects(
     { ...target, changes: deviations },
     (change) => isChecksum(change) || isVersionLabel(change, planned),
@@ -385,12 +402,12 @@ function checkObject(
     if (object !== undefined && ![...other.changes, ...other.reorders].every(follows)) {
       // One source can hold several environments, each in its namespace.
       const place = object.metadata.namespace ?? namespace;
-      if (place !== own) return `also ${describeDifference(other)} in namespace ${place}`;
-      if (isOwner(object)) return `also ${describeDifference(other)}, which deploys other objects`;
+      if (place !== own) return disprove(`also ${describeDifference(other)} in namespace ${place}`);
+      if (isOwner(object)) return disprove(`also ${describeDifference(other)}, which deploys other objects`);
     }
     effects.push(...listEffects(other, follows));
   }
-  return effects;
+  return collectFindings({ effects });
 }
 
 /** Whether one field contains the other. */
