@@ -47,7 +47,8 @@ function isRandomList<T>(
 function isRandomLine(before: string, after: string, again: string): boolean {
   if (before === again) return before === after;
   const repeated = new Set(splitWords(again));
-  const listConstantWords = (line: string) => splitWords(line).filter((word) => repeated.has(word));
+  const constant = new Set(splitWords(before).filter((word) => repeated.has(word)));
+  const listConstantWords = (line: string) => splitWords(line).filter((word) => constant.has(word));
   return isJsonEqual(listConstantWords(before), listConstantWords(after));
 }
 
