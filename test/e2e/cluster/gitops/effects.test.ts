@@ -13,6 +13,7 @@ import { canRunRenderers, writeRenderers } from '../../../../tools/package-rende
 import {
   application,
   byArgo,
+  byHelm,
   type Change,
   type Files,
   object,
@@ -112,6 +113,85 @@ test.for<[string, Change, Files, unknown[]]>([
   });
 });
 
+const migration = (metadata: object, args = [tag]) => ({ ...object('Job', '', { spec: { args } }), metadata });
+const hook = migration({ generateName: 'migrate-' });
+const settings = (text: string) => object('ConfigMap', 'settings', { data: { file: text } });
+const secret = (expression: string) =>
+  `${print(object('Secret', 'keys', {}))}data:\n  file: {{ ${expression} | b64enc }}`;
+const ifEdited = (then: object, otherwise?: object) =>
+  `{{ if eq .Values.image.tag "1.9.0" }}\n${print(then)}{{ else }}\n${otherwise ? print(otherwise) : ''}{{ end }}`;
+const withInit = (...names: string[]) =>
+  deployment({ initContainers: names.map((name) => ({ name })), containers: [templated] });
+const random = '{{ randAlphaNum 12 }}';
+
+test.for<[string, (string | object)[], RegExp]>([
+  ['a Job with a generated name', [hook], /spec.args of Job migrate-/],
+  ['a second copy of such a Job', [{ ...hook, spec: {} }, ifEdited({ ...hook, spec: {} })], /adds Job migrate-/],
+  ['a Job with a numeric label', [migration({ name: 'migrate', labels: { try: 1 } })], /of Job migrate/],
+  [
+    'an item of a typed list',
+    [{ apiVersion: 'v1', kind: 'ConfigMapList', items: [settings(tag)] }],
+    /of ConfigMap settings/,
+  ],
+  ['an argument next to a random one', [migration({ name: 'migrate' }, [`--to=${tag}`, random])], /--to=1.9.0/],
+  ['a line next to a random one', [settings(`id=${random}\nschema=${tag}\n`)], /schema=1.9.0/],
+  ['a word next to a random one', [settings(`migrate --run=${random} --to=${tag}`)], /--to=1.9.0/],
+  [
+    'an encoded line next to a random one',
+    [secret('printf "%s\\n%s" uuidv4 .Values.image.tag')],
+    /data.file of Secret/,
+  ],
+  ['a masked line', [settings(`a=1\npassword=abcDEF${tag}\n`)], /-> "password=secret:redacted\\n"$/],
+  [
+    'a large new object in short lines',
+    [ifEdited(migration({ name: 'migrate', annotations: { note: 'a '.repeat(600) } }))],
+    /^Also adds spec of Job migrate: {"args":\["1.9.0"\]}$/m,
+  ],
+])('the effects include %s', async ([, templates, effect]) => {
+  const { is, effects = [], reason } = await plan(image, chart(workload, ...templates));
+  expect(is, reason).toBe('proven');
+  expect(effects.join('\n')).toMatch(effect);
+});
+
+test('the effects include the order of init containers', async () => {
+  expect((await plan(image, chart(ifEdited(withInit('b', 'a'), withInit('a', 'b'))))).effects).toEqual([
+    'Also changes the order of spec.template.spec.initContainers of Deployment notes: ["a","b"] -> ["b","a"]',
+  ]);
+});
+
+test('random passwords and certificates are not effects', async () => {
+  const files = chart(
+    workload,
+    secret('(genCA "notes" 1).Cert'),
+    settings(`port=80\npassword=${random}\n`),
+    migration({ name: 'migrate' }, ['--run', random]),
+  );
+  expect(await plan(image, files)).toMatchObject({ is: 'proven', effects: [] });
+});
+
+test('an edit that changes a document without a name is not proven', async () => {
+  expect(await plan(image, chart(workload, migration({})))).toMatchObject({
+    is: 'suggestion',
+    reason: expect.stringContaining('not a Kubernetes object'),
+  });
+});
+
+test('a chart is rendered as an upgrade for Flux, but not for Argo CD', async () => {
+  const files = chart(workload, `{{ if .Release.IsUpgrade }}\n${print(job(tag))}{{ end }}`);
+  const spec = {
+    chart: 'chart',
+    reconcileStrategy: 'Revision',
+    valuesFiles: ['chart/prod.yaml'],
+    sourceRef: { kind: 'GitRepository', name: 'deploy' },
+  };
+  const objects = [
+    object('Deployment', 'notes', { spec: deployment().spec }, byHelm),
+    object('HelmRelease', 'notes', { spec: { chart: { spec } } }),
+  ];
+  expect(await planEdit(objects, image, [files], { searchPath })).toMatchObject({ is: 'proven', effects: [jobEffect] });
+  expect(await plan(image, files)).toMatchObject({ is: 'proven', effects: [] });
+});
+
 test("the edit of an overlay's images shows every container that gets the image", async () => {
   const files = {
     'prod/all.yaml': [deployment(), job()].map(print).join('---\n'),
@@ -158,12 +238,18 @@ test.for<[string, Files, KubeObject[], RegExp]>([
     [],
     /in namespace staging/,
   ],
+  [
+    'only a hook of another Application',
+    chart(`{{ if eq .Release.Name "eu" }}\n${print(hook)}{{ else }}\n${workload}{{ end }}`),
+    [release('notes', 'prod.yaml'), release('eu', 'prod.yaml')],
+    /Job migrate- for Application eu/,
+  ],
   ['another release', chart(workload, application({ targetRevision: tag }, 'other')), [], /deploys other objects/],
 ])('an edit that reaches %s is refused', async ([, files, owners, reason]) => {
   expect(await plan(image, files, ...owners)).toEqual({ is: 'refused', reason: expect.stringMatching(reason) });
 });
 
-async function submitScaling(programs: string) {
+async function submitScaling(programs: string, ...commits: Files[]) {
   const renderer = createRenderer(openPrograms(programs));
   const server = await startReviewServer(
     {},
@@ -181,6 +267,7 @@ async function submitScaling(programs: string) {
     'chart/prod.yaml': 'replicas: 2\n',
   });
   onTestFinished(host.stop);
+  for (const files of commits) host.commit(files);
   const mappings = [{ ...shop, path: 'chart', valueFiles: ['prod.yaml'] }];
   await server.post('repositories/deploy', { provider: 'github', url: host.url, token, mappings }, 'owner');
   await server.post('proposals', { ...shop, proposals: [propose('workload.scale', 'web', { replicas: 3 })] });
@@ -204,6 +291,19 @@ test('the approval covers the effects, and the plan and the pull request show th
   expect(computePlanHash(other)).not.toBe(computePlanHash(details.plan));
   await server.approve(request, 'ada');
   expect((await server.until('a pull request', async () => host.pulls[0])).body).toContain(effect);
+});
+
+test('a revert that cannot be rendered has a warning', async () => {
+  const commits = [3, 2].map((count) => ({ 'chart/prod.yaml': `web:\n  replicas: ${count}\n` }));
+  const { plan, policy } = (await submitScaling('', ...commits)).details;
+  expect(plan.steps[0]).toHaveProperty('pullRequest.unprovenReason');
+  expect(policy?.warning ?? '').toMatch(/effects that are not shown.*helm is not installed/);
+});
+
+test('a suggested diff shows the effects that were rendered', async () => {
+  const { details } = await submitScaling(searchPath, { '.gitattributes': 'docs export-ignore\n' });
+  expect(details.plan.steps[0]).not.toHaveProperty('pullRequest');
+  expect(formatPlan(details)).toContain('Also changes spec.replicas of Deployment cache: 2 -> 3');
 });
 
 test('a chart that cannot be rendered gets a suggested diff and no pull request', async () => {
