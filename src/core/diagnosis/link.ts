@@ -1,4 +1,5 @@
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import { refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { Node } from '../../contracts/kubernetes/cluster.ts';
 import type { KubeObject, Pod } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -76,14 +77,13 @@ function isReachedBy(cluster: ClusterState, subject: Subject, causes: readonly H
 /** Pods that have served this long on a faulty node show that the fault alone does not harm them. */
 const oldFaultSeconds = 6 * 3600;
 
-/** Whether a result rests on the conditions of a node, which have all been abnormal since long before the alerts. */
+/** Whether a result rests only on a node's conditions, which have been abnormal since long before the alerts. */
 function isOldNodeFault(
   cluster: ClusterState,
   { object, evidence }: AnalysisResult,
   firing: Alerting['firing'],
 ): boolean {
-  if (object.kind !== 'Node' || evidence.some(({ ref }) => ref?.type === 'signals' || ref?.type === 'log'))
-    return false;
+  if (object.kind !== 'Node' || !evidence.every(({ ref }) => refersTo(ref, object))) return false;
   const conditions = readObject(cluster, object, Node)?.status?.conditions ?? [];
   const abnormal = conditions.filter(({ type, status }) => (status === 'True') !== type.endsWith('Ready'));
   const [onset = cluster.at] = firing.flatMap(({ startedAt }) => startedAt ?? []).sort();

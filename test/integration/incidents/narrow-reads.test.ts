@@ -15,7 +15,8 @@ async function replay(name: string) {
   const options = { cluster, source: name, at: incident.evidence.at, settings: collectionSettings };
   const namespace = diagnose(await collectClusterState({ ...options, scope: {} }), {}).findings[0]?.object.namespace;
   const scope = namespace === undefined ? {} : { namespace };
-  const collect = (alerting?: Resource[]) => collectClusterState({ ...options, scope, alerting, mayFollow: () => true });
+  const collect = (alerting?: Resource[]) =>
+    collectClusterState({ ...options, scope, alerting, mayFollow: () => true });
   const record = await collect();
   return { cluster, collect, record, findings: diagnose(record, scope).findings };
 }

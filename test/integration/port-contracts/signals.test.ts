@@ -62,7 +62,7 @@ test('does not report absent signal files as an evidence gap', async () => {
 test('reports invalid rows with their file name', async () => {
   const { cluster, unreadable } = await snapshot({ 'pods.json': pods, 'metrics.json': [...metrics, { value: 1 }] });
   expect(await cluster.signals?.read('metrics', signalsQuery)).toHaveLength(2);
-  expect(unreadable).toEqual([{ source: 'file metrics.json', reason: expect.stringMatching(/^row 2: name/) }]);
+  expect(unreadable).toMatchObject([{ source: 'file metrics.json', reason: expect.stringMatching(/^row 2: name/) }]);
 });
 
 test('treats truncated files and Kubernetes lists as regular snapshot files', async () => {
@@ -75,5 +75,5 @@ test('treats truncated files and Kubernetes lists as regular snapshot files', as
   const read = await snapshot({ 'pods.json': pods, 'metrics.json': list, 'traces.json': '{"edges": [' });
   expect(read.cluster.signals).toBeUndefined();
   expect(await read.cluster.list('PodMetrics')).toHaveLength(1);
-  expect(read.unreadable).toEqual([{ source: 'file traces.json', reason: 'malformed JSON' }]);
+  expect(read.unreadable).toMatchObject([{ source: 'file traces.json', reason: 'malformed JSON' }]);
 });

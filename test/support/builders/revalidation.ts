@@ -17,7 +17,11 @@ export async function revalidateBothWays(
   const precondition = { analyzer, version, object, cause: cause.id, facts };
   const { namespace } = object;
   const options = { cluster, at, source: 'test', settings: collectionSettings };
-  const record = await collectClusterState({ ...options, mayFollow: () => true, scope: namespace === undefined ? {} : { namespace } });
+  const record = await collectClusterState({
+    ...options,
+    mayFollow: () => true,
+    scope: namespace === undefined ? {} : { namespace },
+  });
   const plan = { target: object, preconditions: [precondition], steps: [], verification: { type: 'kubernetes' } };
   const reader = createStateReader({ ...options, open: async () => options });
   const context = { ports: {}, proposal: { cluster: 'test', plan }, cluster: reader } as unknown as CheckContext;

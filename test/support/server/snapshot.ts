@@ -6,11 +6,11 @@ import { tokenFor } from './test-server.ts';
 
 type Server = Pick<HttpTestServer, 'address' | 'incident'>;
 
-/** Exports the server's only incident with the CLI, and returns the file. */
-export async function exportIncident(server: Server): Promise<string> {
+/** Exports an incident, by default the server's only one, with the CLI, and returns the file. */
+export async function exportIncident(server: Server, id?: string): Promise<string> {
   const file = join(createTempDir(), 'incident.json.gz');
   const options = ['--export', file, '--server', server.address, '--token', tokenFor('vera')];
-  const result = await mendgate('incidents', 'evidence', (await server.incident()).id, ...options);
+  const result = await mendgate('incidents', 'evidence', id ?? (await server.incident()).id, ...options);
   expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('Review it before you share it') });
   return file;
 }

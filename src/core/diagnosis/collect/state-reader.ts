@@ -17,6 +17,7 @@ import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.
 import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listUnreadLogs } from '../stored-logs/requests.ts';
+import { listCalledNamespaces } from './called-namespaces.ts';
 import { mergeChanges } from './changes.ts';
 import { planFollowUpQueries } from './follow-up-queries.ts';
 import { type CheckScope, trackLookups } from './lookups.ts';
@@ -24,7 +25,7 @@ import { createLogQueryResolver, type QueryContext, runQueries } from './run-que
 
 /** What may be read for a check. */
 export interface ReadScope extends CheckScope {
-  /** Whether another namespace may be read too. Without it, none is. */
+  /** Whether a namespace that this one calls may be read too. Without it, none is. */
   mayFollow?: ((namespace: string) => boolean | Promise<boolean>) | undefined;
   /** Also reads every log that a diagnosis of the namespace would. */
   withAllLogs?: boolean;
@@ -127,8 +128,7 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     for (;;) {
       const lookups = new Map<string, EvidenceQuery>();
       const namespaces = [namespace, ...listReadNamespaces(record)];
-      const known = createClusterState(getRecord());
-const state = trackLookups(known, scope, (lookup) => {
+      const state = trackLookups(createClusterState(getRecord()), scope, (lookup) => {
         const isJoined = lookup.verb !== 'logs' && lookup.namespace === readNamespaces;
         for (const query of isJoined ? namespaces.map((item) => ({ ...lookup, namespace: item })) : [lookup])
           lookups.set(formatQuery(query), query);
@@ -139,7 +139,11 @@ const state = trackLookups(known, scope, (lookup) => {
       ];
       // A check may throw because its evidence has not been read yet.
       const [outcome] = await Promise.allSettled([(async () => check(state))()]);
-      const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope, known)));
+      // A check must follow the same namespaces as a diagnosis, or it could derive other facts from the same state.
+      const looksElsewhere = [...lookups.values()].some((query) => (query.namespace ?? namespace) !== namespace);
+      const callers = namespace && scope.mayFollow && looksElsewhere ? [...new Set(namespaces)] : [];
+      const called = callers.flatMap((caller) => (caller ? listCalledNamespaces(state, caller) : []));
+      const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope, called)));
       const next = selectNext([...declared, ...allowed.flatMap((query) => query ?? [])], scope);
       if (next.length > 0) await read(next, namespace);
       else if (outcome.status === 'rejected') throw outcome.reason;
@@ -168,8 +172,12 @@ const state = trackLookups(known, scope, (lookup) => {
   };
 }
 
-/** Returns the next query for a lookup, or undefined if that is outside the scope. */
-async function limitToScope(query: EvidenceQuery, scope: ReadScope, known: ClusterState): Promise<EvidenceQuery | undefined> {
+/** Returns the query that serves a lookup, or undefined if that is outside the scope. */
+async function limitToScope(
+  query: EvidenceQuery,
+  scope: ReadScope,
+  called: readonly string[],
+): Promise<EvidenceQuery | undefined> {
   // A source's changes are slow to read, and rate-limited on AWS.
   if (query.verb === 'signals' && query.of === 'changes') return undefined;
   if (query.verb === 'logs') return query;
@@ -177,9 +185,5 @@ async function limitToScope(query: EvidenceQuery, scope: ReadScope, known: Clust
     return { ...query, namespace: undefined };
   const { namespace } = query;
   if (namespace === scope.namespace) return query;
-  if (!namespace || !(await scope.mayFollow?.(namespace))) return undefined;
-  // `example.com` has the form of `service.namespace`, and must not cost the reads of a namespace.
-  const listed = known.list('Namespace', undefined);
-  if (listed.is === 'found') return listed.objects.some(({ metadata }) => metadata.name === namespace) ? query : undefined;
-  return listed.reason === 'not collected' ? { verb: 'list', kind: 'Namespace' } : query;
+  return namespace && called.includes(namespace) && (await scope.mayFollow?.(namespace)) ? query : undefined;
 }

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import { scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
@@ -11,9 +12,11 @@ import { buildEpisodeWrites, loadStrategies } from '../../../../src/core/learnin
 import { findAnomalies, findUsageAnomalies } from '../../../../src/core/learning/observe.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { podMetrics } from '../../../support/builders/objects.ts';
+import { mendgate } from '../../../support/process/run-cli.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import { startServerWithLlm } from '../../../support/server/reasoning.ts';
+import { exportIncident } from '../../../support/server/snapshot.ts';
 import { findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 /** Two successes earn autonomy, and verification takes few checks. */
@@ -129,6 +132,8 @@ test('escalates with all three attempts, then offers the manual fix, never witho
   );
 
   const next = await runOutage(server, '900Mi', { thread: 'b' });
+  const offline = await mendgate('diagnose', '--snapshot', await exportIncident(server, next.id));
+  expect(offline.stdout).toContain('Memory leak: larger limits fill up too');
   expect(next).toMatchObject({
     success: true,
     strategy: { name: 'workload.repeat-change' },

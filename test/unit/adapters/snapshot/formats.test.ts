@@ -83,7 +83,9 @@ describe('API versions', () => {
     const object = (apiVersion: string, kind: string) => ({ apiVersion, kind, metadata });
     const items = [object('apps/v3', 'Deployment'), object('serving.knative.dev/v1', 'Service'), object('v1', 'Pod')];
     const { unreadable } = await loadFiles({ 'all.json': { apiVersion: 'v1', kind: 'List', items } });
-    expect(unreadable).toEqual([{ source: 'file all.json', reason: 'Deployment: unsupported API version apps/v3' }]);
+    expect(unreadable).toMatchObject([
+      { source: 'file all.json', reason: 'Deployment: unsupported API version apps/v3' },
+    ]);
   });
 });
 
@@ -155,7 +157,7 @@ describe('support bundles', () => {
       [bundle('nodes-errors.json')]: ['nodes is forbidden: User "x" cannot list'],
       [bundle('events-errors.json')]: null,
     });
-    expect(unreadable).toEqual([{ source: 'list Pod in pay', reason: 'forbidden' }]);
+    expect(unreadable).toMatchObject([{ source: 'list Pod in pay', reason: 'forbidden' }]);
     expect(cluster.missingLists).toContainEqual({ kind: 'Pod', namespace: 'pay', reason: 'forbidden' });
     await expect(cluster.list('Node')).rejects.toMatchObject({ code: 'Forbidden' });
     await expect(cluster.list('Pod', 'pay')).rejects.toMatchObject({ code: 'Forbidden' });
@@ -199,13 +201,26 @@ test('reports truncated Lists, invalid items and API errors', async () => {
     'shop/jobs.json': { kind: 'JobList', apiVersion: 'batch/v1' },
   });
   const files = unreadable.filter(({ source }) => source.startsWith('file '));
-  expect(files).toContainEqual({ source: 'file shop/pods.json', reason: 'malformed JSON' });
-  expect(files).toContainEqual({ source: 'file shop/events.json', reason: 'and 30 more problems' });
+  expect(files).toContainEqual({
+    source: 'file shop/pods.json',
+    ref: { type: 'file', path: 'shop/pods.json' },
+    reason: 'malformed JSON',
+  });
+  expect(files).toContainEqual({
+    source: 'file shop/events.json',
+    ref: { type: 'file', path: 'shop/events.json' },
+    reason: 'and 30 more problems',
+  });
   expect(files).toContainEqual({
     source: 'file shop/services.json',
+    ref: { type: 'file', path: 'shop/services.json' },
     reason: 'contains an API error: pods is forbidden',
   });
-  expect(files).toContainEqual({ source: 'file shop/jobs.json', reason: 'JobList: items is not an array' });
+  expect(files).toContainEqual({
+    source: 'file shop/jobs.json',
+    ref: { type: 'file', path: 'shop/jobs.json' },
+    reason: 'JobList: items is not an array',
+  });
 });
 
 describe('single files and archives', () => {

@@ -83,7 +83,7 @@ describe('kubectl cluster-info dump', () => {
 describe('any tree of files', () => {
   test('reports invalid files and ignores unrelated ones', async () => {
     const { unreadable } = await fixture('loose-files');
-    expect(unreadable).toEqual([
+    expect(unreadable).toMatchObject([
       { source: 'file broken.json', reason: 'malformed JSON' },
       { source: 'file broken.yaml', reason: expect.stringContaining('malformed: ') },
       { source: 'file half.json', reason: expect.stringContaining('item 1: Node: metadata.name') },
@@ -156,7 +156,7 @@ describe('edge cases', () => {
     await symlink(join(dir, 'nowhere'), join(dir, 'dangling.json'));
     const { cluster, unreadable } = await loadSnapshot(dir);
     expect(names(await cluster.list('Pod'))).toEqual(['a']);
-    expect(unreadable).toEqual([
+    expect(unreadable).toMatchObject([
       { source: 'file dangling.json', reason: 'cannot be read (ENOENT)' },
       { source: 'file out', reason: 'link points outside the snapshot: not followed' },
       { source: 'file real/loop', reason: 'link points outside the snapshot: not followed' },
@@ -179,7 +179,7 @@ describe('edge cases', () => {
     });
     const { cluster, unreadable } = await loadSnapshot(dir);
     expect(names(await cluster.list('Pod'))).toEqual(['a']);
-    expect(unreadable).toEqual([
+    expect(unreadable).toMatchObject([
       { source: expect.stringMatching(/^folder d\/d/), reason: 'deeper than 12 folders: not read' },
       { source: 'file dump.tar.gz', reason: expect.stringContaining('extract it first') },
       { source: 'file bomb.yaml', reason: 'malformed' },
@@ -190,7 +190,7 @@ describe('edge cases', () => {
   test('reports an empty directory and rejects a missing one', async () => {
     const dir = await createDirectory({});
     const { cluster, unreadable } = await loadSnapshot(dir);
-    expect(unreadable).toEqual([
+    expect(unreadable).toMatchObject([
       { source: 'the whole snapshot', reason: 'no Kubernetes object or List was found in it' },
     ]);
     for (const kind of Kind.options) await expect(cluster.list(kind)).rejects.toMatchObject(notCollected);

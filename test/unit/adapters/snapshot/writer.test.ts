@@ -101,6 +101,7 @@ test('reports an interrupted snapshot as incomplete and resumes it', async () =>
   await expect(writeSnapshot(cluster, dir, { redactor: createEvidenceRedactor(), at })).rejects.toThrow('interrupted');
   expect((await loadSnapshot(dir)).unreadable).toContainEqual({
     source: 'the whole snapshot',
+    ref: { type: 'file' },
     reason: expect.stringContaining('incomplete'),
   });
   broken = false;

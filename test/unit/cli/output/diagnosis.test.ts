@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { formatDiagnosis } from '../../../../src/cli/output/diagnosis.ts';
 import { formatEvidence } from '../../../../src/cli/output/finding.ts';
+import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
+import { citeObject, toCitedLine } from '../../../../src/contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { kubeletStoppedCondition, node } from '../../../support/builders/nodes.ts';
 import {
@@ -123,9 +125,13 @@ test('prints a long command unwrapped on its own line', async () => {
 
 test('reports a node shared by unexplained failures once', () => {
   const unhealthy = ['cart', 'web'].map((name) => ({
-    source: `cause of deployment/shop/${name}`,
-    reason: 'unhealthy, cause unknown: running but not ready for 900 s',
-    observations: [{ from: 'node/node-1', message: 'Deployment zones is also unhealthy on this node' }],
+    ...buildUnexplainedGap({ kind: 'Deployment', namespace: 'shop', name }, 'running but not ready for 900 s'),
+    observations: [
+      toCitedLine({
+        from: citeObject({ kind: 'Node', name: 'node-1' }),
+        message: 'Deployment zones is also unhealthy on this node',
+      }),
+    ],
   }));
   const diagnosis = { schema: 'mendgate.diagnosis/1', source: 'cluster', healthy: false, findings: [] } as const;
   const text = formatDiagnosis(

@@ -1,10 +1,10 @@
-import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { collectOfflineState } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { listTrialAlerts } from '../../../../tools/faults/replay.ts';
@@ -12,9 +12,18 @@ import { Trial } from '../../../../tools/faults/trial.ts';
 import { collectIncident, collectionSettings, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
 import { appLog, cluster, object } from '../../../support/builders/network.ts';
-import { ago, collectedAt, clusterRecord, crashLoopStatus, owner, pod, template } from '../../../support/builders/objects.ts';
+import {
+  ago,
+  clusterRecord,
+  collectedAt,
+  crashLoopStatus,
+  owner,
+  pod,
+  template,
+} from '../../../support/builders/objects.ts';
 import { workerNode } from '../../../support/builders/scheduling.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
+import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
 const lostNode = await collectIncident(loadIncident(incidentsFolder, '337-database-node-lost'));
 
@@ -63,7 +72,7 @@ describe('what a workload runs on', () => {
     });
     const daemonSet = {
       metadata: { creationTimestamp: ago(9000) },
-status: { desiredNumberScheduled: 1, numberReady: 0 },
+      status: { desiredNumberScheduled: 1, numberReady: 0 },
       spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent') },
     };
     return [
@@ -131,7 +140,12 @@ status: { desiredNumberScheduled: 1, numberReady: 0 },
     expect(findings).toMatchObject([{ object: { name: 'node-1' }, cause: { id: 'node.daemon-stopped' } }]);
   });
 
-  const staleLease = object('Lease', 'kube-scheduler', { spec: { holderIdentity: 'a', renewTime: ago(900) } }, 'kube-system');
+  const staleLease = object(
+    'Lease',
+    'kube-scheduler',
+    { spec: { holderIdentity: 'a', renewTime: ago(900) } },
+    'kube-system',
+  );
   test.for<[string, KubeObject[], boolean, string[], string[] | undefined]>([
     ['finds a critical daemon on its node', crashingDaemon('node-1', critical), true, ['agent'], ['kube-system']],
     ['finds a stopped scheduler', [staleLease], true, ['kube-scheduler'], ['kube-system']],
@@ -173,7 +187,9 @@ status: { desiredNumberScheduled: 1, numberReady: 0 },
 });
 
 test('an alert that is explained does not end the search for the cause of another', () => {
-  const broken = ['mailer', 'stock'].map((name) => crashingApp(name, 'FATAL: listen tcp :8080: bind: address already in use'));
+  const broken = ['mailer', 'stock'].map((name) =>
+    crashingApp(name, 'FATAL: listen tcp :8080: bind: address already in use'),
+  );
   const objects = [
     ...appWithService('front', { env: { CART_URL: 'http://cart' } }),
     ...appWithService('cart', { env: { STOCK_URL: 'http://stock' } }),

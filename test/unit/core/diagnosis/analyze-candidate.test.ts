@@ -28,7 +28,7 @@ test('reports an analyzer that throws as an evidence gap and runs the others', (
     broken,
     ...getCausesForKind('Deployment'),
   ]);
-  expect(evidenceGaps).toEqual([
+  expect(evidenceGaps).toMatchObject([
     { source: 'pod.breaks of deployment/shop/cart', reason: 'failed: x is not a function' },
   ]);
   expect(analyses.map((item) => item.cause.id)).toContain('pod.memory-limit-exceeded');

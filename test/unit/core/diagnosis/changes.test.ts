@@ -484,7 +484,7 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
   const check = (fixtures: KubeObject[]) => {
     const open = async () => ({ cluster: createFakeCluster({ fixtures }), settings: collectionSettings });
     const reader = createStateReader({ source: 'test', at: collectedAt, open });
-    return hasProblemAgain({ proposal: { plan }, cluster: reader } as CheckContext);
+    return hasProblemAgain({ ports: {}, proposal: { cluster: 'test', plan }, cluster: reader } as CheckContext);
   };
   expect(plan?.pattern).toBe('change.preceded-failure');
   expect(await check([...appWithService('prices'), restored])).toBe(false);

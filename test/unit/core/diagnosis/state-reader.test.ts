@@ -10,6 +10,7 @@ import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
 import { collectedAt, crashLoopStatus } from '../../../support/builders/objects.ts';
 import { revalidateBothWays } from '../../../support/builders/revalidation.ts';
+import { appWithService } from '../../../support/builders/signals.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 import { type Fixture, serviceFixture, workloadFixtures } from './scenarios/fixtures.ts';
 
@@ -29,12 +30,14 @@ test('a secret is masked in an event, although the check never looks at the Conf
   expect(events).toMatchObject({ objects: [{ message: expect.stringMatching(/^the server refused secret:\w+$/) }] });
 });
 
-test('another namespace is read only if it exists and may be followed', async () => {
+test('another namespace is read only if it is called and may be followed', async () => {
   const scope = { namespace: 'shop', logsOf: [], mayFollow: (namespace: string) => namespace !== 'bank' };
-  const namespaces = ['shop', 'depot', 'bank'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
+  const front = appWithService('front', {
+    env: { STOCK_URL: 'http://stock.depot.svc', PAY_URL: 'http://pay.bank.svc' },
+  });
   const list = (cluster: ClusterState) =>
-    ['shop', 'depot', 'bank', 'com', undefined].filter((name) => cluster.list('Service', name).is === 'found');
-  expect(await createReader(namespaces).evaluate(scope, list)).toEqual(['shop', 'depot']);
+    ['shop', 'depot', 'bank', 'garage', undefined].filter((name) => cluster.list('Service', name).is === 'found');
+  expect(await createReader(front).evaluate(scope, list)).toEqual(['shop', 'depot']);
 });
 
 test('an error of a check counts only once its evidence has been requested', async () => {

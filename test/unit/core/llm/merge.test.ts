@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import type { Diagnosis, Finding } from '../../../../src/contracts/diagnosis/diagnosis.ts';
+import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
 import type { Observation, ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
@@ -103,7 +104,7 @@ describe('agreement', () => {
 
 test("a finding replaces the rules' remarks that the cause is unknown, and keeps their evidence", () => {
   const unknown = { ...unfixable, cause: { id: 'workload.cause-unknown', title: 'Unknown' } };
-  const toGap = (name: string) => ({ source: `cause of deployment/shop/${name}`, reason: 'unknown', observations: [] });
+  const toGap = (name: string) => buildUnexplainedGap({ kind: 'Deployment', namespace: 'shop', name }, 'not ready');
   const starting = [{ object: rule.object, unavailable: true, message: 'starting' }];
   const base = { ...withRules(unknown), evidenceGaps: [toGap('cart'), toGap('search')], starting };
   const result = apply({ cause: 'other' }, base).diagnosis;

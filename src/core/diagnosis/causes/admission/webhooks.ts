@@ -68,6 +68,7 @@ export function listWebhookNamespaces(cluster: ClusterState, namespace: string):
   const failed = listRejectedWorkloads(cluster, namespace).flatMap(({ rejection: { error } }) =>
     error.is === 'webhook-unavailable' ? error.name : [],
   );
+  if (failed.length === 0) return [];
   return configurationKinds
     .flatMap((kind) => readConfigurations(listKnown(cluster, kind, undefined)).valid)
     .flatMap(({ webhooks }) => webhooks ?? [])

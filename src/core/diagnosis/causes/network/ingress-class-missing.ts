@@ -52,7 +52,10 @@ export const ingressClassMissing = defineCause({
       confidence: names.length === 0 ? 0.75 : 0.93,
       evidence: [
         { from: citeObject(candidate), message: `uses class ${requested} and has no address` },
-        { from: citeQuery({ verb: 'list', kind: 'IngressClass' }), message: `available classes: ${names.join(', ') || 'none'}` },
+        {
+          from: citeQuery({ verb: 'list', kind: 'IngressClass' }),
+          message: `available classes: ${names.join(', ') || 'none'}`,
+        },
       ],
       facts: { class: requested, suggested },
       recommendations: [

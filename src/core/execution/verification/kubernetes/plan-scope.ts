@@ -1,7 +1,6 @@
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import { getRuleCause, isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import { podsStuck } from '../../../diagnosis/causes/dependency/stuck-pods.ts';
 import { listRuleQueries } from '../../../diagnosis/causes/user-rules/evaluate.ts';
 import type { ReadScope } from '../../../diagnosis/collect/state-reader.ts';
 import { findSubject, listPreconditionQueries } from '../../../diagnosis/revalidate.ts';

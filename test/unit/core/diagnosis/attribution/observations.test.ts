@@ -82,7 +82,7 @@ describe('observations about an unhealthy workload with no known cause', () => {
       pod(`${name}-a`, { set: replicaSetName(name, 1) }),
     ]);
     const { evidenceGaps } = diagnose(clusterRecord(objects), { namespace: 'shop' });
-    expect(evidenceGaps[0]?.observations).toEqual([
+    expect(evidenceGaps[0]?.observations).toMatchObject([
       {
         from: 'node/node-1',
         message: 'Deployment cart, Deployment ledger, Deployment web and 1 more are also unhealthy on this node',

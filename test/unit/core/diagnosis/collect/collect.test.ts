@@ -244,7 +244,7 @@ describe('collectClusterState', () => {
   test('limits follow-up queries and reports skipped ones as evidence gaps', async () => {
     const none = await collect(fakeCluster(objects), { namespace: 'shop' }, { maxFollowUpQueries: 0 });
     expect(none.reads.some((read) => read.query.verb === 'logs')).toBe(false);
-    expect(diagnose(none, { namespace: 'shop' }).evidenceGaps).toEqual([
+    expect(diagnose(none, { namespace: 'shop' }).evidenceGaps).toMatchObject([
       { source: 'previous logs of pod/shop/cart-b app', reason: 'not collected' },
     ]);
     const one = await collect(fakeCluster(objects), { namespace: 'shop' }, { maxFollowUpQueries: 1 });
@@ -255,7 +255,7 @@ describe('collectClusterState', () => {
     const record = await collect(
       fakeCluster(objects, { logs: new MendgateError('Forbidden', 'pods/log is forbidden', 'x') }),
     );
-    expect(diagnose(record, { namespace: 'shop' }).evidenceGaps).toEqual([
+    expect(diagnose(record, { namespace: 'shop' }).evidenceGaps).toMatchObject([
       { source: 'previous logs of pod/shop/cart-b app', reason: 'forbidden' },
     ]);
   });

@@ -71,7 +71,7 @@ test('reports when a message began, how often it was logged and by which pods', 
     {
       template: 'ERROR slot lost',
       sample: 'ERROR slot 1168 lost',
-      from: expect.stringContaining('cart-a'),
+      from: expect.objectContaining({ label: expect.stringContaining('cart-a') }),
       count: 50,
       since: new Date(ago(96)).toISOString(),
       isOngoing: true,

@@ -71,7 +71,7 @@ describe('createClusterState', () => {
     });
     expect(state.get({ kind: 'Pod', namespace: 'shop', name: 'a' })).toEqual({ is: 'found', object: shopPod });
     expect(state.get({ kind: 'Pod', namespace: 'shop', name: 'c' })).toEqual({ is: 'absent' });
-    expect(state.get({ kind: 'Node', name: 'n' })).toEqual({
+    expect(state.get({ kind: 'Node', name: 'n' })).toMatchObject({
       is: 'unknown',
       source: 'node/n',
       reason: 'not collected',

@@ -202,7 +202,7 @@ describe('image-not-found', () => {
 
   test('returns unknown only if the result depends on unreadable data', () => {
     const objects = [...cartWithNewRevision([bad]), pulling];
-    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden' } }))).toEqual({
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Event: 'forbidden' } }))).toMatchObject({
       is: 'unknown',
       source: 'list Event in shop',
       reason: 'forbidden',

@@ -253,7 +253,7 @@ describe('memory-limit-exceeded', () => {
 
   test('requires pods but not metrics or events', () => {
     const objects = [...cart(), buildPod(crashLoopStatus('app', 137, 'OOMKilled'))];
-    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Pod: 'forbidden' } }))).toEqual({
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Pod: 'forbidden' } }))).toMatchObject({
       is: 'unknown',
       source: 'list Pod in shop',
       reason: 'forbidden',

@@ -271,7 +271,7 @@ describe('probe-wrong-port', () => {
         analyzer,
         clusterRecord([...firstRevision([wrong]), failingPod], { unreadable: { Event: 'forbidden' } }),
       ),
-    ).toEqual({
+    ).toMatchObject({
       is: 'unknown',
       source: 'list Event in shop',
       reason: 'forbidden',

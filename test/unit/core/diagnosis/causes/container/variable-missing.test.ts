@@ -244,7 +244,7 @@ describe('variable-missing', () => {
     const read = (text: string) =>
       analyzeFixture(analyzer, clusterRecord(objects, { ...restricted, reads: [log(failingPod, text)] }));
     expect(verdictFacts(read(namedLog))).toEqual({ container: 'app', variable: 'DATABASE_URL' });
-    expect(read(unnamedLog)).toEqual({
+    expect(read(unnamedLog)).toMatchObject({
       is: 'unknown',
       source: 'list ReplicaSet in shop',
       reason: 'not in the snapshot',

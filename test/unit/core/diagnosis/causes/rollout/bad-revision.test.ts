@@ -201,11 +201,13 @@ describe('bad-revision', () => {
 
   test('requires pods, and requires ReplicaSets only for an unhealthy workload', () => {
     const objects = [...cartWithNewRevision([updated]), crash, old];
-    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { ReplicaSet: 'forbidden' } }))).toEqual({
-      is: 'unknown',
-      source: 'list ReplicaSet in shop',
-      reason: 'forbidden',
-    });
+    expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { ReplicaSet: 'forbidden' } }))).toMatchObject(
+      {
+        is: 'unknown',
+        source: 'list ReplicaSet in shop',
+        reason: 'forbidden',
+      },
+    );
     expect(analyzeFixture(analyzer, clusterRecord(objects, { unreadable: { Pod: 'forbidden' } })).is).toBe('unknown');
     expect(
       analyzeFixture(
