@@ -14,7 +14,7 @@ import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { findDependencyPath, type Hop, isOnPath } from '../evidence/graph/dependency-path.ts';
 import { parsePods } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import { readNamespaces } from '../evidence/types.ts';
+import { collectedNamespaces } from '../evidence/types.ts';
 import { componentStoppedCauses } from './causes/control-plane/component-stopped.ts';
 import { getCause, isSymptom } from './causes/registry.ts';
 import { addEvidence, type Hypothesis, unconfirmedFactor } from './hypothesis.ts';
@@ -130,7 +130,7 @@ function listInfrastructure(cluster: ClusterState, path: ReadonlyMap<string, Hop
     ...pods.flatMap(({ spec }) => spec.nodeName ?? []),
     ...[...path.values()].flatMap(({ target }) => (target.kind === 'Node' ? target.name : [])),
   ]);
-  const all = listPods(cluster, readNamespaces);
+  const all = listPods(cluster, collectedNamespaces);
   const daemons = all.filter((pod) => nodes.has(pod.spec.nodeName ?? '') && !isReady(pod) && isNodeDaemon(pod));
   const targets: Target[] = [...[...nodes].map((name) => ({ kind: 'Node', name })), ...daemons.map(getPodOwner)];
   return new Set([...targets.map(toTargetKey), ...all.filter(isControlPlanePod).map(toObjectKey)]);

@@ -1,6 +1,6 @@
 import canonicalize from 'canonicalize';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
-import { isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
+import { describeGap, isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import { indexCustomResources } from '../evidence/cluster/controllers/custom-resources.ts';
@@ -76,6 +76,8 @@ export function revalidatePrecondition(
       return { is: 'changed', message, signal: 'present' };
     }
     case 'healthy': {
+      const [interrupted] = cluster.listInterruptedReads();
+      if (interrupted) return { is: 'unknown', message: describeGap(interrupted) };
       // The source that failed may be the one that showed the finding.
       const recheck = runAnalyzer(analyzer, withoutPartialSignals(cluster), object);
       if (recheck.is === 'unknown') return { is: 'unknown', message: `${recheck.source}: ${recheck.reason}` };

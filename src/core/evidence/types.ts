@@ -10,7 +10,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
  * Stands for every namespace that was read, in a lookup of a list or of signals. An incident reads only a few, so use it to
  * find what exists, such as callers. To show that something does not exist, look up the whole cluster with `undefined`.
  */
-export const readNamespaces = '*';
+export const collectedNamespaces = '*';
 
 /**
  * A read-only view of the collected evidence. Each lookup returns `found`, `absent` (confirmed not to exist) or
@@ -21,6 +21,11 @@ export interface ClusterState {
   readonly at: Instant;
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
+  /**
+   * The lists of pods, workloads and Services that failed for a reason that can pass, such as a timeout. The dependency graph
+   * is incomplete without them, although no cause may say so.
+   */
+  listInterruptedReads(): FailedRead[];
   /** Summaries of the custom resources that could be read. */
   listCustomResources(): readonly KubeObject[];
   /** Identical for all states with the same time and list results. Use it to cache values derived only from lists. */

@@ -43,8 +43,11 @@ export const systemQueries: readonly EvidenceQuery[] = [
   { verb: 'list', kind: 'Lease', namespace: systemNamespace },
 ];
 
-/** Whether the results of `systemQueries` show a daemon with unready pods, or a stopped part of the control plane. */
+/** Whether the results of `systemQueries` show a critical daemon with unready pods, or a stopped part of the control plane. */
 export function isSystemFailing(cluster: ClusterState): boolean {
+  const daemons = listWorkloadSummaries(cluster, systemNamespace).filter(
+    ({ template: { spec } }) => spec.hostNetwork === true || spec.priorityClassName === 'system-node-critical',
+  );
   const hasUnreadyPods = ({ status }: KubeObject) => {
     const { numberReady = 0, desiredNumberScheduled = 0 } = asRecord(status);
     return Number(numberReady) < Number(desiredNumberScheduled);
@@ -52,7 +55,6 @@ export function isSystemFailing(cluster: ClusterState): boolean {
   const isStale = (lease: KubeObject) =>
     componentStoppedCauses.some((cause) => runAnalyzer(cause, cluster, lease).is === 'finding');
   return (
-    listKnown(cluster, 'DaemonSet', systemNamespace).some(hasUnreadyPods) ||
-    listKnown(cluster, 'Lease', systemNamespace).some(isStale)
+    daemons.some(({ object }) => hasUnreadyPods(object)) || listKnown(cluster, 'Lease', systemNamespace).some(isStale)
   );
 }

@@ -6,7 +6,7 @@ import { getWorkloadView, listHealthyPods } from '../../evidence/cluster/workloa
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState, LogQuery } from '../../evidence/types.ts';
-import { readNamespaces } from '../../evidence/types.ts';
+import { collectedNamespaces } from '../../evidence/types.ts';
 import { findSubject } from '../revalidate.ts';
 import { listRelatedWorkloads } from './related-workloads.ts';
 
@@ -66,7 +66,7 @@ const trackObjectLookups = (
   list(kind, namespace) {
     const result = state.list(kind, namespace);
     // A joined list is found as soon as one of its parts is.
-    if (result.is === 'unknown' || namespace === readNamespaces) onLookup({ verb: 'list', kind, namespace });
+    if (result.is === 'unknown' || namespace === collectedNamespaces) onLookup({ verb: 'list', kind, namespace });
     return result;
   },
   get(ref) {
@@ -76,7 +76,7 @@ const trackObjectLookups = (
   },
   signals(of, namespace) {
     const result = state.signals(of, namespace);
-    if (result.is === 'absent' || namespace === readNamespaces) onLookup({ verb: 'signals', of, namespace });
+    if (result.is === 'absent' || namespace === collectedNamespaces) onLookup({ verb: 'signals', of, namespace });
     return result;
   },
   listCustomResources() {

@@ -10,9 +10,9 @@ import {
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { kinds } from '../../../contracts/kubernetes/core.ts';
 import { workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
-import { createClusterState, listReadNamespaces } from '../../evidence/state/cluster-state.ts';
+import { createClusterState, listCollectedNamespaces } from '../../evidence/state/cluster-state.ts';
 import type { ClusterState, LogQuery } from '../../evidence/types.ts';
-import { readNamespaces } from '../../evidence/types.ts';
+import { collectedNamespaces } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
@@ -127,9 +127,9 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     }
     for (;;) {
       const lookups = new Map<string, EvidenceQuery>();
-      const namespaces = [namespace, ...listReadNamespaces(record)];
+      const namespaces = [namespace, ...listCollectedNamespaces(record)];
       const state = trackLookups(createClusterState(getRecord()), scope, (lookup) => {
-        const isJoined = lookup.verb !== 'logs' && lookup.namespace === readNamespaces;
+        const isJoined = lookup.verb !== 'logs' && lookup.namespace === collectedNamespaces;
         for (const query of isJoined ? namespaces.map((item) => ({ ...lookup, namespace: item })) : [lookup])
           lookups.set(formatQuery(query), query);
       });
@@ -139,10 +139,7 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
       ];
       // A check may throw because its evidence has not been read yet.
       const [outcome] = await Promise.allSettled([(async () => check(state))()]);
-      // A check must follow the same namespaces as a diagnosis, or it could derive other facts from the same state.
-      const looksElsewhere = [...lookups.values()].some((query) => (query.namespace ?? namespace) !== namespace);
-      const callers = namespace && scope.mayFollow && looksElsewhere ? [...new Set(namespaces)] : [];
-      const called = callers.flatMap((caller) => (caller ? listCalledNamespaces(state, caller) : []));
+      const called = listFollowable(state, scope, namespaces, [...lookups.values()]);
       const allowed = await Promise.all([...lookups.values()].map((query) => limitToScope(query, scope, called)));
       const next = selectNext([...declared, ...allowed.flatMap((query) => query ?? [])], scope);
       if (next.length > 0) await read(next, namespace);
@@ -170,6 +167,20 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
       return getRecord();
     },
   };
+}
+
+/**
+ * Lists the namespaces that those which were `read` call. A diagnosis follows these, and with others a check could derive
+ * other facts from the same state. Finding them costs reads, so it waits until a check looks outside its namespace.
+ */
+function listFollowable(
+  state: ClusterState,
+  { namespace, mayFollow }: ReadScope,
+  read: readonly (string | undefined)[],
+  lookups: readonly EvidenceQuery[],
+): string[] {
+  if (!namespace || !mayFollow || lookups.every((query) => (query.namespace ?? namespace) === namespace)) return [];
+  return [...new Set(read)].flatMap((caller) => (caller ? listCalledNamespaces(state, caller) : []));
 }
 
 /** Returns the query that serves a lookup, or undefined if that is outside the scope. */

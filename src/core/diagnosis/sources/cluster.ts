@@ -17,6 +17,7 @@ import { findCandidates } from '../candidates.ts';
 import type { Cause } from '../causes/cause.ts';
 import { customResourceCauses } from '../causes/controllers/custom-resources.ts';
 import { analyzedKinds, getCausesForKind } from '../causes/registry.ts';
+import { systemNamespace } from '../collect/called-namespaces.ts';
 import type { SourceResult } from '../hypothesis.ts';
 import { createScopeFilter, getScopeNamespace, type Scope } from '../scope.ts';
 import { describeStarting } from '../starting.ts';
@@ -54,6 +55,9 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   const filter = createScopeFilter(cluster, scope, reports);
   const isBystander = createBystanderTest(cluster, candidates, calledNamespaces);
   const isInScope = (object: Target) => filter.has(object) && !isBystander(object);
+  // The system namespace is read whenever something in it fails, which may not concern this one.
+  const isNeeded = ({ ref }: EvidenceGap) =>
+    ref?.type !== 'signals' || ref.namespace !== systemNamespace || !calledNamespaces.includes(systemNamespace);
   const skipped = new Set(record.skippedWorkloads?.map(toTargetKey));
   const isExamined = (object: Target) => isInScope(object) && !skipped.has(toTargetKey(object));
   return {
@@ -66,7 +70,8 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
       ...filter.missing,
       ...reports.filter(({ candidate }) => isExamined(toTarget(candidate))).flatMap(({ evidenceGaps }) => evidenceGaps),
       ...unexplained.filter(({ object }) => isExamined(object)).map(({ object: _, ...gap }) => gap),
-      ...listSourceGaps(record),
+      ...listSourceGaps(record).filter(isNeeded),
+      ...cluster.listInterruptedReads(),
     ]),
     workloads: findCandidates(cluster, scope, []).candidates,
     starting: reports

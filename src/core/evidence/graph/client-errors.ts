@@ -7,7 +7,7 @@ import { getLogSignals, type PodLogSignal } from '../logs/workload-signals.ts';
 import { getDegradation } from '../metrics/degradation.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import type { ClusterState } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { findBackingDataStore } from './data-stores.ts';
 import type { Dependency } from './dependency.ts';
 import { findDependencyErrors } from './errors.ts';
@@ -51,7 +51,7 @@ export function listClientErrors(cluster: ClusterState, dependency: KubeObject):
 function indexClientErrors(cluster: ClusterState): Map<KubeObject, ClientError[]> {
   const index = new Map<KubeObject, ClientError[]>();
   const clients = workloadKinds.flatMap((kind) => {
-    const listResult = cluster.list(kind, readNamespaces);
+    const listResult = cluster.list(kind, collectedNamespaces);
     return listResult.is === 'found' ? filterTopLevel(listResult.objects) : [];
   });
   for (const client of clients) {

@@ -9,7 +9,7 @@ import type { LogSignalKind } from '../logs/signal.ts';
 import type { PodLogSignal } from '../logs/workload-signals.ts';
 import { parsePods } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { dataStoreKinds, filterEdgesByProduct } from './attribution.ts';
 import { detectEdgeProducts, detectErrorProducts, isDataStoreAddress } from './data-stores.ts';
 import { type DependencyEdge, getDependencyEdges } from './edges.ts';
@@ -142,7 +142,7 @@ const isExternalHost = (host: string): boolean =>
     : /\.[a-z]{2,24}$/.test(host) && !/\.(?:svc|local|internal|localdomain|cluster|lan)$/.test(host);
 
 function findWorkloadByPodIp(cluster: ClusterState, ip: string): KubeObject | undefined {
-  const pods = cluster.list('Pod', readNamespaces);
+  const pods = cluster.list('Pod', collectedNamespaces);
   if (pods.is === 'unknown') return undefined;
   const pod = parsePods(pods.objects).valid.find((item) => item.status?.podIP === ip);
   if (pod === undefined) return undefined;

@@ -9,7 +9,7 @@ import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
 import { toTarget } from '../finding.ts';
 import { memoizeByLists, memoizeByObject } from '../state/list-cache.ts';
 import type { ClusterState } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { findSettingAddresses } from './setting-addresses.ts';
 import { type LocatedSetting, listTemplateSettings } from './template-settings.ts';
 
@@ -123,7 +123,7 @@ function buildCallerIndex(cluster: ClusterState): CallerIndex {
     else existing.push(caller);
   };
   for (const kind of workloadKinds) {
-    const listResult = cluster.list(kind, readNamespaces);
+    const listResult = cluster.list(kind, collectedNamespaces);
     if (listResult.is === 'unknown') continue;
     for (const workload of filterTopLevel(listResult.objects)) {
       const viewResult = getWorkloadView(cluster, workload);

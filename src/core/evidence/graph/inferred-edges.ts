@@ -11,7 +11,7 @@ import { getLogSignals } from '../logs/workload-signals.ts';
 import { getCallerName, parseCallee, parseTraceHost } from '../metrics/traces.ts';
 import { memoizeByLists, memoizeByState } from '../state/list-cache.ts';
 import type { ClusterState } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { failedCallKinds } from './attribution.ts';
 import { detectDataStoreProducts } from './data-stores.ts';
 import {
@@ -77,7 +77,7 @@ export function isNodeName(cluster: ClusterState, host: string): boolean {
 }
 
 const listLoggedCallers = memoizeByState((cluster): readonly Caller[] =>
-  listWorkloadSummaries(cluster, readNamespaces)
+  listWorkloadSummaries(cluster, collectedNamespaces)
     .filter(({ hasReplicas }) => hasReplicas)
     .flatMap(({ object }) => getLoggedEdges(cluster, object).map((edge) => ({ workload: object, edge }))),
 );

@@ -14,7 +14,7 @@ import { getWorkloadView, type WorkloadView } from '../cluster/workloads/workloa
 import { inferHost } from '../graph/attribution.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import type { ClusterState, UnknownResult } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { extractLogSignals } from './extract.ts';
 import { isDependencySignal } from './resolved.ts';
 import type { LogSignal, LogSignalKind } from './signal.ts';
@@ -156,7 +156,7 @@ function isCorroborated(cluster: ClusterState, signal: PodLogSignal): boolean {
 
 function indexReporters(cluster: ClusterState): ReadonlyMap<string, Reporters> {
   const reporters = new Map<string, Reporters>();
-  for (const { object } of listWorkloadSummaries(cluster, readNamespaces)) {
+  for (const { object } of listWorkloadSummaries(cluster, collectedNamespaces)) {
     const viewResult = getWorkloadView(cluster, object);
     if (viewResult.is !== 'found') continue;
     for (const signal of [true, false].flatMap(

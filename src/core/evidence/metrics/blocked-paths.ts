@@ -11,7 +11,7 @@ import { type DependencyEdge, getDependencyEdges } from '../graph/edges.ts';
 import { findServiceCallers, getLoggedEdges } from '../graph/inferred-edges.ts';
 import { parseServices } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { listServingWorkloads } from './serving-workloads.ts';
 import { getCallerName, parseCallee } from './traces.ts';
 
@@ -62,7 +62,7 @@ function listOutboundEdges(cluster: ClusterState, view: WorkloadView): Dependenc
 
 /** Lists the Services that a workload calls, according to configuration, logs and traces. */
 function listDependencyServices(cluster: ClusterState, view: WorkloadView): Target[] {
-  const calls = cluster.signals('calls', readNamespaces);
+  const calls = cluster.signals('calls', collectedNamespaces);
   const traced = (calls.is === 'found' ? calls.items : [])
     .filter((call) => getCallerName(call) === view.name)
     .map((call) => ({ kind: 'Service', namespace: view.namespace ?? '', ...parseCallee(call) }));

@@ -6,7 +6,7 @@ import { getDependencyEdges } from '../graph/edges.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import { parseServices } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { listServiceNames } from './lookup.ts';
 import { listServingWorkloads } from './serving-workloads.ts';
 import { getCallerName, parseCallee } from './traces.ts';
@@ -62,18 +62,24 @@ const getCallGraph = memoizeByState(buildCallGraph);
 
 function buildCallGraph(cluster: ClusterState): CallGraph {
   const { byName, members } = indexCallees(cluster);
-  const traced = cluster.signals('calls', readNamespaces);
+  const traced = cluster.signals('calls', collectedNamespaces);
   const edges = traced.is === 'found' && traced.items.length > 0 ? groupByCaller(traced.items) : undefined;
   const callees = new Map<string, Callee[]>();
   const callers = new Map<string, WorkloadView[]>();
   const names = new Map<string, readonly string[]>();
   const tracedCalls = new Map<string, TracedCall[]>();
   for (const { object, view } of members) {
-    const calls = edges === undefined ? [] : listServiceNames(cluster, view).flatMap((name) => edges.get(name) ?? []);
-    const calleeNames =
-      edges === undefined
-        ? listConfiguredServiceNames(cluster, object)
-        : calls.map((call) => getCalleeName(view, call));
+    // A call can carry the namespace of either end. If that namespace has a caller of this name, the call is its own.
+    const calls = listServiceNames(cluster, view).flatMap((name) =>
+      (edges?.get(name) ?? []).filter(
+        ({ namespace }) => namespace === view.namespace || !byName.has(`${namespace}/${name}`),
+      ),
+    );
+    const local = cluster.signals('calls', view.namespace);
+    const isTraced = calls.length > 0 || (local.is === 'found' && local.items.length > 0);
+    const calleeNames = isTraced
+      ? calls.map((call) => getCalleeName(view, call))
+      : listConfiguredServiceNames(cluster, object);
     names.set(getWorkloadKey(view), calleeNames);
     const found = new Set(calleeNames.flatMap((name) => byName.get(name) ?? []));
     for (const call of calls) {
@@ -124,12 +130,12 @@ const getQualifiedName = ({ metadata }: Pick<KubeObject, 'metadata'>): string =>
 function indexCallees(cluster: ClusterState) {
   const byName = new Map<string, Callee>();
   const members: Member[] = [];
-  const services = cluster.list('Service', readNamespaces);
+  const services = cluster.list('Service', collectedNamespaces);
   // The backends of a Service without a selector are unknown.
   for (const service of services.is === 'found' ? parseServices(services.objects).valid : [])
     if (Object.keys(service.spec.selector ?? {}).length > 0)
       byName.set(getQualifiedName(service), { withoutPods: service });
-  for (const { object, view } of listServingWorkloads(cluster, readNamespaces)) {
+  for (const { object, view } of listServingWorkloads(cluster, collectedNamespaces)) {
     if (view === undefined) {
       byName.set(getQualifiedName(object), { withoutPods: object });
       continue;

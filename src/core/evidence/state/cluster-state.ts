@@ -5,12 +5,12 @@ import {
   type QueryResult,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { FailedRead } from '../../../contracts/diagnosis/evidence.ts';
-import { parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
+import { isFailedRead, parseGapReason } from '../../../contracts/diagnosis/gaps.ts';
 import { citeQuery, toEvidenceGap } from '../../../contracts/diagnosis/provenance.ts';
 import { isInNamespace, type SignalItem, type SignalType } from '../../../contracts/diagnosis/signals.ts';
 import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState, LogQuery, UnknownResult } from '../types.ts';
-import { readNamespaces } from '../types.ts';
+import { collectedNamespaces } from '../types.ts';
 import { getListCacheKey, memoizeByObject } from './list-cache.ts';
 
 type ListResult = ReturnType<ClusterState['list']>;
@@ -24,6 +24,16 @@ const optionalKinds: ReadonlySet<Kind> = new Set(['PodMetrics', 'NodeMetrics']);
 const optionalApiGroups: ReadonlySet<string> = new Set(['metrics.k8s.io', 'gateway.networking.k8s.io', 'argoproj.io']);
 const isAbsentKind = (kind: Kind, reason: string): boolean =>
   optionalApiGroups.has(kinds[kind].group) && parseGapReason(reason).is === 'not_served';
+
+const graphKinds: ReadonlySet<Kind> = new Set([
+  'Pod',
+  'Service',
+  'Deployment',
+  'StatefulSet',
+  'DaemonSet',
+  'ReplicaSet',
+]);
+const isTransient = (reason: string): boolean => isFailedRead(reason) && parseGapReason(reason).is !== 'forbidden';
 
 /** Returns the same view for the same record, so that its users share what is memoized for it. */
 export const getClusterState = memoizeByObject(
@@ -62,7 +72,7 @@ export function createClusterState(
   };
 
   function readList(kind: Kind, namespace: string | undefined): ListResult {
-    if (namespace === readNamespaces) return joinLists(kind);
+    if (namespace === collectedNamespaces) return joinLists(kind);
     const query = { verb: 'list', kind, namespace } as const;
     const exact = results.get(formatQuery(query));
     if (exact !== undefined) {
@@ -80,7 +90,7 @@ export function createClusterState(
   function joinLists(kind: Kind): ListResult {
     const clusterWide = list(kind, undefined);
     if (clusterWide.is === 'found') return clusterWide;
-    const parts = listReadNamespaces(record).map((namespace) => list(kind, namespace));
+    const parts = listCollectedNamespaces(record).map((namespace) => list(kind, namespace));
     const found = parts.filter((part) => part.is === 'found');
     if (found.length > 1) return { is: 'found', objects: found.flatMap(({ objects }) => objects) };
     return found[0] ?? parts[0] ?? clusterWide;
@@ -130,7 +140,7 @@ export function createClusterState(
     const key = formatQuery({ verb: 'signals', of: type, namespace });
     const cached = signalCache.get(key);
     if (cached !== undefined) return cached;
-    const found = namespace === readNamespaces ? joinSignals(type) : readSignals(type, namespace);
+    const found = namespace === collectedNamespaces ? joinSignals(type) : readSignals(type, namespace);
     signalCache.set(key, found);
     return found;
   }
@@ -138,12 +148,15 @@ export function createClusterState(
   function joinSignals(type: SignalType): ReturnType<ClusterState['signals']> {
     const clusterWide = signals(type, undefined);
     if (clusterWide.is !== 'absent') return clusterWide;
-    const parts = listReadNamespaces(record).map((namespace) => signals(type, namespace));
+    const parts = listCollectedNamespaces(record).map((namespace) => signals(type, namespace));
     const found = parts.filter((part) => part.is === 'found');
-    if (found.length <= 1) return found[0] ?? parts[0] ?? clusterWide;
+    if (parts.length === 1 || found.length === 0) return parts.find(isUnknown) ?? parts[0] ?? clusterWide;
+    const gaps = parts.flatMap((part) =>
+      part.is === 'unknown' ? part.reason : part.is === 'found' ? (part.gaps ?? []) : [],
+    );
     // An item without a namespace is in every part.
     const distinct = new Map(found.flatMap(({ items }) => items.map((item) => [JSON.stringify(item), item] as const)));
-    return { is: 'found', items: [...distinct.values()] };
+    return { is: 'found', items: [...distinct.values()], gaps };
   }
 
   function readSignals(type: SignalType, namespace: string | undefined): ReturnType<ClusterState['signals']> {
@@ -161,6 +174,12 @@ export function createClusterState(
   return {
     at: record.at,
     aws: record.aws,
+    listInterruptedReads: () =>
+      record.reads.flatMap(({ query, result }) =>
+        query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result.reason)
+          ? toEvidenceGap(citeQuery(query), result.reason)
+          : [],
+      ),
     listCustomResources: () =>
       record.reads.flatMap(({ query, result }) =>
         query.verb === 'custom-resources' && result.is === 'objects' ? result.objects : [],
@@ -184,7 +203,7 @@ export function createClusterState(
 }
 
 /** Lists the namespaces whose pods were requested one by one, sorted. */
-export const listReadNamespaces = memoizeByObject(({ reads }: ClusterStateRecord): string[] =>
+export const listCollectedNamespaces = memoizeByObject(({ reads }: ClusterStateRecord): string[] =>
   [
     ...new Set(reads.flatMap(({ query }) => (query.verb === 'list' && query.kind === 'Pod' && query.namespace) || [])),
   ].sort(),

@@ -73,7 +73,10 @@ describe('what a workload runs on', () => {
     const daemonSet = {
       metadata: { creationTimestamp: ago(9000) },
       status: { desiredNumberScheduled: 1, numberReady: 0 },
-      spec: { selector: { matchLabels: { app: 'agent' } }, template: template('agent') },
+      spec: {
+        selector: { matchLabels: { app: 'agent' } },
+        template: { ...template('agent'), spec: { ...(crashing.spec as object), ...spec } },
+      },
     };
     return [
       object('DaemonSet', 'agent', daemonSet, 'kube-system'),
@@ -150,6 +153,7 @@ describe('what a workload runs on', () => {
     ['finds a critical daemon on its node', crashingDaemon('node-1', critical), true, ['agent'], ['kube-system']],
     ['finds a stopped scheduler', [staleLease], true, ['kube-scheduler'], ['kube-system']],
     ['ignores a daemon on another node', crashingDaemon('node-2', critical), true, [], ['kube-system']],
+    ['does not read kube-system for a log collector', crashingDaemon('node-1', {}), true, [], undefined],
     ['does not read a healthy kube-system', [], true, [], undefined],
     ['does not read the kube-system of another project', crashingDaemon('node-1', critical), false, [], undefined],
   ])('an incident in one namespace %s', async ([, objects, isVisible, names, read]) => {

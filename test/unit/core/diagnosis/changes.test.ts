@@ -4,6 +4,7 @@ import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { isRevertAction } from '../../../../src/contracts/changes/revert.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
@@ -459,6 +460,50 @@ describe('a dependency in another namespace', () => {
 
   it('is diagnosed, but its neighbors are not', async () => {
     expect((await listFindings(() => true)).names).toEqual(['tax']);
+  });
+
+  function timeOut(cluster: ReturnType<typeof createFakeCluster>, failing: string): typeof cluster {
+    const error = new MendgateError('Unavailable', 'timed out', 'Try again.');
+    return {
+      ...cluster,
+      list: (kind, namespace) =>
+        kind === failing && namespace === 'finance' ? Promise.reject(error) : cluster.list(kind, namespace),
+    };
+  }
+
+  it('is an evidence gap if its pods cannot be listed', async () => {
+    const options = {
+      cluster: timeOut(createFakeCluster({ fixtures }), 'Pod'),
+      source: 'test',
+      at: collectedAt,
+      settings: diagnosis,
+    };
+    const record = await collectClusterState({ ...options, scope: { namespace: 'shop' }, mayFollow: () => true });
+    expect(diagnose(record, { namespace: 'shop' }).evidenceGaps).toMatchObject([{ source: 'list Pod in finance' }]);
+  });
+
+  it('does not seem to have recovered if a list times out', async () => {
+    const client = crashingApp('front', 'FATAL: dial tcp tax.finance.svc:80: i/o timeout', {
+      env: { TAX_URL: 'http://tax.finance.svc:80' },
+    });
+    const policy = object('NetworkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Ingress'] } });
+    const live = createFakeCluster({
+      fixtures: [...client.objects, ...client.reads, ...moveTo('finance', [...appWithService('tax'), policy])],
+    });
+    const options = {
+      source: 'test',
+      at: collectedAt,
+      settings: diagnosis,
+      scope: { namespace: 'shop' },
+      mayFollow: () => true,
+    };
+    const { findings } = diagnose(await collectClusterState({ ...options, cluster: live }), options.scope);
+    const later = createClusterState(await collectClusterState({ ...options, cluster: timeOut(live, 'Service') }));
+    const results = findings.map(({ analysis }) => [
+      analysis.object.name,
+      revalidatePrecondition({ ...analysis, cause: analysis.cause.id }, later).is,
+    ]);
+    expect(results).toEqual([['deny', 'unknown']]);
   });
 
   it('is not read without permission', async () => {

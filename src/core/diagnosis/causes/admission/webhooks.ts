@@ -16,7 +16,7 @@ import { createFinding } from '../../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { checkBackend } from './backends.ts';
 
@@ -99,7 +99,7 @@ export const webhookUnreachable = defineCause({
     const configuration = readConfigurations([candidate]).valid[0];
     for (const webhook of configuration?.webhooks ?? []) {
       if (!isFailClosed(webhook)) continue;
-      const rejected = listRejectedWorkloads(cluster, readNamespaces).filter(
+      const rejected = listRejectedWorkloads(cluster, collectedNamespaces).filter(
         ({ rejection: { error } }) => error.is === 'webhook-unavailable' && error.name === webhook.name,
       );
       const service = webhook.clientConfig?.service;

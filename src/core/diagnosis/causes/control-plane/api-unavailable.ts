@@ -11,7 +11,6 @@ import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { formatCondition } from '../../../evidence/format.ts';
 import { createListParser, parseServices } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 
 const parseApiServices = createListParser(APIService);
@@ -64,7 +63,7 @@ export const apiUnavailable = defineCause({
 });
 
 function hasAutoscalers(cluster: ClusterState): boolean {
-  const listResult = cluster.list('HorizontalPodAutoscaler', readNamespaces);
+  const listResult = cluster.list('HorizontalPodAutoscaler', undefined);
   return listResult.is === 'unknown' || listResult.objects.length > 0;
 }
 

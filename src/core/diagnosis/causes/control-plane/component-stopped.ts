@@ -10,7 +10,7 @@ import { listObjectChecks, toCheckEvidence } from '../../../evidence/cluster/pro
 import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { type Cause, defineCause } from '../cause.ts';
 
 /** A leader-elected control plane component and how to observe its activity. */
@@ -81,7 +81,7 @@ export const componentStoppedCauses: readonly Cause[] = controlPlaneComponents.m
     facts: { component: z.string() },
     recommendations: ['escalate'],
     detect(cluster, candidate) {
-      const listResult = cluster.list('Pod', readNamespaces);
+      const listResult = cluster.list('Pod', collectedNamespaces);
       const pods = listResult.is === 'unknown' ? [] : parsePods(listResult.objects).valid;
       const detect = candidate.kind === 'Lease' ? detectFromLease : detectFromNode;
       const outage = detect(cluster, candidate, component, pods);

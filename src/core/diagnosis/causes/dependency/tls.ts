@@ -9,7 +9,7 @@ import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/wo
 import { toTarget } from '../../../evidence/finding.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { defineClientCause, defineServerCause, toDependencyTargets } from './define.ts';
 
@@ -108,7 +108,7 @@ export const protocolMismatch = defineClientCause({
 
 /** An ingress controller takes the backend protocol from the Ingress, which is then the root cause. */
 function findMentionedIngresses(cluster: ClusterState, line: string): Target[] {
-  const listResult = cluster.list('Ingress', readNamespaces);
+  const listResult = cluster.list('Ingress', collectedNamespaces);
   const routes = listResult.is === 'found' ? listResult.objects : [];
   return routes.filter((route) => getRouteHosts(route).some((host) => mentionsHost(line, host))).map(toTarget);
 }

@@ -17,7 +17,7 @@ import { toTargetKey } from '../../../evidence/format.ts';
 import { getLogSignals, isStaleSignal, type PodLogSignal } from '../../../evidence/logs/workload-signals.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { scaleUp } from '../fixes/rollouts.ts';
 
@@ -133,7 +133,7 @@ function findSharedEgressPolicies(cluster: ClusterState, workloads: readonly Kub
 
 /** Returns one failed DNS check per Service, or none if any DNS check succeeded. */
 function listFailedDnsChecks(cluster: ClusterState): ExternalCheck[] {
-  const checks = cluster.signals('checks', readNamespaces);
+  const checks = cluster.signals('checks', undefined);
   const lookups = checks.is === 'found' ? checks.items.filter(({ type }) => type === 'dns') : [];
   if (lookups.some(({ ok }) => ok)) return [];
   const byName = new Map<string, ExternalCheck>();
@@ -173,7 +173,7 @@ const isCurrent = ({ lastSeen, persistent, finalLevel }: PodLogSignal): boolean 
 /** Finds workloads that log DNS failures, or NXDOMAIN for an existing Service. */
 const findLookupFailures = memoizeByObject(
   (cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] =>
-    listWorkloadSummaries(cluster, readNamespaces).flatMap(({ object }) => {
+    listWorkloadSummaries(cluster, collectedNamespaces).flatMap(({ object }) => {
       const viewResult = getWorkloadView(cluster, object);
       // Skip workloads that do not use the cluster DNS.
       if (viewResult.is !== 'found' || findDnsSettingsProblem(cluster, viewResult.view)?.shortNamesOnly === false)

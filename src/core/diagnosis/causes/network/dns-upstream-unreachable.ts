@@ -18,7 +18,7 @@ import { findRecentLogLines } from '../../../evidence/logs/search.ts';
 import { memoizeByState } from '../../../evidence/state/list-cache.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { askText, pickOnly } from '../fix.ts';
 import { findSubject } from '../fixes/objects.ts';
@@ -121,7 +121,7 @@ function findUpstreamFailure(cluster: ClusterState): UpstreamFailure | undefined
 }
 
 const findAffectedWorkloads = (cluster: ClusterState, name: string): KubeObject[] =>
-  listWorkloadSummaries(cluster, readNamespaces).flatMap(({ object, hasReplicas }) => {
+  listWorkloadSummaries(cluster, collectedNamespaces).flatMap(({ object, hasReplicas }) => {
     if (!hasReplicas || !getDependencyEdges(cluster, object).some(({ address }) => address.host === name)) return [];
     const viewResult = getWorkloadView(cluster, object);
     const isAffected =

@@ -8,7 +8,7 @@ import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { createFinding } from '../../../evidence/finding.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 
 const getIngressClass = ({ spec, metadata }: KubeObject): string =>
@@ -79,7 +79,7 @@ interface PathRule {
 }
 const indexCache = new WeakMap<readonly KubeObject[], Map<string, PathRule[]>>();
 function listRulesForPath(cluster: ClusterState, path: string): readonly PathRule[] {
-  const listResult = cluster.list('Ingress', readNamespaces);
+  const listResult = cluster.list('Ingress', collectedNamespaces);
   if (listResult.is === 'unknown') return [];
   let index = indexCache.get(listResult.objects);
   if (index === undefined) {

@@ -10,7 +10,7 @@ import { findRecentLogLines } from '../../../evidence/logs/search.ts';
 import { listPodsWithLogs } from '../../../evidence/logs/workload-signals.ts';
 import { memoizeByState } from '../../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 
 /** A request to an existing Service that the caller's sidecar proxy could not route. */
 export interface MeshRoutingError {
@@ -35,7 +35,7 @@ const isStale = (line: string, now: Instant): boolean =>
 
 /** Lists recent routing errors in the collected logs of pods with an Istio or Envoy sidecar. */
 export const listMeshRoutingErrors = memoizeByState((cluster) =>
-  listWorkloadSummaries(cluster, readNamespaces).flatMap(({ object }) => findRoutingErrors(cluster, object)),
+  listWorkloadSummaries(cluster, collectedNamespaces).flatMap(({ object }) => findRoutingErrors(cluster, object)),
 );
 
 const hasMeshSidecar = (pod: Pod): boolean =>

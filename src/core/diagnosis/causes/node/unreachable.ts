@@ -6,7 +6,7 @@ import { ageSeconds } from '../../../evidence/cluster/pods/pod-state.ts';
 import { createFinding, type Evidence } from '../../../evidence/finding.ts';
 import { parseLeases } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
-import { readNamespaces } from '../../../evidence/types.ts';
+import { collectedNamespaces } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
 import { vacateNode } from '../fixes/nodes.ts';
 import { getNotReadyReason } from './readiness.ts';
@@ -34,7 +34,7 @@ function getHostStatus(cluster: ClusterState, node: Node): HostStatus {
 
 /** Any running service on the node shows that the host is up. */
 function getStatusFromChecks(cluster: ClusterState, node: string): HostStatus | undefined {
-  const checks = cluster.signals('checks', readNamespaces);
+  const checks = cluster.signals('checks', collectedNamespaces);
   if (checks.is !== 'found') return undefined;
   const nodeChecks = checks.items.filter(
     ({ type, target, from }) => type === 'node-service' && (target.name === node || from?.node === node),

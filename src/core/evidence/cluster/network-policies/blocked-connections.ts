@@ -6,7 +6,7 @@ import { findTracedCallers, listFailingCalls } from '../../graph/inferred-edges.
 import { memoizeByLists, memoizeByState } from '../../state/list-cache.ts';
 import { createListParser } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
-import { readNamespaces } from '../../types.ts';
+import { collectedNamespaces } from '../../types.ts';
 import { listVisibleServices } from '../network/resolve.ts';
 import {
   listServicePods,
@@ -30,9 +30,9 @@ export interface BlockedConnection {
   policies: readonly NetworkPolicy[];
 }
 
-/** Lists the configured dependencies that NetworkPolicies deny, cluster-wide if that data was collected. */
+/** Lists the configured dependencies that NetworkPolicies deny, in every namespace that was read. */
 export const listConfiguredBlockedConnections = memoizeByLists((cluster): readonly BlockedConnection[] => {
-  const listResult = cluster.list('NetworkPolicy', readNamespaces);
+  const listResult = cluster.list('NetworkPolicy', collectedNamespaces);
   if (listResult.is === 'unknown' || listResult.objects.length === 0) return [];
   const policies = parseNetworkPolicies(listResult.objects).valid;
   const getLabels = createNamespaceLabelLookup(cluster);
@@ -101,7 +101,7 @@ export function createNamespaceLabelLookup(cluster: ClusterState): (name: string
 export const listObservedBlockedConnections = memoizeByState(findObservedBlocks);
 
 function findObservedBlocks(cluster: ClusterState): BlockedConnection[] {
-  const listResult = cluster.list('NetworkPolicy', readNamespaces);
+  const listResult = cluster.list('NetworkPolicy', collectedNamespaces);
   if (listResult.is === 'unknown' || listResult.objects.length === 0) return [];
   const policies = parseNetworkPolicies(listResult.objects).valid;
   const getLabels = createNamespaceLabelLookup(cluster);
@@ -119,7 +119,7 @@ function findObservedBlocks(cluster: ClusterState): BlockedConnection[] {
       return block === undefined ? [] : [{ caller, service, traffic: { from, to, port }, ...block }];
     });
   });
-  const logged = listWorkloadSummaries(cluster, readNamespaces).flatMap((workload) =>
+  const logged = listWorkloadSummaries(cluster, collectedNamespaces).flatMap((workload) =>
     listClientErrors(cluster, workload.object).flatMap(({ client, signal, dependency }): BlockedConnection[] => {
       const service = dependency.service ?? findSelectingService(cluster, workload);
       const selectedPods = service === undefined ? undefined : listServicePods(cluster, service);

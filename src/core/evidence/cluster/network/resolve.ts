@@ -2,7 +2,7 @@ import ipaddr from 'ipaddr.js';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import { parsePods, parseServices } from '../../state/parse.ts';
 import type { ClusterState } from '../../types.ts';
-import { readNamespaces } from '../../types.ts';
+import { collectedNamespaces } from '../../types.ts';
 import type { Address } from './address.ts';
 
 /** What an address resolves to from inside a pod. */
@@ -39,7 +39,7 @@ export function resolveAddress(
   callerNamespace: string | undefined,
 ): Destination {
   if (ipaddr.IPv4.isValidFourPartDecimal(host)) {
-    const service = getServiceIndex(cluster, readNamespaces)?.byIp.get(host);
+    const service = getServiceIndex(cluster, collectedNamespaces)?.byIp.get(host);
     return service === undefined ? unresolved : toServiceDestination(service, port);
   }
   // An IPv6 address such as `::1`.
@@ -127,7 +127,9 @@ function getServiceIndex(cluster: ClusterState, namespace: string | undefined): 
 
 /** Lists the Services of every namespace that was read. */
 export const listVisibleServices = (cluster: ClusterState): Service[] =>
-  [...(getServiceIndex(cluster, readNamespaces)?.byNamespace.values() ?? [])].flatMap((byName) => [...byName.values()]);
+  [...(getServiceIndex(cluster, collectedNamespaces)?.byNamespace.values() ?? [])].flatMap((byName) => [
+    ...byName.values(),
+  ]);
 
 const noServices: ReadonlyMap<string, Service> = new Map();
 /** Returns a namespace's Services by name, or undefined if they were not collected. */

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Evidence } from '../../finding.ts';
 import { parseTraceHost } from '../../metrics/traces.ts';
 import type { ClusterState } from '../../types.ts';
-import { readNamespaces } from '../../types.ts';
+import { collectedNamespaces } from '../../types.ts';
 
 interface CheckIndex {
   byObject: Map<string, ExternalCheck[]>;
@@ -35,7 +35,7 @@ export function listHostChecks(
 
 /** Lists the checks of a namespace, or all that were read. Nodes are in no namespace, so every read has their checks. */
 export function listChecks(cluster: ClusterState, namespace: string | undefined): readonly ExternalCheck[] {
-  const checks = cluster.signals('checks', namespace ?? readNamespaces);
+  const checks = cluster.signals('checks', namespace ?? collectedNamespaces);
   return checks.is === 'found' ? checks.items : noChecks;
 }
 

@@ -4,7 +4,7 @@ import type { LogSignal } from '../../logs/signal.ts';
 import { getLogSignals } from '../../logs/workload-signals.ts';
 import { listServingWorkloads } from '../../metrics/serving-workloads.ts';
 import type { ClusterState } from '../../types.ts';
-import { readNamespaces } from '../../types.ts';
+import { collectedNamespaces } from '../../types.ts';
 import { findMount } from '../pods/mounts.ts';
 import { listPvcReferences } from './pvcs.ts';
 
@@ -47,7 +47,7 @@ export function findDiskFullEvidence(
 }
 
 const collectDiskFullErrors = (cluster: ClusterState): [string, Evidence][] =>
-  listServingWorkloads(cluster, readNamespaces).flatMap(({ view }) => {
+  listServingWorkloads(cluster, collectedNamespaces).flatMap(({ view }) => {
     if (view === undefined) return [];
     const signals = [
       ...getLogSignals(cluster, view, { kinds: ['disk-full'] }).signals,
