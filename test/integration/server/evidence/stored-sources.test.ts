@@ -222,6 +222,7 @@ describe('investigations', () => {
     expect(findings.map(({ cause }) => cause.id)).toEqual(before.findings.map(({ cause }) => cause.id));
     expect(evidenceGaps).toContainEqual({
       source: 'metrics of shop',
+      ref: { type: 'signals', of: 'metrics', namespace: 'shop' },
       reason: expect.stringMatching(/^source broken failed: no response from 127.0.0.1:1.*Allow outbound/),
     });
   });

@@ -112,6 +112,15 @@ test('retries with a larger limit, proposes it first the next time, and forgets 
   expect((await runOutage(server, '200Mi', { verdict: 'rejected', thread: 'a' })).asked).toEqual(['256Mi']);
 });
 
+test('the export of a later incident has what the failed fixes have shown', async () => {
+  const server = await startTestServer({ config: configure({ mode: 'autonomous' }) });
+  const failed = await runOutage(server, '900Mi');
+  await post(server, `incidents/${failed.id}/commands`, { command: 'close', reason: 'not fixed' });
+  const next = await runOutage(server, '900Mi', { thread: 'b' });
+  const offline = await mendgate('diagnose', '--snapshot', await exportIncident(server, next.id));
+  expect(offline.stdout).toContain('Memory leak: larger limits fill up too');
+});
+
 test('escalates with all three attempts, then offers the manual fix, never without approval', async () => {
   const server = await startTestServer({ config: configure({ mode: 'autonomous' }) });
   const failed = await runOutage(server, '900Mi');
@@ -132,8 +141,6 @@ test('escalates with all three attempts, then offers the manual fix, never witho
   );
 
   const next = await runOutage(server, '900Mi', { thread: 'b' });
-  const offline = await mendgate('diagnose', '--snapshot', await exportIncident(server, next.id));
-  expect(offline.stdout).toContain('Memory leak: larger limits fill up too');
   expect(next).toMatchObject({
     success: true,
     strategy: { name: 'workload.repeat-change' },

@@ -146,7 +146,7 @@ describe('what a workload runs on', () => {
   const staleLease = object(
     'Lease',
     'kube-scheduler',
-    { spec: { holderIdentity: 'a', renewTime: ago(900) } },
+    { spec: { holderIdentity: 'a', renewTime: ago(300) } },
     'kube-system',
   );
   test.for<[string, KubeObject[], boolean, string[], string[] | undefined]>([

@@ -161,7 +161,11 @@ describe('arbitrary cluster data', () => {
       spec: 'x',
     } as KubeObject;
     expect(diagnose(toRecord([unreadable], ''), shop).evidenceGaps).toEqual([
-      { source: 'pod/shop/odd', reason: expect.stringContaining('unreadable: spec') },
+      {
+        source: 'pod/shop/odd',
+        ref: { type: 'object', kind: 'Pod', namespace: 'shop', name: 'odd' },
+        reason: expect.stringContaining('unreadable: spec'),
+      },
     ]);
   });
 });
