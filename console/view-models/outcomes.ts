@@ -4,6 +4,7 @@ import type { Remediation } from '../../src/contracts/remediation/remediation.ts
 export const outcomeLabels = {
   pending: ['in-progress', 'in progress'],
   recovered: ['success', 'recovered'],
+  kept: ['warning', 'kept, not enough'],
   unverified: ['warning', 'applied, not verified'],
   recurred: ['warning', 'did not last: the problem returned'],
   rolled_back: ['warning', 'rolled back: did not recover'],

@@ -12,7 +12,7 @@ import type { Variant } from './perturbations.ts';
 import { loadIncident } from './replay.ts';
 
 /** The collected evidence of a recording, and each set of symptoms that it is diagnosed for. */
-interface LoadedRecording {
+export interface LoadedRecording {
   record: ClusterStateRecord;
   symptoms: Symptoms[];
 }

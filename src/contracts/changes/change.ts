@@ -59,6 +59,8 @@ export const Change = z.looseObject({
   manifest: KubeObject.optional(),
   /** The Helm, Argo CD or Flux revision that made the change, such as `Helm release shop, revision 12`. */
   revision: text.optional(),
+  /** The Git commit that Argo CD or Flux applied. */
+  commit: text.optional(),
   /** Whether the workload, or the workloads that use the object, were healthy before. Absent if that is unknown. */
   wasHealthy: z.boolean().optional(),
 });

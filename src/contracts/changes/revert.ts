@@ -1,3 +1,9 @@
+import * as z from 'zod';
+import { Resource } from '../common/resource.ts';
+import { Instant } from '../common/time.ts';
+import { KubeObject } from '../kubernetes/core.ts';
+import { FieldDiff } from './change.ts';
+
 /** The ids of the actions that undo a recorded change. */
 export const revertActionIds = { revert: 'change.revert', recreate: 'change.recreate' } as const;
 
@@ -6,3 +12,32 @@ export const revertActionIds = { revert: 'change.revert', recreate: 'change.recr
  * The change may have been deliberate, so its plan always needs approval.
  */
 export const isRevertAction = (id: string): boolean => id === revertActionIds.revert || id === revertActionIds.recreate;
+
+/** Whether an action returns objects to a state that they have had. */
+export const restoresHistory = (id: string): boolean => id === 'workload.roll-back' || isRevertAction(id);
+
+/** What a release did to one object: it edited `fields`, deleted `manifest` or, with neither, created it. */
+export const ReleasePart = z.strictObject({
+  object: Resource,
+  fields: z.array(FieldDiff).min(1).max(500).optional(),
+  manifest: KubeObject.optional(),
+});
+export type ReleasePart = z.infer<typeof ReleasePart>;
+
+/** Lists the objects that a call restores besides its target. */
+export const listOtherParts = ({ id, params }: { id: string; params: Record<string, unknown> }): ReleasePart[] =>
+  (isRevertAction(id) && z.array(ReleasePart).safeParse(params.others).data) || [];
+
+/** The change that a plan reverses. All of its text is untrusted. */
+export const ReversedChange = z.strictObject({
+  by: z.string().optional(),
+  at: Instant.optional(),
+  revision: z.string().optional(),
+  /** The `kubernetes.io/change-cause` of the changed objects. */
+  reason: z.string().optional(),
+  /** A clause for each part of the release that the plan leaves in place. */
+  omitted: z.array(z.string()).optional(),
+  /** The command that undoes the release at its source, so that the next deployment does not repeat it. */
+  command: z.string().optional(),
+});
+export type ReversedChange = z.infer<typeof ReversedChange>;

@@ -1,22 +1,39 @@
 import * as z from 'zod';
-import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
-import { KubeObject } from '../kubernetes/core.ts';
-import { FieldDiff } from './change.ts';
+import { ReleasePart } from './revert.ts';
 
-/** A change that may have caused a failure, with what it takes to undo it: `fields` or a deleted object's `manifest`. */
+/**
+ * A release that may have caused a failure, with what it takes to undo it. `object` is the part that fits the failure
+ * best, and `others` are the parts that were applied with it.
+ */
 export const Suspect = z.strictObject({
-  object: Resource,
+  ...ReleasePart.shape,
+  others: z.array(ReleasePart).min(1).optional(),
   /** The probability that undoing it ends the failure. */
   confidence: z.number().min(0).max(1),
   at: Instant.optional(),
   by: z.string().optional(),
-  fields: z.array(FieldDiff).min(1).optional(),
-  manifest: KubeObject.optional(),
-  /** Set if a rollback of the workload would undo these fields and no others. */
-  isWholeRelease: z.boolean().optional(),
+  /** The Helm, Argo CD or Flux revision, for display. */
+  revision: z.string().optional(),
+  commit: z.string().optional(),
+  /** A clause for each part of the release that undoing it leaves in place. */
+  omitted: z.array(z.string()).min(1).optional(),
+  /** Set if it worked for a while before the failure began. */
+  hasServed: z.literal(true).optional(),
+  /** Set if this is only the part of an earlier suspect that the errors name. */
+  isPartial: z.literal(true).optional(),
 });
 export type Suspect = z.infer<typeof Suspect>;
 
-/** From this confidence on, a suspect is named as the cause, and undoing it is the first fix. */
-export const likelySuspect = 0.4;
+/** From this confidence on, a suspect is named as the cause and undone. Below it, it is context. */
+export const likelySuspect = 0.55;
+
+/** Lists all parts of a suspect. */
+export const listParts = ({ object, fields, manifest, others = [] }: Suspect): ReleasePart[] => [
+  { object, fields, manifest },
+  ...others,
+];
+
+/** Lists the suspects of a finding that are more than context. */
+export const listBlamed = ({ suspects = [] }: { suspects?: Suspect[] | undefined }): Suspect[] =>
+  suspects.filter(({ confidence }) => confidence >= likelySuspect);

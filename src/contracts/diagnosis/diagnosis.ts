@@ -16,6 +16,8 @@ export const SuggestedAction = z.strictObject({
   message: z.string().optional(),
   /** True if Mendgate has every parameter and can run the action. Otherwise the user has to apply it. */
   executable: z.boolean(),
+  /** Set if Mendgate does not recommend it, but plans it if a user asks. */
+  onRequest: z.literal(true).optional(),
   /** Why Mendgate does not run a fix that it considered. */
   refusal: z.string().optional(),
   /** `llm` if an LLM added this action to a rule's finding. */

@@ -173,6 +173,8 @@ export const FindingRecord = z.strictObject({
   analysis: AnalysisResult,
   /** Candidate fixes, best first. */
   actions: z.array(SourcedCall),
+  /** The calls that are planned only if a user asks. */
+  onRequest: z.array(SourcedCall).optional(),
   /** The faults that would keep the object failing after this one is fixed. */
   otherFaults: z.array(z.string()).optional(),
   affected: z.array(AnalysisResult.shape.object).optional(),

@@ -58,7 +58,7 @@ nameSchema({ Reasoning }, 'What the knowledge base and the LLM added to an incid
 /** A plan that ran without success, was rejected or was refused by the dry run. The model's input lists it. */
 export interface SpentFix {
   plan: Plan;
-  result: 'failed' | 'rejected' | 'refused';
+  result: 'kept' | 'failed' | 'rejected' | 'refused';
   reason: string | undefined;
 }
 

@@ -1,5 +1,8 @@
 import type { Severity } from '../alerts/alert.ts';
+import type { ReversedChange } from '../changes/revert.ts';
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
+import { toSentence } from '../common/text.ts';
+import { formatUtcMinute } from '../common/time.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { type DryRunResult, describeSteps, needsManualCommit, type Plan } from './plan.ts';
 import type { PolicyDecision } from './policy.ts';
@@ -124,11 +127,15 @@ export const hasVerification = ({ verification, steps }: Plan): boolean =>
   steps.some(({ type }) => type.startsWith('kubernetes.'));
 
 function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanContext): Notice[] {
+  const { reverses, remainingCause } = plan;
   const irreversible = plan.steps.filter(isIrreversible).map(({ title }) => title);
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(({ effect }) => effect === 'reversible');
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
+    [reverses?.reason ? 'warning' : 'info', 'Reverses a change', reverses && describeAuthor(reverses)],
+    ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
+    ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],
     ['warning', 'The dry run warns', dryRun?.warnings.join('; ')],
     ['warning', 'Cannot be rolled back', irreversible.join('; ')],
@@ -137,6 +144,11 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
     ['info', 'Single-approver mode', singleApprover && `${singleApprover} approves alone, without a second review.`],
   ];
   return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));
+}
+
+function describeAuthor({ by = 'an unknown author', at, revision, reason }: ReversedChange): string {
+  const made = `Made by ${by}${revision ? ` (${revision})` : ''}${at ? ` at ${formatUtcMinute(at)}` : ''}.`;
+  return `${reason ? `Stated reason: "${reason}". ` : ''}${made} Reject this plan if the change must stay.`;
 }
 
 function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
@@ -154,6 +166,7 @@ function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
     { label: 'Diff', text: plan.diff, isDiff: true },
     { label: 'Labels and checksums', text: listEffects(true) },
     { label: 'Commands', text: plan.runbook ? plan.preview : '', hasSteps: true },
+    { label: 'To undo it at the source', text: plan.reverses?.command ?? '' },
     { label: 'Patch to commit', text: !plan.runbook && needsManualCommit(plan) ? plan.preview : '' },
   ].filter(({ text }) => text !== '');
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ReversedChange } from '../changes/revert.ts';
 import { Json } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
@@ -186,6 +187,11 @@ export const Plan = z.strictObject({
   strategy: StrategyChoice.optional(),
   /** The probability that this plan restores the resource. It is at most the confidence of the diagnosis, until it has a record. */
   confidence: z.number().min(0).max(1),
+  /** Set if it returns to a state that has worked. It then stays unless things get worse. */
+  isRestore: z.literal(true).optional(),
+  reverses: ReversedChange.optional(),
+  /** Set if the plan is a mitigation: a clause that says what stays wrong. */
+  remainingCause: z.string().optional(),
   pattern: z.string(),
   action: ActionCall,
   /** Where each of the action's parameters comes from. */

@@ -19,6 +19,8 @@ export const RemediationOutcome = z.enum([
   'recovered',
   // Executed and left in place, without evidence of either recovery or failure.
   'unverified',
+  // It did not end the incident, and stays because it helped or restored a state that has worked.
+  'kept',
   // Verified as recovered, but the problem returned with the fix in place.
   'recurred',
   'rolled_back',
@@ -31,6 +33,10 @@ export const RemediationOutcome = z.enum([
 ]);
 export type RemediationOutcome = z.infer<typeof RemediationOutcome>;
 nameSchema({ RemediationOutcome }, 'The result of a remediation.');
+
+/** Why a symptom ended. `mitigated`: the cause is still there. `unrelated`: it did not end when the plan took effect. */
+export const Recovery = z.enum(['fixed', 'mitigated', 'unrelated']);
+export type Recovery = z.infer<typeof Recovery>;
 
 /** Where a remediation's plans come from. It decides how the next plan is built, but not how a plan is checked or run. */
 export const PlanSource = z.discriminatedUnion('type', [
@@ -53,6 +59,8 @@ export const Remediation = z.strictObject({
   runbook: RunbookRef.optional(),
   status: z.enum(['planning', 'waiting', 'running', 'verifying', 'ended']),
   outcome: RemediationOutcome,
+  /** Set with the outcome `recovered`. */
+  recovery: Recovery.optional(),
   reason: z.string(),
   attempt: z.int().min(1),
   proposal: z.string(),
@@ -354,6 +362,10 @@ export const Verification = z.strictObject({
   restartsHash: z.string().optional(),
   /** Since when every check has shown that the fix did not help. */
   failingSince: Instant.optional(),
+  /** Set if a logged symptom went on well after the fix had taken effect. */
+  hasPersisted: z.literal(true).optional(),
+  /** Set with the verdict `not_recovered`: how the state compares with that before the fix. */
+  effect: z.enum(['better', 'same', 'worse']).optional(),
   /** Until when the checks continue after the remediation ended as `unverified`. */
   recheckUntil: Instant.optional(),
   /** Whether verification continued after a timeout. */

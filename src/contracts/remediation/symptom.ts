@@ -60,5 +60,7 @@ export const SymptomRecord = z.strictObject({
   watched: z.array(WatchedWorkload),
   /** Set if the plan's own checks would have passed before the fix too. */
   wasHealthy: z.boolean(),
+  /** Set if requests had stopped failing just before the plan ran. */
+  hadEnded: z.literal(true).optional(),
 });
 export type SymptomRecord = z.infer<typeof SymptomRecord>;

@@ -13,7 +13,13 @@ export interface ActionRefusal {
 }
 
 /** One Kubernetes write. `object` is the current object, or the manifest to create. */
-export type Write = { object: KubeObject; title?: string; irreversible?: boolean } & (
+export type Write = {
+  object: KubeObject;
+  title?: string;
+  irreversible?: boolean;
+  /** Set if it only makes pods read another write. */
+  isRestart?: true;
+} & (
   | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
   | { verb: 'create' | 'delete' }
   /** With `pods`, `object` is their node or workload. */
@@ -27,6 +33,8 @@ export interface ActionDraft {
   /** The equivalent command, for display only. */
   preview: string;
   writes: Write[];
+  /** A clause for each part of a release that it cannot restore. */
+  omitted?: string[];
   /** Steps outside Kubernetes. They run after the writes. */
   steps?: PlanStep[];
   /** Replaces the diff of the writes. */

@@ -71,5 +71,6 @@ const restartConsumer = (workload: Deployment, version: string): Write => ({
     template.metadata = { ...template.metadata, annotations };
   }),
   title: `Restart ${workload.kind} ${workload.metadata.name}`,
+  isRestart: true,
   rollBackLast: true,
 });

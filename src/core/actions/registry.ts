@@ -1,8 +1,9 @@
+import { listOtherParts } from '../../contracts/changes/revert.ts';
+import type { ActionCall, Target } from '../../contracts/remediation/plan.ts';
 import type { Action } from './action.ts';
 import { redeployService, rollBackAlias, scaleService, setGroupSize, setNodeGroupSize } from './aws/compute.ts';
 import { growStorage, redriveQueue } from './aws/data.ts';
-import { recreateObject } from './changes/recreate.ts';
-import { revertChange } from './changes/revert.ts';
+import { recreateObject, revertChange } from './changes/release.ts';
 import { objectActions } from './objects/registry.ts';
 import { setField } from './set-field.ts';
 import { setCommand, setEnv, setImage, setProbe } from './workloads/containers.ts';
@@ -56,4 +57,19 @@ export const actions: readonly Action[] = [
 /** Returns the executable action with this id, if there is one. */
 export function findAction(id: string): Action | undefined {
   return [...actions, repeatChange].find((action) => action.id === id);
+}
+
+/** Pairs each object of a call with the action that changes it. Only the undoing of a release has several. */
+export function listCallParts(
+  call: Pick<ActionCall, 'id' | 'params'>,
+  target: Target,
+): { action: Action; target: Target }[] {
+  const others = listOtherParts(call).map(({ object, manifest }) => ({
+    id: (manifest ? recreateObject : revertChange).id,
+    target: object,
+  }));
+  return [{ id: call.id, target }, ...others].flatMap(({ id, target }) => {
+    const action = findAction(id);
+    return action ? { action, target } : [];
+  });
 }

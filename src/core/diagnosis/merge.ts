@@ -1,4 +1,3 @@
-import { likelySuspect } from '../../contracts/changes/suspect.ts';
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -8,6 +7,8 @@ import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTarget
 import type { Survey } from './survey.ts';
 import { type Alerting, isLinked } from './symptoms.ts';
 
+/** A less likely cause does not rule out a weak hypothesis. */
+const likelyConfidence = 0.4;
 /** How many of a cause's effects are quoted in its evidence. */
 const maxQuotedEffects = 2;
 
@@ -98,7 +99,7 @@ export function selectHypotheses(
   );
   const relevant = alerting ? hypotheses.filter((item) => isLinked(item, alerting.subjects)) : inScope;
   const likely = relevant.filter(
-    (item) => !isWeak(item) && !isSymptom(item.analysis) && item.analysis.confidence >= likelySuspect,
+    (item) => !isWeak(item) && !isSymptom(item.analysis) && item.analysis.confidence >= likelyConfidence,
   );
   // A change is blamed for its timing, which does not rule out a fault of a node.
   const isRuledOut = (item: Hypothesis) =>

@@ -214,7 +214,9 @@ const explainNoSteps = ({ title }: Topic, reason: string): string =>
   `"${normalizeLine(toLiteral(title), 200)}" ${reason}. Read it and choose what to do.`;
 
 function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: string | undefined): Draft | undefined {
-  const recovered = remediations.filter(({ outcome }) => outcome === 'recovered').map(({ proposal }) => proposal);
+  const recovered = remediations
+    .filter(({ outcome, recovery }) => outcome === 'recovered' && recovery !== 'unrelated')
+    .map(({ proposal }) => proposal);
   const proposal = proposals.find(
     ({ id, plan }) => recovered.includes(id) && (cause === undefined || plan.pattern === cause),
   );

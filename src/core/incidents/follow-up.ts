@@ -19,8 +19,8 @@ const maxReasonLength = 4000;
 type Ending = { is: 'neutral' | 'blocked' } | { is: 'spent'; attempt: number; refusedLlmPlan?: string };
 
 /**
- * Decides whether the model investigates an incident that would otherwise be escalated, because its plans failed, were
- * rejected or did not pass the dry run.
+ * Decides whether an incident that would otherwise be escalated is investigated again. That is so if a fix has left a
+ * new state behind and, with a model, also if its plans were rolled back, were rejected or did not pass the dry run.
  *
  * @param remediations - Those of the current investigation. All have ended.
  * @returns The input of the next investigation, or undefined if there is none.
@@ -29,9 +29,12 @@ export async function planFollowUp(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
   incident: Incident,
   { remediations, reason }: { remediations: readonly Remediation[]; reason: string },
-  { conversation }: LlmHandover,
+  llm: LlmHandover | undefined,
 ): Promise<FollowUp | undefined> {
-  if (!canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value)) return undefined;
+  const { conversation } = llm ?? {};
+  const hasNewState = remediations.some(({ outcome, source }) => outcome === 'kept' && source.type === 'finding');
+  if (!hasNewState && !(llm && canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value)))
+    return undefined;
   const endings = await Promise.all(remediations.map((remediation) => classifyEnding(store, remediation)));
   const spent = endings.filter((ending) => ending.is === 'spent');
   if (spent.length === 0 || endings.some(({ is }) => is === 'blocked')) return undefined;
@@ -53,7 +56,7 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   const proposal = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, remediation.proposal)))
     ?.value;
   if (proposal === undefined || outcome === 'recovered' || outcome === 'withdrawn') return { is: 'neutral' };
-  if (outcome === 'rejected') return { is: 'spent', attempt };
+  if (outcome === 'rejected' || outcome === 'kept') return { is: 'spent', attempt };
   if (outcome === 'rolled_back' || outcome === 'failed')
     return (await hasFailedCleanly(store, proposal, outcome)) ? { is: 'spent', attempt } : { is: 'blocked' };
   if (outcome !== 'refused') return { is: 'blocked' };

@@ -60,7 +60,9 @@ export async function buildOutcome(
   if (followUp !== undefined) {
     // The remediations of two investigations are told apart by their start time.
     const restart = {
-      reason: 'the LLM is looking for another fix',
+      reason: remediations.some(({ outcome }) => outcome === 'kept')
+        ? 'the last fix was not enough'
+        : 'the LLM is looking for another fix',
       waitSeconds: 1,
       input: { followUp: Json.parse(followUp) },
     };

@@ -88,7 +88,7 @@ async function loadState(
 
 async function hasUnfinishedFix(store: Store, remediations: readonly Remediation[]): Promise<boolean> {
   for (const { tenant, incident, proposal, outcome } of remediations) {
-    if (['pending', 'recovered', 'recurred', 'unverified'].includes(outcome)) continue;
+    if (['pending', 'recovered', 'recurred', 'unverified', 'kept'].includes(outcome)) continue;
     const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
   }

@@ -15,9 +15,12 @@ export function deriveFinalStatus(
   routineChanges: readonly string[] = [],
 ): { status: Extract<IncidentStatus, 'recovered' | 'escalated' | 'closed'>; reason: string } | undefined {
   if (remediations.length === 0 || remediations.some((remediation) => remediation.status !== 'ended')) return undefined;
-  const reason = [...new Set(remediations.map((remediation) => remediation.reason))].join('; ');
-  const outcomes = new Set(remediations.map((remediation) => remediation.outcome));
-  if (outcomes.size === 1 && outcomes.has('recovered')) return { status: 'recovered', reason };
+  const reason = joinReasons(remediations);
+  const recovered = remediations.filter(({ outcome }) => outcome === 'recovered');
+  // A fix that was kept is completed by a later one that ends the symptoms.
+  const isComplete = ({ outcome, endedAt = '' }: Remediation) =>
+    outcome === 'recovered' || (outcome === 'kept' && recovered.some((other) => (other.endedAt ?? '') >= endedAt));
+  if (remediations.every(isComplete)) return { status: 'recovered', reason: joinReasons(recovered) };
   const canClose = remediations.every(
     ({ id, outcome }) =>
       outcome === 'recovered' ||
@@ -26,6 +29,9 @@ export function deriveFinalStatus(
   );
   return { status: canClose ? 'closed' : 'escalated', reason };
 }
+
+const joinReasons = (remediations: readonly Remediation[]): string =>
+  [...new Set(remediations.map(({ reason }) => reason))].join('; ');
 
 /** Derives the status of an incident with remediations in progress. `running` takes precedence over `waiting`. */
 export function deriveActiveStatus(

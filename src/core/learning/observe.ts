@@ -85,7 +85,8 @@ const hasFailedStep = ({ operations, isStopped }: Attempt): boolean =>
 function getOutcome(attempt: Attempt): Episode['outcome'] {
   const { verification, remediation } = attempt;
   if (verification === undefined) return 'not_run';
-  if (verification.verdict === 'recovered') return 'success';
+  if (verification.verdict === 'recovered') return remediation.recovery === 'unrelated' ? 'unknown' : 'success';
+  if (verification.effect === 'better') return 'unknown';
   const wasGivenUp = verification.verdict === 'timed_out' && remediation.outcome === 'rolled_back';
   return verification.verdict === 'not_recovered' || wasGivenUp || hasFailedStep(attempt) ? 'failure' : 'unknown';
 }

@@ -27,10 +27,11 @@ const alternativeDiscount = 0.8;
  */
 export function rankPlans(candidates: readonly UnrankedPlan[], history: History): BuiltPlans {
   const checked = candidates.map((candidate) => ({ ...candidate, exclusion: findExclusion(candidate.plan, history) }));
-  const assessed = checked
-    .filter(({ exclusion }) => exclusion === undefined)
-    .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history));
-  const plans = keepDuplicatesBehind(keepSuspectOrder(assessed))
+  const viable = checked.filter(({ exclusion }) => exclusion === undefined);
+  // Two actions that make the same change are one choice.
+  const plans = [...Map.groupBy(viable, ({ plan }) => hashFix(plan)).values()]
+    .flatMap(([first]) => first ?? [])
+    .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history))
     .sort(
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
@@ -41,26 +42,6 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
     .map(({ plan }) => plan);
   return { plans, refusals: checked.flatMap(({ exclusion }) => exclusion ?? []) };
 }
-
-/** Which change is to blame follows from the evidence, and not from whether reverting or recreating has the better record. */
-function keepSuspectOrder<T extends { plan: Plan; estimate: number }>(assessed: readonly T[]): T[] {
-  let limit = 1;
-  return assessed.map((item) => {
-    if (!isRevertAction(item.plan.action.id)) return item;
-    limit = Math.min(limit, item.estimate);
-    return { ...item, estimate: limit };
-  });
-}
-
-/** An action without a record is no better than an earlier one that makes the same change, even if that was declined. */
-const keepDuplicatesBehind = <T extends { plan: Plan; estimate: number }>(assessed: readonly T[]): T[] =>
-  assessed.map((item) => {
-    const hash = hashFix(item.plan);
-    const first = assessed.find(({ plan }) => hashFix(plan) === hash) ?? item;
-    return item.plan.strategy?.reason === 'default'
-      ? { ...item, estimate: Math.min(item.estimate, first.estimate) }
-      : item;
-  });
 
 const needsInputs = ({ inputs }: Plan): boolean => inputs !== undefined;
 
@@ -101,7 +82,9 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
     plan === first || hasWorkedHere
       ? plan.confidence
       : Math.min(plan.confidence, first.confidence) * alternativeDiscount;
-  const inherited = estimateSuccess(prior, listEvidence(records, settings), now, settings);
+  // How reverts of other changes went says nothing about whether this one is the cause.
+  const evidence = isRevertAction(plan.action.id) ? [] : listEvidence(records, settings);
+  const inherited = estimateSuccess(prior, evidence, now, settings);
   const estimate = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
   const lastFailure = attempts.findLast(hasFailed);
   const suggestion = lastFailure?.reflection?.suggestions.find(({ strategy }) => strategy === name);
@@ -114,10 +97,8 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
     ...(lastFailure ? [`retry after "${lastFailure.fix.title}" failed`] : []),
     plan.basis,
   ].join('; ');
-  // That reverts of other changes have worked does not make this change more likely to be the cause.
-  const stated = isRevertAction(plan.action.id) && !hasWorkedHere ? Math.min(estimate, plan.confidence) : estimate;
   // Rounding down keeps an estimate from reaching a threshold that it is below.
-  const confidence = strategies.some(hasHistory) ? Math.floor(stated * 100 + 1e-6) / 100 : plan.confidence;
+  const confidence = strategies.some(hasHistory) ? Math.floor(estimate * 100 + 1e-6) / 100 : plan.confidence;
   const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
   return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, balance: getBalance(records.fix) };
 }

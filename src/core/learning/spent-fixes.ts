@@ -10,17 +10,18 @@ import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
-import { hashFix } from './fixes.ts';
+import { hashFix, listPatches } from './fixes.ts';
 import { loadEpisodes } from './memory.ts';
 
 /** Returns why a proposal's dry run failed, if it did. */
 export const getDryRunRefusal = ({ dryRun }: Proposal): string | undefined =>
   dryRun?.ok === false ? (dryRun.forward.ok ? dryRun.rollback : dryRun.forward).message : undefined;
 
-/** Lists the plans that failed, were rejected or did not pass the dry run since a user last restarted the incident, oldest first. */
+/** Lists the plans that were kept, failed, were rejected or did not pass the dry run since a user last restarted the incident, oldest first. */
 export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '' }: Incident): Promise<SpentFix[]> {
-  const [proposals, episodes] = await Promise.all([
+  const [proposals, remediations, episodes] = await Promise.all([
     loadItems(store, schemas.proposal, incidentPartition(tenant, id), prefixes.proposal),
+    loadItems(store, schemas.remediation, incidentPartition(tenant, id), prefixes.remediation),
     loadEpisodes(store, tenant, id),
   ]);
   return proposals
@@ -30,6 +31,8 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
     .flatMap((proposal): SpentFix[] => {
       const { plan } = proposal;
       const episode = episodes.find((item) => item.id === proposal.id);
+      const kept = remediations.find(({ value }) => value.proposal === proposal.id && value.outcome === 'kept');
+      if (kept) return [{ plan, result: 'kept', reason: kept.value.reason }];
       if (episode && hasFailed(episode)) return [{ plan, result: 'failed', reason: episode.observation.message }];
       if (episode?.decision === 'rejected') return [{ plan, result: 'rejected', reason: episode.comment }];
       const reason = getDryRunRefusal(proposal);
@@ -38,17 +41,32 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
 }
 
 const outcomes: Record<SpentFix['result'], string> = {
+  kept: 'is already in effect',
   failed: 'has already failed',
   rejected: 'has already been rejected',
   refused: 'did not pass the dry run',
 };
 
-/** Returns a clause if a plan makes the same change as a spent one, whichever finding or action each came from. */
+/** Returns a clause if a plan makes the same change as a spent one, whatever its action, or undoes one that was kept. */
 export function findRepeat(plan: Plan, spent: readonly SpentFix[]): string | undefined {
+  const undone = spent.find((fix) => fix.result === 'kept' && undoes(plan, fix.plan));
+  if (undone) return `"${plan.title}" would undo "${undone.plan.title}", which stays`;
   const same = spent.find(
     ({ plan: earlier }) =>
       toTargetKey(earlier.target) === toTargetKey(plan.target) &&
       (hashFix(earlier) === hashFix(plan) || isJsonEqual(earlier.action, plan.action)),
   );
   return same && `"${same.plan.title}" ${outcomes[same.result]}`;
+}
+
+/** Without a change history, the revision that a fix made looks like any other release. */
+function undoes(plan: Plan, fix: Plan): boolean {
+  const listValues = (item: Plan, side: 'before' | 'after') =>
+    listPatches(item).flatMap(({ ref, changes }) =>
+      changes
+        .filter(({ path }) => !path.includes('/annotations'))
+        .map((change) => [toTargetKey(ref), change.path, change[side]]),
+    );
+  const replaced = listValues(fix, 'before');
+  return listValues(plan, 'after').some((value) => replaced.some((other) => isJsonEqual(value, other)));
 }

@@ -1,5 +1,5 @@
-import { isRevertAction } from '../../contracts/changes/revert.ts';
-import { likelySuspect, type Suspect } from '../../contracts/changes/suspect.ts';
+import { isRevertAction, restoresHistory } from '../../contracts/changes/revert.ts';
+import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import { formatIssues } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
@@ -19,6 +19,7 @@ import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '.
 import { describeTarget, findTarget } from '../actions/edit.ts';
 import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { findAction } from '../actions/registry.ts';
+import { assessRisk } from '../actions/risk.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
@@ -33,9 +34,10 @@ import { estimateConfidence } from './confidence.ts';
 import { renderDiff } from './diff.ts';
 import { checkGuardrails, isProtected } from './guardrails.ts';
 import { warnOfRemovals } from './llm/removals.ts';
-import { buildLlmPrecondition, checkValidatedFix, listDraftEdits, restoresHistory } from './llm/validated-fix.ts';
+import { buildLlmPrecondition, checkValidatedFix, listDraftEdits } from './llm/validated-fix.ts';
 import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
+import { describeReversal, findRemainingCause, restoresHealthyState } from './reversal.ts';
 
 /** The finding, selected action and cluster state that a plan is built from. */
 export interface BuildPlanOptions {
@@ -57,6 +59,9 @@ export interface BuildPlanOptions {
   /** Set if an approver entered the call's missing values. */
   hasSuppliedInputs?: boolean;
 }
+
+/** Timing alone is no reason to give access back. */
+const minConfidenceToWiden = 0.7;
 
 /** A refusal. It includes the draft if the change is sound, but Mendgate must not make it. */
 export type PlanRefusal = ActionRefusal & {
@@ -115,7 +120,7 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   if (refusal?.rule === 'operator' && refusals.length === 1) return { refused: refusal.message, draft };
   if (refusal !== undefined) return { refused: refusal.message, unsafe: draft.title };
   const widening = warnings.find(({ rule }) => rule === 'access');
-  if (widening && (findSuspect(analysis, call)?.confidence ?? 1) < likelySuspect)
+  if (widening && (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden)
     return { refused: 'it would widen access, and the change is only a possible cause', unsafe: draft.title };
   const check = checkGuardrails(assembled, guardrails);
   if (!check.ok) return { refused: check.message };
@@ -182,6 +187,8 @@ function assemblePlan(
   const steps = [...draft.writes.map(toStep), ...(draft.steps ?? [])];
   const rollback = describeRollback(steps);
   const sources = listSources(options);
+  const reverses = describeReversal(analysis, call, draft);
+  const remainingCause = findRemainingCause(analysis, call, draft);
   const sentences = [
     draft.solution,
     origin === 'llm' ? llmNotice : undefined,
@@ -197,13 +204,17 @@ function assemblePlan(
     basis: describeBasis(analysis, manager, options.demo),
     confidence: estimateConfidence({
       diagnosis: suspect?.confidence ?? analysis.confidence,
-      action: action.id,
+      isMitigation: remainingCause !== undefined,
       sources: [call.source, ...Object.values(sources)],
       hasOtherFaults: otherFaults.length > 0,
     }),
+    ...(reverses && { reverses }),
+    // A model, a runbook or a submitter can name any earlier state.
+    ...(origin === 'rules' && !options.chosenBy && restoresHealthyState(analysis, call, draft) && { isRestore: true }),
+    ...(remainingCause && { remainingCause }),
     pattern: cause.id,
-    // Use the registry's risk level, never the caller's.
-    action: { id: action.id, params: call.params, risk: action.risk },
+    // The caller's risk level is never used.
+    action: { id: action.id, params: call.params, risk: assessRisk(action, steps) },
     sources,
     target: call.target ?? object,
     preconditions: listPreconditions(analysis, call, suspect),
@@ -228,9 +239,16 @@ function listPreconditions(analysis: AnalysisResult, call: ActionCall, suspect: 
   const finding: Precondition = { analyzer, version, object, cause: cause.id, facts };
   if (suspect === undefined) return [finding];
   const { id } = suspectChange;
-  const fields: Precondition['facts'] = suspect.fields ? { fields: Json.parse(suspect.fields) } : {};
-  const change = { analyzer: id, version: suspectChange.version, object: suspect.object, cause: id, facts: fields };
-  return analyzer === id ? [{ ...change, facts: { ...facts, ...fields } }] : [finding, change];
+  const changes = listParts(suspect).map(
+    (part, index): Precondition => ({
+      analyzer: id,
+      version: suspectChange.version,
+      object: part.object,
+      cause: id,
+      facts: { ...(analyzer === id && index === 0 && facts), ...(part.fields && { fields: Json.parse(part.fields) }) },
+    }),
+  );
+  return analyzer === id ? changes : [finding, ...changes];
 }
 
 const listSources = ({ action: { params, source, inputs = [] }, sources }: BuildPlanOptions): ValueSources => ({

@@ -15,8 +15,7 @@ export const sourceReliability: Readonly<Record<ValueSource, number>> = {
   unknown: 0.65,
 };
 
-/** These actions relieve a fault and leave its cause in place. */
-const mitigations = new Set(['node.drain', 'pvc.expand', 'rds.grow-storage']);
+/** The cause that a mitigation leaves in place may bring the fault back. */
 const mitigationFactor = 0.7;
 /** Another visible fault may be a consequence of this one, or may not matter. Most are neither. */
 const otherFaultFactor = 0.4;
@@ -27,14 +26,14 @@ const otherFaultFactor = 0.4;
  */
 export function estimateConfidence(plan: {
   diagnosis: number;
-  action: string;
+  isMitigation: boolean;
   sources: readonly ValueSource[];
   hasOtherFaults: boolean;
 }): number {
   const confidence =
     plan.diagnosis *
     Math.min(...plan.sources.map((source) => sourceReliability[source])) *
-    (mitigations.has(plan.action) ? mitigationFactor : 1) *
+    (plan.isMitigation ? mitigationFactor : 1) *
     (plan.hasOtherFaults ? otherFaultFactor : 1);
   return Math.floor(confidence * 100 + 1e-6) / 100;
 }

@@ -7,7 +7,8 @@ import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
 import { type Action, listRules } from '../actions/action.ts';
 import { describeTarget } from '../actions/edit.ts';
-import { findAction } from '../actions/registry.ts';
+import { findAction, listCallParts } from '../actions/registry.ts';
+import { assessRisk } from '../actions/risk.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { formatPointer, isJsonEqual } from '../platform/common/json.ts';
 
@@ -98,14 +99,14 @@ const changesCluster = (step: PlanStep): step is KubernetesStep => step.type.sta
 const listEvicted = (step: PlanStep) => (step.type === 'kubernetes.evict' ? step.pods : []);
 
 function findPlanViolation(
-  { action: { id, risk }, steps, target }: Plan,
+  { action: { id, risk, params }, steps, target }: Plan,
   guardrails: Guardrails,
 ): Violation | undefined {
   const action = findAction(id);
   if (action === undefined) return toViolation('action.id', id, 'only actions in the catalog');
   if (guardrails.disabledActions.includes(id))
     return toViolation('action.id', id, 'only actions that are not in disabledActions');
-  if (risk !== action.risk) return toViolation('action.risk', risk, action.risk);
+  if (risk !== assessRisk(action, steps)) return toViolation('action.risk', risk, assessRisk(action, steps));
   if (steps.length > guardrails.maxOperations)
     return toViolation('operations', steps.length, `${guardrails.maxOperations} at most`);
   const evictions = steps.flatMap(listEvicted).length;
@@ -116,15 +117,22 @@ function findPlanViolation(
     if (guarded !== undefined)
       return toViolation(`operations.${index}.ref.namespace`, guarded.namespace, 'only unprotected namespaces');
     if (!changesCluster(step)) continue;
-    const violation = findScopeViolation(step, action, target) ?? findContentViolation(step, action, guardrails);
+    const violation =
+      findScopeViolation(step, action, params, target) ?? findContentViolation(step, action, guardrails);
     if (violation !== undefined) return { ...violation, field: `operations.${index}.${violation.field}` };
   }
   return undefined;
 }
 
-function findScopeViolation({ type, ref }: KubernetesStep, action: Action, target: Target): Violation | undefined {
+function findScopeViolation(
+  { type, ref }: KubernetesStep,
+  action: Action,
+  params: Plan['action']['params'],
+  target: Target,
+): Violation | undefined {
   const kind = type === 'kubernetes.evict' ? 'Pod' : ref.kind;
-  const verbs = listRules(action, target.kind)
+  const verbs = listCallParts({ id: action.id, params }, target)
+    .flatMap((part) => listRules(part.action, part.target.kind))
     .filter((rule) => rule.kind === kind)
     .flatMap((rule) => rule.verbs);
   if (!verbs.some((verb) => type === `kubernetes.${verb}`))

@@ -13,7 +13,7 @@ import { Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listRules } from '../actions/action.ts';
-import { findAction } from '../actions/registry.ts';
+import { listCallParts } from '../actions/registry.ts';
 import { checkSafety, type SafetyResult } from '../actions/safety/check-safety.ts';
 import { listSafetyKinds, listSafetyLogs } from '../actions/safety/evidence.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
@@ -46,13 +46,13 @@ export function fetchPlanningState(
   at: Instant,
 ): Promise<ClusterState> {
   const subjects = findings.flatMap(({ analysis, actions }) =>
-    actions.map(({ id, target = analysis.object }) => {
-      const action = findAction(id);
-      if (action === undefined) return { target, reads: [] };
-      const reads = typeof action.reads === 'function' ? action.reads(target.kind) : action.reads;
-      const checked = listRules(action, target.kind).flatMap(({ kind }) => listSafetyKinds(kind));
-      return { target, reads: [...reads, ...checked], isRevert: isRevertAction(id) };
-    }),
+    actions
+      .flatMap((call) => listCallParts(call, call.target ?? analysis.object))
+      .map(({ action, target }) => {
+        const reads = typeof action.reads === 'function' ? action.reads(target.kind) : action.reads;
+        const checked = listRules(action, target.kind).flatMap(({ kind }) => listSafetyKinds(kind));
+        return { target, reads: [...reads, ...checked], isRevert: isRevertAction(action.id) };
+      }),
   );
   return fetchState(cluster, subjects, at);
 }

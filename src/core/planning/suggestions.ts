@@ -11,7 +11,7 @@ import { diffFields, findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
-import { deriveActionCalls, type FindingContext } from '../diagnosis/causes/derive.ts';
+import { deriveActionCalls, type FindingContext, listOptionalCalls } from '../diagnosis/causes/derive.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';
 import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
@@ -56,6 +56,7 @@ export function suggestRemediations(
     ...complete,
     ...manual.map((advice) => others.find(({ id }) => id === advice.id) ?? advice),
     ...others,
+    ...listOptionalFixes(context),
   ]);
   return [...suggestions].map((item, index) => (index === 0 ? stripLeadingOr(item) : item));
 }
@@ -71,9 +72,9 @@ const listProbeFixes = ({ facts }: AnalysisResult): SuggestedAction[] =>
   }));
 
 /** An object that planning cannot handle must not cost the user the diagnosis. */
-function listDerivedFixes(context: FindingContext): SuggestedAction[] {
+function listDerivedFixes(context: FindingContext, derive = deriveActionCalls): SuggestedAction[] {
   try {
-    return deriveActionCalls(context).map((call) => toSuggestion(call, context));
+    return derive(context).map((call) => toSuggestion(call, context));
   } catch (error) {
     const refusal = `planning failed: ${toMendgateError(error).message}`;
     return [
@@ -89,6 +90,11 @@ function listDerivedFixes(context: FindingContext): SuggestedAction[] {
   }
 }
 
+const listOptionalFixes = (context: FindingContext): SuggestedAction[] =>
+  listDerivedFixes(context, ({ analysis }) => listOptionalCalls(analysis))
+    .filter(({ executable }) => executable)
+    .map((suggestion) => ({ ...suggestion, executable: false, onRequest: true }));
+
 function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAction {
   const { analysis, cluster } = context;
   const { id, params, target = analysis.object } = action;
@@ -96,7 +102,7 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
   const advice = analysis.recommendations?.find((item) => item.id === id)?.message ?? findAction(id)?.title ?? id;
   if ('plan' in result) {
     const executable = action.inputs === undefined;
-    return { ...action, message: executable ? result.plan.title : advice, executable };
+    return { ...action, risk: result.plan.action.risk, message: executable ? result.plan.title : advice, executable };
   }
   const { refused, draft } = result;
   const { inputs, ...call } = action;
@@ -175,29 +181,30 @@ function getRisk(id: string, { kind }: Target): Risk {
 
 /** Returns the suggestions that Mendgate can execute, at once or after an approver enters their inputs. */
 export const filterPlannable = (suggestions: readonly SuggestedAction[]): SourcedCall[] =>
-  suggestions
-    .filter(({ executable, inputs }) => executable || inputs !== undefined)
-    .map(
-      ({
-        executable: _executable,
-        message: _message,
-        origin: _origin,
-        objection: _objection,
-        source = 'unknown',
-        ...call
-      }) => ({ ...call, source }),
-    );
+  suggestions.filter(({ executable, inputs }) => executable || inputs !== undefined).map(toCall);
+
+const toCall = ({
+  executable: _executable,
+  onRequest: _onRequest,
+  message: _message,
+  origin: _origin,
+  objection: _objection,
+  source = 'unknown',
+  ...call
+}: SuggestedAction): SourcedCall => ({ ...call, source });
 
 /** Returns the record that plans for a finding are built from. */
 export function toFindingRecord(finding: AnalyzedFinding): Omit<FindingRecord, 'id'> {
   const { rank, analysis, cause, actions, affected, otherFaults } = finding;
   // This becomes the reason of an escalation, which is where a user expects the advice of their own rule.
   const advice = isRuleCause(cause.id) ? `${cause.title}: ${actions[0]?.message}` : undefined;
+  const onRequest = actions.filter((action) => action.onRequest).map(toCall);
   const refusal = advice ?? actions.find((action) => action.refusal !== undefined)?.refusal;
   return {
     rank,
     analysis: { ...analysis, cause },
     actions: filterPlannable(actions),
+    ...(onRequest.length > 0 && { onRequest }),
     ...(affected.length > 0 && { affected }),
     ...(otherFaults && { otherFaults }),
     ...(refusal !== undefined && { refusal }),

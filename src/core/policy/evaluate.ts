@@ -139,7 +139,7 @@ function getVerdict(
     return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
   if (facts.isFromUserRule)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
-  if (isRevertAction(facts.action))
+  if (isRevertAction(facts.action) || facts.overridesReason)
     return {
       verdict: 'needs_approval',
       explanation: 'Approval is required because the change may have been deliberate',

@@ -38,6 +38,8 @@ export interface PolicyFacts {
   chosen?: ChosenFacts | undefined;
   /** The warnings of the safety check, if it has any. */
   warnings?: string[];
+  /** Set if the plan reverses a change whose author stated a reason. */
+  overridesReason?: true;
   /** Applied after the conditions, by `applyBandOverride`. */
   bandOverride?: BandOverride | undefined;
 }
@@ -94,6 +96,7 @@ export function buildPolicyFacts(input: {
     ...(plan.inputs !== undefined && { inputs: 'missing' }),
     ...(input.hasSuppliedInputs && { inputs: 'supplied' }),
     ...(isFromUserRule(plan) && { isFromUserRule: true }),
+    ...(plan.reverses?.reason !== undefined && { overridesReason: true }),
     ...(plan.warnings && { warnings: plan.warnings.map(({ message }) => message) }),
     ...(input.bandOverride && { bandOverride: input.bandOverride }),
     dryRunPassed: dryRun?.ok === true,

@@ -68,12 +68,8 @@ export const closeRemediation = defineStep({
         const llm = LlmState.safeParse(state).data?.llm;
         const outcome =
           fallback ??
-          (await buildOutcome(
-            store,
-            storedIncident,
-            ended,
-            now,
-            llm && ((ending) => planFollowUp(ports, storedIncident.value, ending, llm)),
+          (await buildOutcome(store, storedIncident, ended, now, (ending) =>
+            planFollowUp(ports, storedIncident.value, ending, llm),
           ));
         return { output: { outcome: ended.outcome }, ...combine({ writes, log }, outcome) };
       },

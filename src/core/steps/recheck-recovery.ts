@@ -1,5 +1,6 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { describeRecovery } from '../execution/verification/conclude.ts';
 import { needsAllLogs } from '../execution/verification/kubernetes/verifier.ts';
 import {
   getRecheckInterval,
@@ -80,7 +81,12 @@ export const recheckRecovery = defineStep({
         };
       }
       const outcome = verdict === 'recovered' ? verdict : verdict === 'not_recovered' ? 'recurred' : 'unverified';
-      const remediation: Remediation = { ...context.remediation.value, outcome, reason: message };
+      const remediation: Remediation = {
+        ...context.remediation.value,
+        outcome,
+        reason: message,
+        ...(outcome === 'recovered' && describeRecovery(proposal.plan, verification)),
+      };
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
       const changed = withChanges(context.incident, outcome === 'recurred' ? { recurredAt: now } : {});

@@ -65,10 +65,22 @@ export const verifyRecovery = defineStep({
       ];
       if (verdict !== 'recovered' && verdict !== 'unverifiable')
         writes.push(...(await buildSuspension(store, proposal)));
+      // An alert also resolves when its pod is replaced, which must not close an incident that goes on.
+      const hasOutlastedAlerts =
+        conclusion.next === 'close' &&
+        conclusion.update.outcome === 'kept' &&
+        context.incident.value.alerts > 0 &&
+        !(await isAlertStillFiring(store, proposal));
       const updates =
         conclusion.next === 'confirm'
           ? await buildConfirmationWrites(store, context, now, conclusion.confirmation)
-          : await buildRemediationUpdate(store, context, now, conclusion.update);
+          : await buildRemediationUpdate(
+              store,
+              context,
+              now,
+              conclusion.update,
+              hasOutlastedAlerts ? { recurredAt: now } : undefined,
+            );
       return {
         output: { verdict: conclusion.next, waitSeconds: 1 },
         writes: [...writes, ...updates],

@@ -1,7 +1,9 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import { diagnoseIncident } from '../../../tools/incidents/dataset.ts';
 import { type Degradation, degradations } from '../../../tools/incidents/degradations.ts';
+import { findHarmlessReverts, releaseLeads } from '../../../tools/incidents/harmless-releases.ts';
 import { perturbations } from '../../../tools/incidents/perturbations.ts';
 import { scoreIncident } from '../../../tools/incidents/score.ts';
 import { scoreDegraded } from '../../../tools/incidents/score-degraded.ts';
@@ -28,12 +30,13 @@ test.for([
 
 // Each recording gets the next variant of each perturbation. The same command tries all of them.
 test.for(listRecordings().map((recording, index) => ({ ...recording, index })))(
-  '$name does not become healthy with perturbed evidence',
+  '$name does not become healthy with perturbed evidence, and blames no harmless release',
   async ({ load, index }) => {
     const recording = await load();
     const variants = Object.values(perturbations)
       .map((listVariants) => listVariants(recording.record))
       .flatMap((all) => all[index % all.length] ?? []);
     expect(findFalseHealthy(recording, variants)).toEqual([]);
+    expect(findHarmlessReverts(recording, releaseLeads[index % releaseLeads.length] ?? 0)).toEqual([]);
   },
 );

@@ -21,6 +21,9 @@ interface Answer {
 const answers: Record<string, Answer | 'healthy' | { gap: string }> = {
   'gateway-with-env-from': { gap: 'cause of deployment/cinema/edge' },
   'bundle-with-side-files': 'healthy',
+  'harmless-release-outranks-a-dead-address': 'healthy',
+  'recreate-strategy-hides-the-change': { object: 'Deployment turnstiles', only: true },
+  'refused-password-reverts-a-neighbor': { object: 'Deployment kiosk', only: true },
   'one-replica-writes-to-demoted-database': {
     object: 'Deployment catalog-writer',
     cause: 'workload.pods-stuck',

@@ -1,28 +1,22 @@
-import * as z from 'zod';
-import { revertActionIds } from '../../../contracts/changes/revert.ts';
-import { type Deployment, Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { type Deployment, Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getManifest } from '../../evidence/changes/desired-state.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { Action, ActionContext, ActionRefusal } from '../action.ts';
+import type { ActionContext, ActionDraft } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
 import { describeTarget } from '../edit.ts';
 import { formatWrite, toDraft } from '../objects/define.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
 import {
-  authorParams,
-  consumerKinds,
-  describeAuthor,
   explainManualKind,
   type GroupsByKind,
   maxCommandLength,
+  type PartRefusal,
   restartConsumers,
   toRules,
 } from './support.ts';
-
-const Recreation = z.strictObject({ manifest: KubeObject, ...authorParams });
 
 /** Creating a kind also allows deleting it, so a kind that no other action creates has a group of its own. */
 const groups: GroupsByKind = {
@@ -39,33 +33,26 @@ const groups: GroupsByKind = {
   LimitRange: 'recreate-limits',
 };
 
-/** Creates a deleted object again from its last recorded state. */
-export const recreateObject: Action<z.infer<typeof Recreation>> = {
-  id: revertActionIds.recreate,
-  title: 'Recreate a deleted object',
-  risk: 'high',
-  group: 'by kind',
-  rules: toRules('create', groups),
-  changesRelatedObjects: true,
-  reads: (kind) => (kind === 'ConfigMap' || templateKinds.some((item) => item === kind) ? consumerKinds : []),
-  params: Recreation,
-  build(params, context) {
-    const { target } = context;
-    const object = getManifest(params.manifest);
-    const refusal = findObstacle(params.manifest, object, context);
-    if (refusal !== undefined) return refusal;
-    const title = `Recreate ${target.kind} ${target.name}`;
-    const solution = `Create it from its last recorded state. ${describeAuthor('deleted', params)}`;
-    if (target.kind !== 'ConfigMap') return toDraft({ title, solution }, [{ verb: 'create', object }]);
-    const consumers = listConsumers(context).filter((consumer) => needsRestart(context, consumer));
-    const restarts = restartConsumers(context, consumers, JSON.stringify(object.data));
-    if ('refused' in restarts) return restarts;
-    return toDraft({ title, solution: `${solution} ${restarts.solution}` }, [
-      { verb: 'create', object },
-      ...restarts.writes,
-    ]);
-  },
-};
+/** The writes of a recreation, by the kind of its target. */
+export const recreationRules = toRules('create', groups);
+
+/** Drafts the creation of the target from its last recorded state. */
+export function draftRecreation(manifest: KubeObject, context: ActionContext): ActionDraft | PartRefusal {
+  const { target } = context;
+  const object = getManifest(manifest);
+  const refusal = findObstacle(manifest, object, context);
+  if (refusal !== undefined) return refusal;
+  const title = `Recreate ${target.kind} ${target.name}`;
+  const solution = 'Create it from its last recorded state.';
+  if (target.kind !== 'ConfigMap') return toDraft({ title, solution }, [{ verb: 'create', object }]);
+  const consumers = listConsumers(context).filter((consumer) => needsRestart(context, consumer));
+  const restarts = restartConsumers(context, consumers, JSON.stringify(object.data));
+  if ('refused' in restarts) return restarts;
+  return toDraft({ title, solution: `${solution} ${restarts.solution}` }, [
+    { verb: 'create', object },
+    ...restarts.writes,
+  ]);
+}
 
 /**
  * Ready pods that require the ConfigMap started before it was deleted, so they have its values. They are left alone,
@@ -81,7 +68,7 @@ function findObstacle(
   manifest: KubeObject,
   object: KubeObject,
   { cluster, target }: ActionContext,
-): ActionRefusal | undefined {
+): PartRefusal | undefined {
   const label = describeTarget(target);
   if (toObjectKey(manifest) !== toTargetKey(target))
     return { refused: `the manifest is not that of ${label}: diagnose again` };
@@ -90,21 +77,24 @@ function findObstacle(
   if (found?.is === 'found') return { refused: `${label} exists again: diagnose again` };
   if (kind === 'PersistentVolumeClaim')
     return {
+      isManual: true,
       refused: `a new ${label} would not have the data of the deleted one: bind its retained volume or restore a backup manually`,
     };
   const manager = findResourceManager(manifest);
   if (manager?.reverts)
     return {
+      isManual: true,
       refused: `${label} was managed by ${manager.name}, which would remove it again: restore it at the source`,
     };
   if (hasPlaceholder(object))
     return {
+      isManual: true,
       refused: `values of ${label} were redacted because they look like secrets: create it from your own manifest`,
     };
   if (!Object.hasOwn(groups, target.kind)) {
     const command = formatWrite({ verb: 'create', object });
     const how = command.length > maxCommandLength ? 'apply its manifest from the change history' : `run ${command}`;
-    return { refused: `${explainManualKind(target.kind)}: to recreate it yourself, ${how}` };
+    return { isManual: true, refused: `${explainManualKind(target.kind)}: to recreate it yourself, ${how}` };
   }
   return found?.is === 'unknown' ? { refused: `${label} could not be read: ${found.reason}` } : undefined;
 }

@@ -1,6 +1,9 @@
-import * as z from 'zod';
-import { describeFieldDiff, FieldDiff, formatFieldName, formatFieldPath } from '../../../contracts/changes/change.ts';
-import { revertActionIds } from '../../../contracts/changes/revert.ts';
+import {
+  describeFieldDiff,
+  type FieldDiff,
+  formatFieldName,
+  formatFieldPath,
+} from '../../../contracts/changes/change.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -10,12 +13,12 @@ import { asRecord } from '../../evidence/state/parse.ts';
 import { formatPointer, getValueAt, isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import {
-  type Action,
   type ActionContext,
   type ActionDraft,
   type ActionRefusal,
   formatKubectl,
   type Write,
+  type WriteRule,
 } from '../action.ts';
 import { listConsumers } from '../consumers.ts';
 import { canRestoreCredentials, redactConfigMap, repeatsCredential } from '../credentials.ts';
@@ -23,26 +26,15 @@ import { describeTarget, diffFields, findTarget } from '../edit.ts';
 import { type ChangeSummary, containsCredential, toDraft } from '../objects/define.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
-import { askForHiddenValue, hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
+import { hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
 import {
-  authorParams,
-  consumerKinds,
-  describeAuthor,
   explainManualKind,
   type GroupsByKind,
   maxCommandLength,
+  type PartRefusal,
   restartConsumers,
   toRules,
 } from './support.ts';
-
-const Revert = z.strictObject({
-  /** Differences of one change, in any order. */
-  fields: z.array(FieldDiff).min(1).max(500),
-  ...authorParams,
-  /** The earlier value that was redacted, entered by an approver. */
-  value: z.string().max(4000).optional(),
-});
-type Revert = z.infer<typeof Revert>;
 
 /** RBAC cannot tell a revert from another patch, so a kind that other actions patch has their group. */
 const groups: GroupsByKind = {
@@ -60,59 +52,63 @@ const groups: GroupsByKind = {
   ServiceAccount: 'service-accounts',
 };
 
-/** Gives the fields of a recorded change their earlier values. Later edits of other fields stay. */
-export const revertChange: Action<Revert> = {
-  id: revertActionIds.revert,
-  title: 'Revert a change',
-  risk: 'high',
-  group: 'by kind',
-  rules: [
-    ...toRules('patch', groups),
-    ...templateKinds.map((target) => ({
-      kind: target === 'CronJob' ? ('Job' as const) : ('Pod' as const),
-      verbs: ['delete' as const],
-      group: 'workloads',
-      target,
-    })),
-  ],
-  changesRelatedObjects: true,
-  reads: (kind) => (kind === 'ConfigMap' ? consumerKinds : []),
-  params: Revert,
-  listInputs: ({ fields }) => askForHiddenValue(fields),
-  build(params, context) {
-    const { target } = context;
-    const fields = params.value === undefined ? params.fields : withEnteredValue(params.fields, params.value);
-    if (!Object.hasOwn(groups, target.kind)) return refuseKind(context, fields);
-    const found = findTarget(context);
-    if ('refused' in found) return found;
-    const { object } = found;
-    const result = revertFields(object, matchLiveValues(object, fields));
-    if (result.is === 'overwritten')
-      return {
-        refused: `${formatFieldName(result.field.path)} of ${describeTarget(target)} was edited again, and a revert never overwrites a newer edit: diagnose again`,
-      };
-    const after = applyDefaults(object, result.object);
-    const immutable = findImmutableField(object, after, fields);
-    if (immutable !== undefined)
-      return {
-        refused: `${immutable} of ${describeTarget(target)} cannot be changed in place: replace the object manually`,
-      };
-    if (fields.some(hasHiddenText) || addsPlaceholder(object, after))
-      return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
-    if (params.value !== undefined && containsCredential(params.value))
-      return refuseWithEdits('the value is a credential, which a plan must not store', target, params.fields);
-    const names = [...new Set(fields.map(({ path }) => formatFieldName(path)))];
-    const summary = {
-      title: `Revert ${names.length > 2 ? `${names.length} fields` : names.join(' and ')} of ${target.kind} ${target.name}`,
-      solution: `Undo this change: ${describeFields(fields)}. ${describeAuthor('made', params)}`,
+/** The writes of a revert, by the kind of its target. */
+export const revertRules: WriteRule[] = [
+  ...toRules('patch', groups),
+  ...templateKinds.map((target) => ({
+    kind: target === 'CronJob' ? ('Job' as const) : ('Pod' as const),
+    verbs: ['delete' as const],
+    group: 'workloads',
+    target,
+  })),
+];
+
+/** Drafts the revert of some fields of the target. `value` replaces an earlier value that was redacted. */
+export function draftRevert(
+  params: { fields: FieldDiff[]; value?: string | undefined },
+  context: ActionContext,
+): ActionDraft | PartRefusal {
+  const { target } = context;
+  const fields = params.value === undefined ? params.fields : withEnteredValue(params.fields, params.value);
+  if (!Object.hasOwn(groups, target.kind)) return refuseKind(context, fields);
+  const found = findTarget(context);
+  if ('refused' in found) return found;
+  const { object } = found;
+  const result = revertFields(object, matchLiveValues(object, fields));
+  if (result.is === 'overwritten')
+    return {
+      refused: `${formatFieldName(result.field.path)} of ${describeTarget(target)} was edited again, and a revert never overwrites a newer edit: diagnose again`,
     };
-    if (target.kind === 'ConfigMap') return draftConfigMap(context, summary, { object, after, fields });
-    return draftPatch(context, summary, object, after);
-  },
-};
+  const after = applyDefaults(object, result.object);
+  const immutable = findImmutableField(object, after, fields);
+  if (immutable !== undefined)
+    return {
+      refused: `${immutable} of ${describeTarget(target)} cannot be changed in place: replace the object manually`,
+      isManual: true,
+    };
+  if (fields.some(hasHiddenText) || addsPlaceholder(object, after))
+    return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
+  if (params.value !== undefined && containsCredential(params.value))
+    return refuseWithEdits('the value is a credential, which a plan must not store', target, params.fields);
+  const names = [...new Set(listMainFields(fields).map(({ path }) => formatFieldName(path)))];
+  const summary = {
+    title: `Revert ${names.length > 2 ? `${names.length} fields` : names.join(' and ')} of ${target.kind} ${target.name}`,
+    solution: `Undo this change: ${describeFields(fields)}.`,
+  };
+  if (target.kind === 'ConfigMap') return draftConfigMap(context, summary, { object, after, fields });
+  return draftPatch(context, summary, object, after);
+}
 
 const maxDescribedFields = 5;
-function describeFields(fields: readonly FieldDiff[]): string {
+/** Leaves out labels and annotations, unless there is nothing else. */
+function listMainFields(fields: readonly FieldDiff[]): readonly FieldDiff[] {
+  const main = fields.filter(({ path }) => !path.includes('metadata'));
+  return main.length > 0 ? main : fields;
+}
+
+/** Describes the main fields of a change in one line. */
+export function describeFields(all: readonly FieldDiff[]): string {
+  const fields = listMainFields(all);
   const omitted = fields.length - maxDescribedFields;
   return `${fields.slice(0, maxDescribedFields).map(describeFieldDiff).join('; ')}${omitted > 0 ? `; and ${omitted} more` : ''}`;
 }
@@ -212,7 +208,7 @@ function draftConfigMap(
 }
 
 /** Refuses, and says which values and lines to edit. */
-function refuseWithEdits(reason: string, target: Target, fields: readonly FieldDiff[]): ActionRefusal {
+function refuseWithEdits(reason: string, target: Target, fields: readonly FieldDiff[]): PartRefusal {
   const edits = fields.map((field) => {
     const { path, before, after, context } = field;
     if (context === undefined) return `undo that ${describeFieldDiff(field)}`;
@@ -222,11 +218,14 @@ function refuseWithEdits(reason: string, target: Target, fields: readonly FieldD
     return `in ${formatFieldName(path)}, ${after ? (before ? `replace ${lines} with ${old}` : `remove ${lines}`) : insertion}`;
   });
   const command = formatKubectl(target, 'edit', target.kind.toLowerCase(), target.name);
-  return { refused: `${reason}: run "${command}" and ${truncateText(edits.join('; '), maxCommandLength)}` };
+  return {
+    isManual: true,
+    refused: `${reason}: run "${command}" and ${truncateText(edits.join('; '), maxCommandLength)}`,
+  };
 }
 
 /** Refuses a kind that Mendgate does not write, with the command for a human. */
-function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): ActionRefusal {
+function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): PartRefusal {
   const { target } = context;
   const reason = explainManualKind(target.kind);
   const found = Kind.safeParse(target.kind).success ? findTarget(context) : undefined;
@@ -244,7 +243,7 @@ function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): Actio
   const movesElements = fields.length > 1 && fields.some(({ path }) => typeof path.at(-1) === 'object');
   if (ops.includes(undefined) || movesElements || hasPlaceholder(fields) || command.length > maxCommandLength)
     return refuseWithEdits(reason, target, fields);
-  return { refused: `${reason}: to revert it yourself, run ${command}` };
+  return { isManual: true, refused: `${reason}: to revert it yourself, run ${command}` };
 }
 
 /** Returns undefined if the position of a list element is unknown. */

@@ -1,24 +1,11 @@
-// What the two actions that undo a change have in common.
-import * as z from 'zod';
-import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
-import { Instant } from '../../../contracts/common/time.ts';
 import type { Deployment, Kind } from '../../../contracts/kubernetes/core.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.ts';
 import { draftRestarts, type Restarts } from '../consumers.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods } from '../workloads/template-action.ts';
 
-/** The parameters that say who made a change, and when. */
-export const authorParams = { by: z.string().optional(), at: Instant.optional() };
-
-/** Tells the approver who made the change. A field manager's name is chosen by its client. */
-export function describeAuthor(
-  verb: string,
-  { by, at }: { by?: string | undefined; at?: Instant | undefined },
-): string {
-  const author = by === undefined ? 'an unknown author' : truncateText(sanitizeLine(by), 100);
-  return `It was ${verb} by ${author}${at === undefined ? '' : ` at ${at}`}. Reject this plan if that was deliberate.`;
-}
+/** `isManual` means that only a human can restore the object. The rest of its release can still be undone. */
+export type PartRefusal = ActionRefusal & { isManual?: true };
 
 /** The permission group that allows a write to each kind. */
 export type GroupsByKind = Partial<Record<Kind, string>>;

@@ -121,7 +121,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
     created: steps.flatMap((step) => (step.type === 'kubernetes.create' ? [step.manifest as KubeObject] : [])),
     isRevert,
     revertedChangeAt: isRevert ? parseInstant(plan.action?.params.at) : undefined,
-    isFromOwnHistory: isRevert && plan.sources?.fields === 'history',
+    isFromOwnHistory: isRevert && (plan.sources?.fields ?? plan.sources?.others) === 'history',
     removed: steps.flatMap((step) => listRemovedPods(cluster, step)),
     getAfter,
   };

@@ -1,10 +1,12 @@
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
+import { likelySuspect, listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
+import { applyChanges } from '../../actions/edit.ts';
 import { findAction } from '../../actions/registry.ts';
-import { toTargetKey } from '../../evidence/format.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';
-import { listUndoCalls, suspectChange } from './changes/suspect-change.ts';
+import { suspectChange, toUndoCall } from './changes/suspect-change.ts';
 import type { FixContext, FixValues } from './fix.ts';
 import { causes, getCause, isSymptom } from './registry.ts';
 
@@ -59,14 +61,8 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
   const own = listFixes(cause).flatMap(({ action: id, derive }) =>
     [derive(context)].flat().flatMap((values) => (values ? { id, ...values } : [])),
   );
-  const calls = addUndoCalls(own, analysis)
-    .sort((a, b) => Number(a.isLastResort ?? false) - Number(b.isLastResort ?? false))
-    .map(({ isLastResort: _, source = 'state', ...call }): SourcedCall => {
-      const action = findAction(call.id);
-      const params = action?.listInputs && action.params.safeParse(call.params);
-      const inputs = call.inputs ?? (params?.success ? action?.listInputs?.(params.data) : undefined);
-      return { ...call, ...(inputs && { inputs }), source, risk: action?.risk ?? 'critical' };
-    });
+  const ordered = own.toSorted((a, b) => Number(a.isLastResort ?? false) - Number(b.isLastResort ?? false));
+  const calls = weighAgainstUndo(ordered, { analysis, cluster, guardrails }).map(toSourcedCall);
   const keys = calls.map(({ id, params, target }) => JSON.stringify([id, params, target]));
   return calls
     .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)
@@ -75,31 +71,49 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
 
 type Call = FixValues & { id: string };
 
-/** Orders a rule's fixes and the reverts of the finding's suspects. A call may be listed twice; its first place counts. */
-function addUndoCalls(own: readonly Call[], analysis: AnalysisResult): Call[] {
-  const reverts = listUndoCalls(analysis);
-  const [suspect] = analysis.suspects ?? [];
-  const [firstRevert, ...otherReverts] = reverts;
-  if (suspect === undefined || firstRevert === undefined) return [...own];
-  const isOnSuspect = ({ target = analysis.object }: Call) => toTargetKey(target) === toTargetKey(suspect.object);
-  const rollback = own.find((call) => call.id === 'workload.roll-back' && isOnSuspect(call));
-  // The rollback then stands in for the first revert: it has the same effect, and can earn autonomy.
-  if (rollback && suspect.isWholeRelease)
-    return [...(firstRevert.isLastResort ? own : promoteRollback(own, rollback)), ...otherReverts];
+/** Lists the calls that undo the changes that are only context. They are planned if a user asks. */
+export const listOptionalCalls = ({ suspects = [] }: AnalysisResult): SourcedCall[] =>
+  suspects
+    .filter(({ confidence }) => confidence < likelySuspect)
+    .flatMap((suspect) => toUndoCall(suspect) ?? [])
+    .map(toSourcedCall);
 
-  const best = own.find(({ inputs, isLastResort }) => inputs === undefined && !isLastResort);
-  if (best === undefined || best === rollback || !isOnSuspect(best)) return [...reverts, ...own];
-  // A rule that offers no rollback knows how to make a release work, which keeps what its author wanted.
-  const isRelease = suspect.fields?.every(({ path }) => path.includes('template')) === true;
-  // An estimate is no such knowledge: a larger limit only delays the leak of a new image.
-  const isGuess = best.source === 'estimate' && suspect.fields?.some(({ path }) => path.at(-1) === 'image');
-  const keepsRelease = isRelease && rollback === undefined && best.id !== 'workload.restart' && !isGuess;
-  return best.source === 'history' || keepsRelease ? [best, ...reverts, ...own] : [...reverts, ...own];
+function toSourcedCall({ isLastResort: _, source = 'state', ...call }: Call): SourcedCall {
+  const action = findAction(call.id);
+  const params = action?.listInputs && action.params.safeParse(call.params);
+  const inputs = call.inputs ?? (params?.success ? action?.listInputs?.(params.data) : undefined);
+  return { ...call, ...(inputs && { inputs }), source, risk: action?.risk ?? 'critical' };
 }
 
-/** Puts a rollback first, behind only the fixes that the rule prefers to it and that also restore an earlier value. */
-function promoteRollback(own: readonly Call[], rollback: Call): Call[] {
-  const { isLastResort, ...promoted } = rollback;
-  const preferred = isLastResort ? own.filter((call) => call !== rollback) : own.slice(0, own.indexOf(rollback));
-  return [...preferred.filter(({ source }) => source === 'history'), promoted, ...own];
+/**
+ * The state before a blamed release has worked, and the result of a rule's fix has not, so the undo comes first. A fix
+ * with the same result takes its place, because it can earn autonomy. One that undoes a release that served is dropped.
+ */
+function weighAgainstUndo(fixes: readonly Call[], context: FindingContext): Call[] {
+  const { suspects = [] } = context.analysis;
+  const listUndoCalls = (suspect: Suspect): Call[] => {
+    const undo = toUndoCall(suspect);
+    if (undo === undefined) return [];
+    const result = fixes.length > 0 && draftResult(undo, context);
+    return [
+      ...fixes.filter((fix) => result && fix.source === 'history' && isJsonEqual(draftResult(fix, context), result)),
+      undo,
+    ];
+  };
+  const blamed = listBlamed({ suspects }).flatMap(listUndoCalls);
+  const cleared = suspects.filter(({ hasServed }) => hasServed).flatMap(listUndoCalls);
+  return [...blamed, ...fixes.filter((fix) => !cleared.includes(fix))];
+}
+
+/** Returns what a call would write, without the restarts that load it. Undefined if the call is incomplete or refused. */
+function draftResult({ id, params, target, inputs }: Call, { analysis, ...context }: FindingContext) {
+  const action = findAction(id);
+  const parsed = inputs ? undefined : action?.params.safeParse(params);
+  const draft = parsed?.success
+    ? action?.build(parsed.data, { ...context, target: target ?? analysis.object })
+    : undefined;
+  if (draft === undefined || 'refused' in draft) return undefined;
+  return draft.writes
+    .filter((write) => !write.isRestart)
+    .map((write) => (write.verb === 'patch' ? applyChanges(write.object, write.changes) : write.object));
 }

@@ -1,5 +1,5 @@
 import { describeFieldDiff } from '../../../contracts/changes/change.ts';
-import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { likelySuspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
@@ -10,36 +10,22 @@ import type { Target } from '../../../contracts/remediation/plan.ts';
 import { findTarget } from '../../actions/edit.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { toTargetKey } from '../../evidence/format.ts';
 import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-path.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../causes/derive.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
-import {
-  addEvidence,
-  type Hypothesis,
-  isCircumstantial,
-  isWeak,
-  listOtherTargets,
-  unconfirmedFactor,
-} from '../hypothesis.ts';
+import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
-import { type Difference, listDifferences } from './differences.ts';
 import { describeFailure, hasStarted } from './failures.ts';
-import { type Clues, type RankedChange, rankChanges, showsFailure } from './rank-changes.ts';
+import { type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
+import { compareReplacedConfigMap, type Release } from './releases.ts';
+import { toSuspects } from './suspects.ts';
 
 const maxSuspects = 3;
-/** A less likely change is not worth an attempt. */
-const minConfidence = { unknownCause: 0.12, knownCause: 0.25 };
-/** Keeps a finding well within the size limit of a stored item. */
-const maxSuspectLength = 24_000;
-/** A change is never proven by timing alone. */
-const maxConfidence = 0.9;
-/** The approver is told no time that is less certain than this. */
-const maxUncertainSeconds = 300;
+const contextTitle = 'Cause unknown: nothing links the recent changes to the failure';
 /** Hypotheses after these are not examined, which bounds the work when a whole cluster fails. */
 const maxHypotheses = 200;
 /** Below this, a rule's cause may be an effect of a change that it does not know. */
@@ -47,7 +33,7 @@ const certainConfidence = 0.8;
 
 /** The changes that may explain a failure, most likely first. */
 interface Explanation {
-  changes: [RankedChange, ...RankedChange[]];
+  changes: [RankedRelease, ...RankedRelease[]];
   /** The parts of the path that show the failure. */
   failing: Hop[];
 }
@@ -60,8 +46,7 @@ function explain(
   // Pods that never start have called nothing.
   const isFollowed = (object: KubeObject) => hasStarted(describeFailure(cluster, object));
   const path = findDependencyPath(cluster, starts, isFollowed);
-  const least = minConfidence[clues.knownCause ? 'knownCause' : 'unknownCause'];
-  const [first, ...rest] = rankChanges(cluster, path, clues).filter(({ confidence }) => confidence >= least);
+  const [first, ...rest] = rankReleases(cluster, path, clues);
   if (first === undefined) return undefined;
   const failing = [...path.values()].filter((hop) => showsFailure(hop, { ...clues, cluster }) !== 'nothing');
   return { changes: [first, ...rest.slice(0, maxSuspects - 1)], failing };
@@ -70,7 +55,7 @@ function explain(
 /** The changes that may have caused one failure, which a hypothesis or the alerts show. */
 interface Blame {
   /** The most likely one. */
-  difference: Difference;
+  release: Release;
   /** That change as a finding of its own. */
   change: Hypothesis;
   /** Describes all of them. */
@@ -79,8 +64,7 @@ interface Blame {
   hypotheses: readonly Hypothesis[];
 }
 
-const isLikely = ({ change: { analysis } }: Blame): boolean =>
-  analysis.confidence >= likelySuspect && analysis.suspects !== undefined;
+const isLikely = ({ change: { analysis } }: Blame): boolean => analysis.confidence >= likelySuspect;
 
 /**
  * Adds the changes that may have caused each failure. A likely change explains the hypotheses that only restate the
@@ -141,7 +125,7 @@ function selectSuspects(assignments: readonly Assignment[]): Map<Hypothesis, Bla
 function groupByChange(assignments: readonly Assignment[]): Map<Hypothesis, Assignment[]> {
   const reported = assignments.filter((item) => isLikely(item) || item.cause === undefined);
   const groups = new Map<Hypothesis, Assignment[]>();
-  for (const group of Map.groupBy(reported, ({ difference }) => difference).values()) {
+  for (const group of Map.groupBy(reported, ({ release }) => release).values()) {
     const reporter = group.find(({ cause }) => cause !== undefined)?.cause ?? group[0]?.change;
     if (reporter) groups.set(reporter, group);
   }
@@ -184,13 +168,16 @@ const explainResult = memoizeByState((cluster, analysis: AnalysisResult) => {
   const found = explain(cluster, ['object' in object ? object.object : target], {
     text,
     knownCause: classifyCause(analysis),
+    isAboutDependency: isAboutDependency(analysis),
   });
   // Errors in the log of a ready workload may be noise that has always been there.
   if (found === undefined || (found.failing.length === 0 && (isSymptom(analysis) || isWorkloadKind(target.kind))))
     return undefined;
-  const [{ difference }] = found.changes;
-  return { difference, analysis: toFinding(cluster, found, analysis), lines: describeChanges(found) };
+  const [{ release }] = found.changes;
+  return { release, analysis: toFinding(cluster, found, analysis), lines: describeChanges(cluster, found) };
 });
+
+const isAboutDependency = (analysis: AnalysisResult): boolean => 'dependency' in analysis.facts && !isSymptom(analysis);
 
 /** Says whether a result names a cause, and whether a release can bring it. */
 function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
@@ -217,23 +204,23 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     since: firing
       .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
       .sort()[0],
+    isSevere:
+      subjects.some(({ entry }) => entry?.isFailing) ||
+      firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
+    isAboutDependency: strong.some(({ analysis }) => isAboutDependency(analysis)),
     knownCause: strong.flatMap(({ analysis }) => classifyCause(analysis) ?? [])[0],
   });
   if (found === undefined) return [];
-  const isSevere =
-    subjects.some(({ entry }) => entry?.isFailing) ||
-    firing.some(({ severity }) => severity === 'critical' || severity === 'high');
-  const confirmed = toFinding(cluster, found);
-  const analysis = found.failing.length > 0 ? confirmed : discountUnconfirmed(confirmed, isSevere);
+  const analysis = toFinding(cluster, found);
   // A fault in what the objects run on is a better lead than an unlikely change.
   if (analysis.confidence < likelySuspect && linked.some(isCircumstantial)) return [];
   const affected = [...objects, ...found.failing.flatMap(({ object }) => object ?? [])].map(toTarget);
   const urgency = analysis.confidence >= likelySuspect ? 'outage' : undefined;
   return [
     {
-      difference: found.changes[0].difference,
+      release: found.changes[0].release,
       change: { analysis, affected, urgency },
-      lines: describeChanges(found),
+      lines: describeChanges(cluster, found),
       hypotheses: strong
         .filter((item) => canHaveSuspects(item) && (hasFixes(item.analysis) || yieldsToChange(item.analysis)))
         .sort((a, b) => Number(hasFixes(b.analysis)) - Number(hasFixes(a.analysis))),
@@ -241,26 +228,17 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
   ];
 }
 
-/** Only a severe alert is a reason to undo a change when nothing in the cluster shows a failure. */
-function discountUnconfirmed(analysis: AnalysisResult, isSevere: boolean): AnalysisResult {
-  const discount = <T extends { confidence: number }>(item: T): T => ({
-    ...item,
-    confidence: Math.floor(item.confidence * unconfirmedFactor * 100) / 100,
-  });
-  const message = 'no pod, Service or log on the way shows a failure, so only the alert points to this change';
-  return {
-    ...discount(addEvidence(analysis, [{ from: 'alert', message }])),
-    suspects: isSevere ? analysis.suspects?.map(discount) : undefined,
-  };
-}
-
 function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: AnalysisResult): AnalysisResult {
   const [{ difference, confidence }] = explanation.changes;
+  const advice =
+    confidence >= likelySuspect
+      ? 'Ask its author whether the change was intended, and undo it if not'
+      : 'Look for a cause other than a change, such as load, a dependency or an expired credential';
   const { id, version, title } = suspectChange;
   const failing = explanation.failing.filter(
     ({ object }) => object && describeFailure(cluster, object)?.shows === 'pods',
   );
-  const changes = describeChanges(explanation);
+  const changes = describeChanges(cluster, explanation);
   const errors = explanation.failing
     .toReversed()
     .flatMap(({ object }) => (object && describeFailure(cluster, object)?.evidence) ?? []);
@@ -268,53 +246,28 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     analyzer: id,
     version,
     object: difference.target,
-    cause: { id, title },
-    confidence: Math.min(maxConfidence, confidence),
+    cause: { id, title: confidence >= likelySuspect ? title : contextTitle },
+    confidence,
     evidence: [
       ...changes.slice(0, 1),
       ...(symptom?.evidence ?? errors.slice(0, 3).map(toCitedLine)),
       ...changes.slice(1),
     ],
     facts: { failing: Json.parse(failing.map(({ target }) => target)) },
-    recommendations: [
-      { id: 'escalate', message: 'Ask its author whether the change was intended, and undo it if not' },
-    ],
+    recommendations: [{ id: 'escalate', message: advice }],
     failureStats: symptom?.failureStats ?? { restarts: 0, longestGapSeconds: 0 },
-    suspects: listSuspects(cluster, explanation),
+    suspects: explanation.changes.flatMap((change) => toSuspects(cluster, change)),
   };
 }
 
-/** If undoing the likely fields of the first change does not help, the last attempt undoes all of it. */
-function listSuspects(cluster: ClusterState, { changes }: Explanation): Suspect[] {
-  const [first] = changes;
-  const whole = { ...first, fields: [...first.fields, ...first.otherFields], confidence: first.confidence / 2 };
-  // Undoing a less likely change instead of a large one would only mislead the approver.
-  if (isTooLarge(first)) return [];
-  return [...changes, ...(first.otherFields.length > 0 ? [whole] : [])]
-    .filter((change) => !isTooLarge(change))
-    .map(({ difference: { target, at, notBefore, by, manifest }, fields, confidence }): Suspect => {
-      const unproven = listDifferences(cluster, target.namespace)
-        .filter((item) => item.hasWorked === false && toTargetKey(item.target) === toTargetKey(target))
-        .flatMap((item) => item.fields);
-      return {
-        object: target,
-        confidence: Math.min(maxConfidence, confidence),
-        ...(secondsBetween(notBefore ?? at, at) <= maxUncertainSeconds && { at }),
-        ...(by !== undefined && { by }),
-        ...(fields.length > 0 ? { fields } : manifest && { manifest }),
-        ...(unproven.length > 0 && unproven.every((field) => fields.includes(field)) && { isWholeRelease: true }),
-      };
-    });
-}
-
-const isTooLarge = ({ fields, difference }: RankedChange): boolean =>
-  JSON.stringify(fields.length > 0 ? fields : (difference.manifest ?? {})).length > maxSuspectLength;
-
 const maxFields = 4;
 
-function describeChanges({ changes }: Explanation): CitedLine[] {
-  return changes.map((change, index) => {
-    const { difference, fields, mention, onset, confidence } = change;
+function describeChanges(cluster: ClusterState, { changes }: Explanation): CitedLine[] {
+  return changes.map((change) => {
+    const { difference, mention, onset, confidence, reason, hasServed } = change;
+    const fields = change.fields.flatMap((field) => [...compareReplacedConfigMap(cluster, difference, field), field]);
+    const [suspect] = toSuspects(cluster, change);
+    const others = suspect?.others?.map(({ object }) => `${object.kind} ${object.name}`);
     const { target, type, at, notBefore, by, revision } = difference;
     const more = fields.length > maxFields ? [`${fields.length - maxFields} more fields`] : [];
     const what =
@@ -327,9 +280,13 @@ function describeChanges({ changes }: Explanation): CitedLine[] {
       revision,
       describeDelay(notBefore ?? at, onset),
       mention && `errors mention "${mention}"`,
-      isTooLarge(change) && 'too large for a plan, so undo it manually',
+      reason === 'dangling' && type === 'updated' && 'no Service has the new address',
+      hasServed && 'it worked until the failure began',
+      others && `released with ${others.join(', ')}`,
+      suspect === undefined && 'too large for a plan, so undo it manually',
     ];
-    const prefix = index === 0 && confidence >= likelySuspect ? '' : `possibly (${Math.round(confidence * 100)}%): `;
+    const doubt = reason ? `possibly (${Math.round(confidence * 100)}%): ` : 'also changed: ';
+    const prefix = confidence >= likelySuspect ? '' : doubt;
     return toCitedLine({
       from: citeObject(target),
       message: `${prefix}${what} (${notes.filter(Boolean).join(', ')})`,

@@ -1,31 +1,11 @@
 // Some fields must be reverted together, or the object would be invalid or inconsistent.
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
-import { secondsBetween } from '../../../contracts/common/time.ts';
-import { toTargetKey } from '../../evidence/format.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
-import type { Difference } from './differences.ts';
 
 /** Returns those of a change's fields that are among the chosen ones, or belong with one of them. */
 export function addCoupledFields(chosen: readonly FieldDiff[], all: readonly FieldDiff[]): FieldDiff[] {
   const groups = new Set<unknown>(chosen.flatMap((field) => [field, ...listGroups(field)]));
   return all.filter((field) => [field, ...listGroups(field)].some((group) => groups.has(group)));
-}
-
-/** A pipeline may set the images of one release with several commands. */
-const releaseSeconds = 300;
-
-/** Lists the images that other changes of the same release replaced in the same way as the chosen fields. */
-export function listSameRelease(
-  change: Difference,
-  chosen: readonly FieldDiff[],
-  all: readonly Difference[],
-): FieldDiff[] {
-  const edits = new Set(chosen.map(toEdit));
-  return all
-    .filter((other) => other !== change && toTargetKey(other.target) === toTargetKey(change.target))
-    .filter(({ at }) => Math.abs(secondsBetween(at, change.at)) <= releaseSeconds)
-    .flatMap(({ fields }) => fields)
-    .filter((field) => field.path.at(-1) === 'image' && edits.has(toEdit(field)));
 }
 
 const toEdit = ({ before, after }: FieldDiff): string => JSON.stringify([before, after]);
@@ -56,6 +36,9 @@ function listGroups(field: FieldDiff): string[] {
   if (typeof after === 'string') groups.push(toEdit(field));
   // One mistake probably removed all of these entries, even if errors name only the first.
   if (after === undefined) groups.push(`removed from ${formatFieldPath(path.slice(0, -1))}`);
+  // The kubelet leaves `$(NAME)` as it is if the variable does not exist.
+  const variables = `${name} ${JSON.stringify([before, after])}`.matchAll(/(?:\.env\[|\$\()(\w+)/g);
+  groups.push(...[...variables].map(([, variable]) => `variable ${variable}`));
   // A volume goes with its mounts, and with a container that has them.
   const value = asRecord(after ?? before);
   const volumes = /\.volume(?:s|Mounts)\[[^\]]*\]$/.test(name) ? [value] : [value.volumeMounts ?? []].flat();

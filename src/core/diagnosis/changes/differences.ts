@@ -17,7 +17,8 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 
 /** A change that is still in effect. For an update, `fields` has the parts that were not overwritten since. */
-export interface Difference extends Pick<Change, 'at' | 'notBefore' | 'by' | 'revision' | 'wasHealthy' | 'manifest'> {
+export interface Difference
+  extends Pick<Change, 'at' | 'notBefore' | 'by' | 'revision' | 'commit' | 'wasHealthy' | 'manifest'> {
   type: NonNullable<Change['type']>;
   target: Target;
   /** The present object, if it exists and was read. */
@@ -25,6 +26,8 @@ export interface Difference extends Pick<Change, 'at' | 'notBefore' | 'by' | 're
   fields: FieldDiff[];
   /** Set if it comes from a revision of a workload: whether that or a later revision has been available. */
   hasWorked?: boolean;
+  /** Set if it spans several revisions, none of which has served: when the last was made. */
+  lastAt?: Instant;
 }
 
 /** An older change is not blamed, unless its rollout has not finished. */
@@ -41,18 +44,17 @@ const reuseSeconds = 300;
 export const listDifferences = memoizeByState((cluster, namespace: string | undefined): readonly Difference[] => {
   const recorded = listRecorded(cluster, namespace);
   // The rollback of a failed revert repeats a change, which keeps its own time. Otherwise the latest repetition counts.
-  const { repeats = [], edits = [] } = Object.groupBy(recorded, ({ by }) =>
-    by?.startsWith('mendgate-') ? 'repeats' : 'edits',
-  );
+  const { repeats = [], edits = [] } = Object.groupBy(recorded, (item) => (isOwnFix(item) ? 'repeats' : 'edits'));
   const latest = new Map(
     [...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
   );
   const revised = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
     compareRevisions(cluster, object).map((item) => {
       const [same] = item.fields.flatMap((field) => latest.get(toKey(item, field)) ?? []);
-      const { at = item.at, by, revision, wasHealthy } = same ?? {};
-      const isReused = secondsBetween(item.at, at) > reuseSeconds;
-      return { ...item, by, revision, wasHealthy: item.wasHealthy ?? wasHealthy, ...(isReused && { at }) };
+      const { at = item.at, by, revision, commit, wasHealthy } = same ?? {};
+      // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped.
+      const isMisdated = at < item.at || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;
+      return { ...item, by, revision, commit, wasHealthy: item.wasHealthy ?? wasHealthy, ...(isMisdated && { at }) };
     }),
   );
   const seen = new Set<unknown>();
@@ -67,6 +69,9 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
     .filter(({ type, target, fields }) => (type === 'updated' ? fields.length > 0 : isFirst(toTargetKey(target))))
     .sort((a, b) => compareStrings(a.at, b.at));
 });
+
+/** Whether Mendgate made a change. Verification judges such a change, and a user can undo it, so it is never blamed. */
+export const isOwnFix = ({ by }: Difference): boolean => by?.startsWith('mendgate-') === true;
 
 const toKey = ({ target }: Difference, { path, before, after }: FieldDiff) =>
   canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
@@ -108,7 +113,7 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
     .toSorted((a, b) => compareStrings(a.at, b.at));
   const latest = new Map(compared.map((change) => [toTargetKey(change.object), change]));
   return compared.flatMap((change): Difference[] => {
-    const { type = 'updated', diff = [], at, notBefore, by, revision, wasHealthy, manifest } = change;
+    const { type = 'updated', diff = [], at, notBefore, by, revision, commit, wasHealthy, manifest } = change;
     const target = toTarget({ namespace: undefined, ...change.object });
     const kind = Kind.safeParse(target.kind).data;
     const found = kind && cluster.get({ ...target, kind });
@@ -116,7 +121,7 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
     const exists = found === undefined || found.is === 'unknown' ? last?.type !== 'deleted' : found.is === 'found';
     if (type === 'deleted' ? exists || change !== last : !exists) return [];
     const object = found?.is === 'found' ? found.object : undefined;
-    return [{ type, target, object, fields: diff, at, notBefore, by, revision, wasHealthy, manifest }];
+    return [{ type, target, object, fields: diff, at, notBefore, by, revision, commit, wasHealthy, manifest }];
   });
 }
 
@@ -128,19 +133,26 @@ function compareRevisions(cluster: ClusterState, object: KubeObject): Difference
   if (current === undefined) return [];
   const revisions = [current, ...earlier.slice(0, maxRevisions)];
   const serving = revisions.findLastIndex(({ availability }, index) => index > 0 && availability === 'now');
+  // A rollback gives an old ReplicaSet a new number, so its time of creation can be too early.
+  const getTime = (index: number) =>
+    revisions
+      .slice(index)
+      .flatMap(({ createdAt }) => parseInstant(createdAt) ?? [])
+      .sort()
+      .at(-1);
   return revisions
     .flatMap((revision, index): Difference[] => {
-      const previous = revisions[index + 1];
-      if (previous === undefined) return [];
-      // A rollback gives an old ReplicaSet a new number, so its time of creation can be too early.
-      const times = revisions.slice(index).flatMap(({ createdAt }) => parseInstant(createdAt) ?? []);
-      const at = times.sort().at(-1);
-      if (at === undefined || (index >= serving && (ageSeconds(at, cluster.at) ?? 0) > maxAgeSeconds)) return [];
-      const fields = diffObjects(strip(previous.template), strip(revision.template), [...getTemplatePath(object.kind)]);
+      const [previous, at] = [revisions[index + 1], getTime(index)];
+      if (previous === undefined || at === undefined || index + 1 < serving) return [];
+      const compare = ({ template }: typeof revision) =>
+        diffObjects(strip(previous.template), strip(template), [...getTemplatePath(object.kind)]);
+      const change = { type: 'updated', target: toTarget(object), object, at } as const;
+      // While a revision serves, none after it has been healthy. Undoing only some would replace its pods with untried ones.
+      if (index + 1 === serving)
+        return [{ ...change, fields: compare(current), lastAt: getTime(0) ?? at, hasWorked: false, wasHealthy: true }];
+      if ((ageSeconds(at, cluster.at) ?? 0) > maxAgeSeconds) return [];
       const hasWorked = revisions.slice(1, index + 1).some(({ availability }) => availability !== 'unknown');
-      // While a revision serves, none of those after it has been healthy.
-      const wasHealthy = index < serving ? index + 1 === serving : undefined;
-      return [{ type: 'updated', target: toTarget(object), object, fields, at, hasWorked, wasHealthy }];
+      return [{ ...change, fields: compare(revision), hasWorked }];
     })
     .reverse();
 }

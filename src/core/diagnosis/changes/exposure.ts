@@ -92,7 +92,7 @@ export function weighLink(
 }
 
 /** Lists the object as it is and as it was, as far as they are known. */
-const listVersions = memoizeByObject(({ object, manifest, fields }: Difference): KubeObject[] => {
+export const listVersions = memoizeByObject(({ object, manifest, fields }: Difference): KubeObject[] => {
   const reverted = object && revertFields(object, fields);
   return [object, manifest, reverted?.is === 'reverted' ? reverted.object : undefined].flatMap((item) => item ?? []);
 });

@@ -6,12 +6,14 @@ import {
   ageSeconds,
   buildLogQueries,
   findCondition,
+  isReady,
   isSuspectContainer,
   listContainers,
 } from '../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import type { Evidence } from '../../evidence/finding.ts';
+import { readContainerLogs } from '../../evidence/logs/container-log.ts';
 import { findNovelLogs } from '../../evidence/logs/novelty.ts';
 import { listKnownEvents } from '../../evidence/state/events.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
@@ -37,6 +39,10 @@ export interface Failure {
   evidence: Evidence[];
   /** A time at which it had begun. */
   since: Instant | undefined;
+  /** When its errors first show in the logs that were read. */
+  seenAt: Instant | undefined;
+  /** Set if its pods were seen at work before they failed: when that ended. */
+  workedUntil: Instant | undefined;
 }
 
 const maxPods = 3;
@@ -88,8 +94,24 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
       ...novel.slice(0, 1).map(({ from, sample }) => ({ from, message: sample })),
     ],
     since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],
+    seenAt: novel.flatMap(({ seenAt }) => seenAt ?? []).sort()[0],
+    workedUntil: stages.length > 0 ? findLossOfReadiness(problems) : findFirst(novel.map(({ since }) => since)),
   };
 });
+
+/** Returns the earliest time, unless one is unknown. */
+const findFirst = (times: readonly (Instant | undefined)[]): Instant | undefined =>
+  times.includes(undefined) ? undefined : times.toSorted()[0];
+
+/** Without a readiness probe, a container that crashes at once is ready for a moment after each restart. */
+const findLossOfReadiness = (problems: readonly PodProblem[]): Instant | undefined =>
+  findFirst(
+    problems.map(({ pod }) => {
+      const ready = findCondition(pod.status?.conditions, 'Ready');
+      const isTelling = listContainers(pod).every(({ status }) => status.restartCount === 0 && status.state?.running);
+      return isTelling && ready?.status === 'False' ? parseInstant(ready.lastTransitionTime) : undefined;
+    }),
+  );
 
 /** The kubelet retries within seconds, so this many failures are more than objects being applied in the wrong order. */
 const minMountFailures = 5;
@@ -126,3 +148,14 @@ function listPodErrors(cluster: ClusterState, pod: Pod): unknown[] {
     ...buildLogQueries(pod).flatMap((query) => cluster.peekLog(query)?.text.split('\n').slice(-finalLines) ?? []),
   ];
 }
+
+/** Returns in lowercase what the pods that still serve an earlier revision have logged. */
+export const readUsualLines = memoizeByState((cluster, view: WorkloadView): string =>
+  readContainerLogs(cluster, view)
+    .filter(({ container: { pod } }) => view.olderPods.includes(pod) && isReady(pod))
+    .flatMap(({ templates }) =>
+      [...templates.values()].flatMap(([first]) => (first?.level === 'error' ? [] : (first?.line ?? []))),
+    )
+    .join('\n')
+    .toLowerCase(),
+);

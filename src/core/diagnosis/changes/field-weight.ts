@@ -3,6 +3,8 @@
 
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
+import { listKnown } from '../../actions/edit.ts';
+import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { runningStages as running, type Stage } from './failures.ts';
 
@@ -54,7 +56,7 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
     if (restartAnnotation.test(key) || /^(?:meta\.helm\.sh|argocd\.|kubernetes\.io\/change-cause)/.test(key)) return 0;
     return controllerAnnotation.test(key) ? 0.7 : isTemplate ? unlikely : unlikely / 4;
   }
-  if (context.kind === 'Service' && addsExposure(name, field)) return unlikely;
+  if (context.kind === 'Service' && !canStopTraffic(name, field)) return unlikely;
   if (field.context && stripComments(before) === stripComments(after)) return 0;
   // Most new variables and keys belong to a feature that nothing uses yet.
   const isNewSetting = before === undefined && (path[0] === 'data' || isLiteral);
@@ -82,13 +84,30 @@ export function weighField(field: FieldDiff, context: FieldContext): number {
   return weight * (stages === undefined || isAt(context, stages) ? 1 : unlikely) * (isElsewhere ? 0.3 : 1);
 }
 
+/** Whether a field can change how anything runs. A note or an unused label cannot. */
+export function hasEffect(field: FieldDiff, kind: string, selectedLabels: ReadonlySet<string>): boolean {
+  if (kind !== 'Service' && !field.path.includes('metadata')) return true;
+  return weighField(field, { kind, selectedLabels, stages: new Set(running), containers: new Set() }) > unlikely;
+}
+
+/** Lists the label keys that the Services and NetworkPolicies of a namespace select by. */
+export const listSelectedLabels = memoizeByState((cluster, namespace: string | undefined): ReadonlySet<string> => {
+  const listKeys = (value: unknown): string[] =>
+    Object.entries(value !== null && typeof value === 'object' ? value : {}).flatMap(([name, inner]) =>
+      name === 'selector' || name === 'matchLabels' ? Object.keys(asRecord(inner)) : listKeys(inner),
+    );
+  const objects = (['Service', 'NetworkPolicy'] as const).flatMap((kind) => listKnown(cluster, kind, namespace));
+  return new Set(objects.flatMap(({ spec }) => listKeys(spec)));
+});
+
 const isAt = ({ stages }: FieldContext, wanted: readonly Stage[]): boolean => wanted.some((stage) => stages.has(stage));
 
-/** A node port or load balancer is a further way to a Service. The existing one works as before. */
-const addsExposure = (name: string, { before, after }: FieldDiff): boolean =>
-  name === 'spec.type'
-    ? before === 'ClusterIP' && after !== 'ExternalName'
-    : before === undefined && /\.(?:nodePort|externalTrafficPolicy|allocateLoadBalancerNodePorts)$/.test(name);
+/** A further port or load balancer leaves the existing way to a Service as it is, and affinity only selects among its pods. */
+function canStopTraffic(name: string, { before, after }: FieldDiff): boolean {
+  if (name === 'spec.type') return before !== 'ClusterIP' || after === 'ExternalName';
+  if (/^spec\.(?:sessionAffinity|trafficDistribution|publishNotReady)/.test(name)) return false;
+  return before !== undefined || /^spec\.(?:selector|externalName|loadBalancerSourceRanges)/.test(name);
+}
 
 function hasGrown({ path, before, after }: FieldDiff): boolean {
   const [from, to] = [before, after].map((value) => parseQuantity(String(value)));
@@ -123,16 +142,21 @@ export function hasWord(text: string, word: string): boolean {
   return false;
 }
 
-/** Returns the changed value, or else the name of the setting, if errors mention it. */
-export function findMention({ path, before, after, context }: FieldDiff, errors: string) {
+/**
+ * Returns the changed value, or else the name of the setting, if errors mention it.
+ *
+ * @param usual - Text in lowercase whose words were there before the failure, and so do not count.
+ */
+export function findMention({ path, before, after, context }: FieldDiff, errors: string, usual: string) {
   // Every failed pull names its image, whatever the reason.
   if (path.at(-1) === 'image' && errors.includes('pull')) return undefined;
   const [older, newer] = [toWords(before), toWords(after)];
   // Logs and events name their container anyway.
   const own = toWords(path.filter((_, index) => /ontainers$/.test(String(path[index - 1]))));
+  const isNew = (word: string) => !own.includes(word) && hasWord(errors, word) && !hasWord(usual, word);
   const changed = [...newer.filter((word) => !older.includes(word)), ...older.filter((word) => !newer.includes(word))];
   // A status code or a duration in any log line can equal a short number.
-  const value = changed.find((word) => !/^\d{3}$/.test(word) && !own.includes(word) && hasWord(errors, word));
+  const value = changed.find((word) => !/^\d{3}$/.test(word) && isNew(word));
   if (value !== undefined) return { word: value, isValue: true };
   const last = path.findLast((part) => part !== 'value');
   const container = path.at(-2) === 'containers' ? [] : [typeof last === 'object' ? last.value : last];
@@ -140,6 +164,6 @@ export function findMention({ path, before, after, context }: FieldDiff, errors:
     typeof part === 'object' && path[index - 1] === 'env' ? part.value : [],
   );
   const names = toWords([...container, ...variable, ...(context ? [newer[0], older[0]] : [])]);
-  const name = names.find((word) => word !== 'image' && !own.includes(word) && hasWord(errors, word));
+  const name = names.find((word) => word !== 'image' && isNew(word));
   return name === undefined ? undefined : { word: name, isValue: false };
 }

@@ -1,6 +1,7 @@
 // How well the time of a change fits the time of a failure.
+
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
-import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
+import { findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Difference } from './differences.ts';
 import { listUses } from './exposure.ts';
@@ -23,7 +24,7 @@ const decay = (seconds: number): number => 1 / Math.sqrt(1 + Math.max(0, seconds
  * @param onset - A time at which the failure had begun.
  */
 export function weighTime(difference: Difference, failure: Failure | undefined, onset: Instant) {
-  const { at, notBefore = at, by, wasHealthy, hasWorked } = difference;
+  const { at, notBefore = at, wasHealthy, hasWorked } = difference;
   const lateSeconds = secondsBetween(onset, notBefore);
   // The edits of one author between two reads are recorded as one change, with the time of the last.
   const mayBeEarlier = hasWorked === undefined && difference.fields.length > 1 && lateSeconds <= readIntervalSeconds;
@@ -36,10 +37,7 @@ export function weighTime(difference: Difference, failure: Failure | undefined, 
     // A change that is only known to lie within a long period may be old.
     Math.max(0.05, decay(secondsBetween(notBefore, at) / 2)),
     lateSeconds > clockSeconds ? 0.5 : 1,
-    wasHealthy === false ? 0.25 : 1,
-    hasWorked && failure?.shows === 'pods' ? 0.25 : 1,
-    // A human approved it as a fix, and it was verified or rolled back.
-    by?.startsWith('mendgate-') ? 0.3 : 1,
+    wasHealthy === false ? 0.5 : 1,
   ];
   return { weight: factors.reduce((product, factor) => product * factor, weight), isClose: delay <= mentionSeconds };
 }
@@ -66,4 +64,40 @@ function weighLoading(difference: Difference, failure: Failure, onset: Instant) 
   // A running pod sees an edited file only if it reloads it, and keeps a deleted one.
   const isUnread = loads.length === 0 && listUses(difference, failure).length > 0;
   return { effectiveAt, weight: isUnread ? (type === 'deleted' ? 0.02 : 0.2) : 1 };
+}
+
+/** Old pods finish their requests, and callers reconnect, for about this long after new pods are ready. */
+const handoverSeconds = 40;
+/** The kubelet updates a mounted ConfigMap within about this time. */
+const propagationSeconds = 90;
+
+/**
+ * Says whether a workload worked with a change before the failure began (`served`), or the failure began as the change
+ * took effect (`at-onset`). Undefined if that is not known.
+ *
+ * @param workedUntil - When the path was last seen at work.
+ */
+export function compareWithOnset(
+  difference: Difference,
+  { view, shows }: Failure,
+  workedUntil: Instant | undefined,
+): 'served' | 'at-onset' | undefined {
+  const { at, notBefore = at, lastAt = at, hasWorked } = difference;
+  // Earlier pods that are still ready have exactly the changes that work.
+  if (shows === 'pods' && view.olderPods.some(isReady)) return hasWorked ? 'served' : undefined;
+  if (workedUntil === undefined || secondsBetween(workedUntil, notBefore) > clockSeconds) return undefined;
+  // A pod that started after the failure began says nothing about the time before.
+  const starts = view.pods
+    .filter(({ metadata }) => (parseInstant(metadata.creationTimestamp) ?? '') <= workedUntil)
+    .flatMap((pod) => [
+      isReady(pod) ? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime : undefined,
+      ...listContainers(pod).map(({ status }) => status.state?.running?.startedAt),
+      pod.metadata.creationTimestamp,
+    ])
+    .flatMap((time) => parseInstant(time) ?? []);
+  const [lastStart = lastAt] = [lastAt, ...starts].sort().reverse();
+  if (starts.length === 0 && secondsBetween(lastAt, workedUntil) > handoverSeconds) return undefined;
+  const isReloaded = lastStart === lastAt && difference.target.kind === 'ConfigMap';
+  const delay = secondsBetween(lastStart, workedUntil) - (isReloaded ? propagationSeconds : 0);
+  return delay > handoverSeconds ? 'served' : 'at-onset';
 }

@@ -1,5 +1,6 @@
 import type { AwsEvidence, AwsLink } from '../../../contracts/aws/evidence.ts';
 import { alarmKind, awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { listBlamed, listParts } from '../../../contracts/changes/suspect.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
@@ -93,19 +94,20 @@ function relateToCluster(aws: AwsEvidence, hypothesis: Hypothesis): Hypothesis |
         message: `${cause.title}: ${own.map(({ message }) => message).join('; ') || 'see its logs'}`,
       },
       isBetterCause: ({ analysis: other }) =>
-        !isAwsResource(other.object) && (!isDataStore || !yieldsToChange(other) || other.suspects !== undefined),
+        !isAwsResource(other.object) && (!isDataStore || !yieldsToChange(other) || listBlamed(other).length > 0),
     },
   };
 }
 
 /** Whether a hypothesis in the cluster only shows that a client fails because of a data store. */
 function isEffect({ analysis, affected }: Hypothesis, { facts }: AnalysisResult, link: AwsLink): boolean {
-  const { analyzer, object, suspects = [] } = analysis;
+  const { analyzer, object } = analysis;
+  const suspects = listBlamed(analysis);
   const isChange = analyzer === suspectChange.id;
   if (![object, ...(isChange ? affected : [])].some((item) => toTargetKey(item) === toTargetKey(link.object)))
     return false;
   // A change that pointed the client to this server is the cause.
-  const fields = suspects.flatMap(({ fields = [] }) => fields);
+  const fields = suspects.flatMap(listParts).flatMap(({ fields = [] }) => fields);
   const namesServer = (value: unknown) => JSON.stringify(value ?? '').includes(`${link.resource.name}.`);
   if (fields.some(({ before, after }) => namesServer(after) && !namesServer(before))) return false;
   const { at: interruptedAt } = facts;

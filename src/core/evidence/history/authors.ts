@@ -1,4 +1,4 @@
-import type { FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
+import type { Change, FieldDiff, FieldPath } from '../../../contracts/changes/change.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
@@ -90,9 +90,9 @@ export async function findRevision(
   cluster: Pick<Cluster, 'findGitOpsObjects'>,
   object: KubeObject,
   by: string | undefined,
-): Promise<string | undefined> {
+): Promise<Pick<Change, 'revision' | 'commit'>> {
   const manager = deploymentTools.test(by ?? '') ? findResourceManager(object) : undefined;
-  if (manager === undefined) return undefined;
+  if (manager === undefined) return {};
   const { definedBy: ref } = manager;
   // Without the revision, the change is still worth recording.
   const found = ref && (await cluster.findGitOpsObjects?.(ref.kind, ref.name).catch(() => []));
@@ -101,5 +101,7 @@ export async function findRevision(
   const revision = asRecord(asRecord(status.operationState).syncResult).revision ?? status.lastAttemptedRevision;
   const chart = object.metadata.labels?.['helm.sh/chart'];
   const detail = typeof revision === 'string' ? `, revision ${revision}` : chart ? `, chart ${chart}` : '';
-  return redactText(sanitizeLine(`${manager.name}${detail}`)).slice(0, 300);
+  // Flux writes `main@sha1:COMMIT`, and Argo CD only the commit.
+  const commit = /(?:^|sha1:|\/)([\da-f]{40})$/.exec(String(revision))?.[1];
+  return { revision: redactText(sanitizeLine(`${manager.name}${detail}`)).slice(0, 300), ...(commit && { commit }) };
 }

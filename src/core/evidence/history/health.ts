@@ -29,7 +29,7 @@ export function isUsedBy(object: KubeObject, workload: KubeObject): boolean | un
   const { name } = object.metadata;
   switch (object.kind) {
     case 'ConfigMap':
-      return listConfigMaps(template.spec).includes(name);
+      return listConfigMapNames(template.spec).includes(name);
     case 'ServiceAccount':
       return (asRecord(template.spec).serviceAccountName ?? 'default') === name;
     case 'Service': {
@@ -42,9 +42,10 @@ export function isUsedBy(object: KubeObject, workload: KubeObject): boolean | un
   }
 }
 
-const listConfigMaps = (value: unknown): unknown[] =>
+/** Lists the ConfigMaps that any part of a value refers to. */
+export const listConfigMapNames = (value: unknown): string[] =>
   typeof value === 'object' && value !== null
     ? Object.entries(value).flatMap(([key, child]) =>
-        /^configMap(?:Ref|KeyRef)?$/.test(key) ? [asRecord(child).name] : listConfigMaps(child),
+        /^configMap(?:Ref|KeyRef)?$/.test(key) ? [String(asRecord(child).name)] : listConfigMapNames(child),
       )
     : [];

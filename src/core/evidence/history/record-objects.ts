@@ -209,10 +209,10 @@ async function prepareUpdate(
   const found = stored
     ? await describeUpdate(context, subject, { before: stored.value, after: baseline, live, notBefore })
     : describeCreation(context, subject, live);
-  const changes = await pMap(found, async (change) => {
-    const revision = await findRevision(context.client, live, change.by);
-    return { ...change, ...(revision && { revision }) };
-  });
+  const changes = await pMap(found, async (change) => ({
+    ...change,
+    ...(await findRevision(context.client, live, change.by)),
+  }));
   const { writes, weight } = storeChanges(context, subject, changes);
   const count = addChanges(subject.entry?.changes, weight, context.startedAt);
   if (!isSame) writes.push(upsertItem(schemas.baseline, key, stored, baseline));

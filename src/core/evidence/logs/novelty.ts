@@ -25,6 +25,8 @@ export interface NovelLog {
   count: number;
   /** When it began. Absent if the log has no timestamps or starts later than that. */
   since?: Instant;
+  /** Its first occurrence in what was read, which is after it began if the log starts later. */
+  seenAt?: Instant;
   isOngoing: boolean;
   /** Logged at warning level, and not about a failed request. */
   isWarning: boolean;
@@ -111,6 +113,7 @@ function assessTemplate(
     from: log.from,
     count: lines.length,
     ...(since && { since }),
+    ...(lines[0]?.at && { seenAt: lines[0].at }),
     isOngoing,
     isWarning: level === 'warn' && status < 500,
     pods: [log.container.pod.metadata.name],

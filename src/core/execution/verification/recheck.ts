@@ -1,7 +1,8 @@
 import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
-import { type Observation, updateVerification } from './verify.ts';
+import type { Observation } from './verifier.ts';
+import { updateVerification } from './verify.ts';
 
 /** For how long a fix that is not verified is checked again. */
 const recheckSeconds = 6 * 3600;

@@ -14,8 +14,8 @@ import { getVerifier } from './registry.ts';
 import { isInterimCheck } from './schedule.ts';
 import { checkAlertQueries } from './symptoms/alert-queries.ts';
 import { checkSymptoms, loadAlerts } from './symptoms/check.ts';
-import type { CheckContext } from './verifier.ts';
-import { getStabilityWindow, type Observation, updateVerification } from './verify.ts';
+import type { CheckContext, Observation } from './verifier.ts';
+import { getStabilityWindow, updateVerification } from './verify.ts';
 
 /** Runs a plan's own checks and, if its objects are healthy, those of the incident's symptoms. */
 export async function observeRecovery(

@@ -1,7 +1,8 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
-import { getStabilityWindow, type Observation } from './verify.ts';
+import type { Observation } from './verifier.ts';
+import { getStabilityWindow } from './verify.ts';
 
 /** Keeps an execution below the Step Functions limit of 25,000 history events. */
 const maxChecksPerWindow = 200;
@@ -9,6 +10,8 @@ const maxChecksPerWindow = 200;
 const elapsedShare = 0.02;
 /** The longer nothing has changed, the less likely it is to change now. */
 const backoff = { share: 0.25, maxSeconds: 60 };
+/** A verdict is near while the logs show that a fix has not helped. */
+const failingIntervalSeconds = 18;
 /** Enough samples for the trend of a usage. */
 const checksPerWindow = 3;
 /** The target is still checked this often if an alert's query has a longer period. */
@@ -41,6 +44,14 @@ export function scheduleCheck(
     const floor = Math.max(getMinInterval(settings, verification, now), Math.min(periodSeconds, maxPeriodSeconds));
     return { seconds: Math.ceil(Math.max(floor, Math.min(seconds, backoff.maxSeconds))), awaitsAlert };
   };
+  if (
+    symptoms?.statuses.some((status) => status.is !== 'ended' && status.is !== 'open' && status.loggedBy) &&
+    verification.failingSince
+  )
+    return {
+      seconds: Math.max(getMinInterval(settings, verification, now), failingIntervalSeconds),
+      awaitsAlert: false,
+    };
   const unchangedSeconds = secondsBetween(stableSince ?? progressAt ?? firstCheckAt, now);
   if (stableSince === undefined) return after(unchangedSeconds * backoff.share);
   const window = getStabilityWindow(settings, longestGapSeconds);

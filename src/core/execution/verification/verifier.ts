@@ -1,5 +1,7 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { verifierPorts } from '../../../contracts/deployment/wiring.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { UsageChange } from '../../../contracts/learning/episode.ts';
@@ -8,6 +10,7 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { StateReader } from '../../diagnosis/collect/state-reader.ts';
 import type { RevalidationResult } from '../../diagnosis/revalidate.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
+import type { SymptomCheck } from './symptoms/status.ts';
 
 /** Read-only access to the state of a plan's targets. */
 export interface CheckContext {
@@ -37,7 +40,14 @@ export interface PreconditionChecker {
 }
 
 /** The result of one recovery check. */
-export type RecoveryCheck =
+export type RecoveryCheck = CheckResult & {
+  /** The keys of the plan's own objects, if their finding has ended. Other objects may still fail. */
+  repaired?: string[];
+  /** Set if a workload that fails has fewer healthy pods than before the plan. */
+  hasLostPods?: true;
+};
+
+type CheckResult =
   /** Healthy. A change in `restarts` (by pod or task) or a later `steadySince` restarts the stability window. */
   | { is: 'passed'; restarts?: Record<string, number>; steadySince?: Instant | undefined; usage?: UsageChange }
   | {
@@ -51,6 +61,8 @@ export type RecoveryCheck =
       failsAtDeadline?: boolean;
       /** Set if the objects are healthy, and only a finding remains. The symptoms then tell whether the fix failed. */
       isReady?: boolean;
+      /** Set if nothing is merely slow: when a pod was last seen to fail. */
+      failedAt?: Instant | undefined;
     }
   /** There is evidence that the fix failed or did harm. The plan is rolled back. */
   | { is: 'failed'; message: string; isSameCause?: boolean }
@@ -64,4 +76,20 @@ export interface Verifier<S extends VerificationSpec> {
   /** Records the state just before execution. If it throws, the plan does not run. */
   captureBaseline?(spec: S, context: CheckContext): Promise<Json>;
   check(spec: S, context: RecoveryContext): Promise<RecoveryCheck>;
+}
+
+/** What one round of checks has found. */
+export interface Observation {
+  check: RecoveryCheck;
+  symptoms?: SymptomCheck;
+  /** Set if the incident has another unfinished fix. A `blocked` one may be waiting for this plan's locks. */
+  otherFix?: 'pending' | 'blocked' | undefined;
+  /** An alert that has yet to resolve. */
+  firingAlert?: Pick<Alert, 'title' | 'source'> | undefined;
+  /** Set if a failure between two checks would leave a trace, as a restart does in the status of a pod. */
+  seesPastFailures?: boolean;
+  /** The longest period of the alerts' queries that were run. */
+  periodSeconds?: number;
+  settings: RecoverySettings;
+  now: Instant;
 }

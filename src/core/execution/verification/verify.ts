@@ -1,12 +1,11 @@
-import type { Alert } from '../../../contracts/alerts/alert.ts';
 import { getSourceTitle } from '../../../contracts/alerts/sources.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
 import { hashJson } from '../../platform/store/hash.ts';
-import type { SymptomCheck, SymptomStatus } from './symptoms/status.ts';
-import type { RecoveryCheck } from './verifier.ts';
+import { compareWithBefore, havePodsStalled, haveSymptomsPersisted, trackFailure } from './compare.ts';
+import type { Observation, RecoveryCheck } from './verifier.ts';
 
 /** Without this cap, a failure that recurs every few weeks would hold its locks for months. */
 export const maxExtendedWindowSeconds = 3600;
@@ -16,8 +15,6 @@ const toleratedDelaySeconds = 15;
 const runningSince = ['firstCheckAt', 'progressAt', 'stableSince', 'failingSince'] as const;
 /** Covers a five-minute rule window and two Alertmanager group intervals. */
 const defaultAlertResolveSeconds = 900;
-/** Symptoms must persist for this share of the deadline. By default, that outlasts a caller's five-minute back-off. */
-const persistenceShare = 0.4;
 const maxListedSymptoms = 3;
 
 /**
@@ -36,21 +33,6 @@ export const startVerification = (baseline: Json, longestGapSeconds: number, now
   message: 'not checked yet',
 });
 
-/** What one round of checks has found. */
-export interface Observation {
-  check: RecoveryCheck;
-  symptoms?: SymptomCheck;
-  /** Set if the incident has another unfinished fix. A `blocked` one may be waiting for this plan's locks. */
-  otherFix?: 'pending' | 'blocked' | undefined;
-  /** An alert that has yet to resolve. */
-  firingAlert?: Pick<Alert, 'title' | 'source'> | undefined;
-  /** Set if a failure between two checks would leave a trace, as a restart does in the status of a pod. */
-  seesPastFailures?: boolean;
-  /** The longest period of the alerts' queries that were run. */
-  periodSeconds?: number;
-  settings: RecoverySettings;
-  now: Instant;
-}
 type Conclusion = Pick<Verification, 'verdict' | 'message' | 'failureMode'>;
 
 /**
@@ -72,14 +54,16 @@ export function updateVerification({
     ...trackProgress(current, check, now),
     ...trackStability(current, check, now),
     symptoms: observation.symptoms?.record ?? current.symptoms,
-    failingSince: trackFailure(current, observation),
+    ...trackFailure(current, observation),
     firstCheckAt: current.firstCheckAt ?? now,
     nextCheckAt: undefined,
     checks: current.checks + 1,
     usage: check.is === 'passed' ? check.usage : undefined,
   };
   const observed = discountDelay(next, secondsBetween(previous.nextCheckAt ?? now, now), observation);
-  return { ...observed, ...decide(observed, observation) };
+  const conclusion = decide(observed, observation);
+  const effect = conclusion.verdict === 'not_recovered' ? compareWithBefore(observed, observation) : undefined;
+  return { ...observed, ...conclusion, ...(effect && { effect }) };
 }
 
 /**
@@ -122,8 +106,7 @@ function decide(verification: Verification, observation: Observation): Conclusio
       message: `Not recovered: ${check.message}.`,
       ...(check.isSameCause && { failureMode: 'cause_persisted' }),
     };
-  const failingSeconds = secondsBetween(verification.failingSince ?? now, now);
-  if (isIneffective(observation) && failingSeconds >= persistenceShare * settings.deadlineSeconds) {
+  if (haveSymptomsPersisted(verification, observation)) {
     const message = `Not recovered: ${listOpenSymptoms(observation).join('; ')}.`;
     return { verdict: 'not_recovered', failureMode: 'cause_persisted', message };
   }
@@ -136,6 +119,10 @@ function decide(verification: Verification, observation: Observation): Conclusio
     // A stable period that began in time may complete after the deadline.
     if (stableSince <= deadline) return decideWhileHealthy(verification, secondsBetween(stableSince, now), observation);
     return { verdict: 'timed_out', message: 'Recovery was not confirmed in time: the target did not stay healthy.' };
+  }
+  if (havePodsStalled(verification, observation)) {
+    const failureMode = check.is === 'waiting' && check.failsAtDeadline ? 'new_problem' : 'cause_persisted';
+    return { verdict: 'not_recovered', failureMode, message: `Not recovered: ${check.message}.` };
   }
   if (now < deadline) {
     const prefix = check.is === 'unknown' ? 'Could not verify recovery' : 'Not recovered yet';
@@ -154,10 +141,12 @@ function decideWhileHealthy(
   const { settings, firingAlert, otherFix } = observation;
   const window = getStabilityWindow(settings, longestGapSeconds);
   const [stable, required] = [formatSeconds(stableSeconds), formatSeconds(window)];
+  const open = listOpenSymptoms(observation);
+  if (stableSeconds < window && observation.symptoms?.isPending && open.length > 0)
+    return { verdict: 'verifying', message: `Not recovered yet: ${open.join('; ')}.` };
   if (stableSeconds < window)
     return { verdict: 'verifying', message: `All checks have passed for ${stable} of ${required}.` };
   const { alertResolveSeconds = defaultAlertResolveSeconds } = settings;
-  const open = listOpenSymptoms(observation);
   const reasons = [...open];
   if (firingAlert !== undefined && alertResolveSeconds > 0)
     reasons.push(`the alert "${firingAlert.title}" is still firing`);
@@ -180,21 +169,6 @@ const listOpenSymptoms = ({ symptoms }: Observation): string[] =>
   (symptoms?.statuses ?? [])
     .flatMap((status) => (status.is === 'ended' ? [] : status.message))
     .slice(0, maxListedSymptoms);
-
-/** A finding that comes and goes restarts the window, in which symptoms are not assessed. That is no improvement. */
-function trackFailure({ failingSince }: Verification, observation: Observation): Instant | undefined {
-  if (isIneffective(observation)) return failingSince ?? observation.now;
-  return observation.symptoms?.isPending ? failingSince : undefined;
-}
-
-/**
- * Whether the symptoms show that the fix did not help. An alert never does, because it lags. A fix that ended some of
- * the symptoms is kept unless requests fail badly, and so is one whose incident may need a second fix too.
- */
-function isIneffective({ symptoms, otherFix }: Observation): boolean {
-  const has = (status: SymptomStatus['is']) => symptoms?.statuses.some(({ is }) => is === status) ?? false;
-  return otherFix === undefined && (has('failing') || (has('unchanged') && !has('ended')));
-}
 
 /** Only a new maximum counts, so that a flapping target cannot postpone the deadline forever. */
 function trackProgress({ progress }: Verification, check: RecoveryCheck, now: Instant): Partial<Verification> {

@@ -91,7 +91,11 @@ function describeRun(attempt: Attempt): Sentences {
     plan.steps.length > 1 && !isComplete && `${completed.length} of ${plan.steps.length} steps completed.`;
   const skipped = describeSkips(attempt);
   const applied = `${isComplete ? 'Applied' : 'Started'} ${name}, ${origin}.`;
-  if (remediation?.outcome === 'recovered') return [`Fixed by ${name}, ${origin}.`, skipped];
+  if (remediation?.outcome === 'recovered')
+    return remediation.recovery === 'unrelated'
+      ? [applied, skipped, 'The failure did not end when it took effect.']
+      : [`${remediation.recovery === 'mitigated' ? 'Mitigated' : 'Fixed'} by ${name}, ${origin}.`, skipped];
+  if (remediation?.outcome === 'kept') return [applied, 'It was not enough, and stays in effect.'];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
   if (remediation?.outcome === 'unverified') return [applied, skipped, 'Recovery is not verified.'];
   if (remediation?.outcome === 'pending' && remediation.status !== 'ended') return [applied, progress, skipped];
@@ -114,7 +118,7 @@ function describeRun(attempt: Attempt): Sentences {
   );
   if (verification?.verdict === 'not_recovered')
     return [
-      `${name} did not help${isUndone ? ' and was rolled back' : ''}.`,
+      `${name} ${verification.effect === 'worse' ? 'made things worse' : 'did not help'}${isUndone ? ' and was rolled back' : ''}.`,
       // The details of every attempt would not fit on a phone.
       !isSuperseded && quote(attempt, verification.message),
       ...leftovers,

@@ -60,7 +60,9 @@ function listAdvice(facts: OverviewFacts): string[] {
   const page = findMatchingPage(incident, reasoning)?.document;
   // A refusal is the conclusion from earlier attempts, and a model's advice is unchecked.
   const actions = canQuote
-    ? (finding?.actions ?? []).filter((item) => !item.executable && (item.origin ?? finding?.origin) !== 'llm')
+    ? (finding?.actions ?? []).filter(
+        (item) => !item.executable && !item.onRequest && (item.origin ?? finding?.origin) !== 'llm',
+      )
     : [];
   const manual = (actions.findLast(({ id, refusal }) => id === 'escalate' && refusal) ?? actions[0])?.message;
   const hasExpired = listCurrentPlans(facts).some(({ remediation }) => remediation.outcome === 'expired');

@@ -3,6 +3,7 @@ import { toSentence } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { Remediation } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { isOpen } from '../../approvals/requests.ts';
@@ -44,7 +45,7 @@ export function describeProgress(facts: OverviewFacts): Progress {
 function describeState(facts: OverviewFacts): Progress {
   switch (facts.incident.status) {
     case 'recovered':
-      return { state: 'recovered', label: 'Recovered', text: describeFollowUp(facts) };
+      return { state: 'recovered', label: labelRecovery(facts), text: describeFollowUp(facts) };
     case 'closed':
       return describeClosed(facts);
     case 'escalated':
@@ -79,7 +80,7 @@ function describeActive(facts: OverviewFacts): Progress {
     if (check?.verdict === 'not_recovered')
       return {
         state: 'investigating',
-        label: 'Fix did not help',
+        label: check.effect === 'better' ? 'Fix was not enough' : 'Fix did not help',
         text: 'Mendgate is deciding what to do next. No action is needed yet.',
       };
     const text = facts.canQuote && check?.checks ? check.message : 'Mendgate is checking whether the fix worked.';
@@ -154,18 +155,52 @@ function describeClosed(facts: OverviewFacts): Progress {
   if (mergedInto === undefined)
     return {
       state: 'closed',
-      label: closedAs === 'false_positive' ? 'False positive' : 'Closed',
+      label:
+        closedAs === 'false_positive'
+          ? 'False positive'
+          : closedAs === 'resolved' && listUnprovenFixes(facts).length > 0
+            ? unrelatedLabel
+            : 'Closed',
       text: describeFollowUp(facts),
     };
   const text = `Follow incident ${mergedInto}, which has taken over the alerts.`;
   return { state: 'closed', label: 'Merged', text, commands: [formatCommand('mendgate incidents show', mergedInto)] };
 }
 
+const unrelatedLabel = 'Ended for another reason';
+
+function labelRecovery(facts: OverviewFacts): string {
+  const recoveries = listCurrentPlans(facts).flatMap(({ remediation }) => remediation.recovery ?? []);
+  if (recoveries.includes('mitigated')) return 'Mitigated';
+  return recoveries.includes('unrelated') && !recoveries.includes('fixed') ? unrelatedLabel : 'Recovered';
+}
+
+const listPlans = (
+  { remediations, proposals }: OverviewFacts,
+  isListed: (remediation: Remediation) => boolean,
+): Plan[] =>
+  proposals
+    .filter(({ id }) => remediations.some((item) => item.proposal === id && isListed(item)))
+    .map(({ plan }) => plan);
+
+/** Lists the plans that are in effect although nothing showed that they helped. */
+const listUnprovenFixes = (facts: OverviewFacts): Plan[] =>
+  listPlans(
+    facts,
+    ({ outcome, recovery, proposal }) =>
+      recovery === 'unrelated' || (outcome === 'kept' && facts.verifications.get(proposal)?.effect === 'same'),
+  );
+
 /** A patch of a live object lasts only until its manifest is applied again. A restart leaves nothing to keep. */
 function describeFollowUp(facts: OverviewFacts): string {
-  const isTemporary = listCurrentPlans(facts)
-    .filter(({ remediation }) => remediation.outcome === 'recovered')
-    .flatMap(({ proposal }) => proposal.plan.steps)
+  const unproven = listUnprovenFixes(facts);
+  const fixes = listPlans(
+    facts,
+    ({ id, outcome }) => outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(id)),
+  ).filter((plan) => !unproven.includes(plan));
+  const commands = fixes.flatMap(({ reverses }) => reverses?.command ?? []);
+  const isTemporary = fixes
+    .flatMap(({ steps }) => steps)
     .some(
       (step) =>
         step.type === 'kubernetes.patch' &&
@@ -173,15 +208,17 @@ function describeFollowUp(facts: OverviewFacts): string {
         step.changes.some(({ path }) => !/template.metadata.annotations/.test(path)),
     );
   const advice = [
+    ...fixes.map(({ remainingCause }) => remainingCause && `The problem can return, because ${remainingCause}.`),
     isTemporary &&
-      'Make the same change in your manifests. It was made in the cluster, so the next deployment can undo it.',
+      `${commands.length > 0 ? `Undo the release at its source too: ${commands.join('; ')}` : 'Make the same change in your manifests'}. It was made in the cluster, so the next deployment can undo it.`,
+    ...unproven.map(({ title }) => `Nothing shows that "${title}" was needed. If it was not, undo it.`),
     hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
   ];
   return advice.filter(Boolean).join(' ') || noAction;
 }
 
 function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {
-  const kept = remediations.filter(({ outcome }) => ['recovered', 'recurred', 'unverified'].includes(outcome));
+  const kept = remediations.filter(({ outcome }) => ['recovered', 'recurred', 'unverified', 'kept'].includes(outcome));
   return proposals.some(({ id, plan }) => {
     const own = operations.filter(({ proposal }) => proposal === id);
     return !kept.some(({ proposal }) => proposal === id) && describeRemainingChanges(plan, own).length > 0;

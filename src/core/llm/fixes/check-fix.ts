@@ -1,6 +1,7 @@
 // Decides whether a call that a model proposes becomes a fix. It trusts only the collected evidence.
 
 import * as z from 'zod';
+import { restoresHistory } from '../../../contracts/changes/revert.ts';
 import type { Suspect } from '../../../contracts/changes/suspect.ts';
 import { formatIssues } from '../../../contracts/common/errors.ts';
 import { Json } from '../../../contracts/common/json.ts';
@@ -23,7 +24,7 @@ import { parseServices } from '../../evidence/state/parse.ts';
 import { buildPlan, draftAction } from '../../planning/build-plan.ts';
 import { sourceReliability } from '../../planning/confidence.ts';
 import { type FieldEdit, listFieldEdits } from '../../planning/llm/field-edits.ts';
-import { checkReplacement, listDraftEdits, listTokenTexts, restoresHistory } from '../../planning/llm/validated-fix.ts';
+import { checkReplacement, listDraftEdits, listTokenTexts } from '../../planning/llm/validated-fix.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { isInReadScope } from '../investigation/reads/scope.ts';

@@ -6,7 +6,7 @@ import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts'
 import type { ActionRefusal } from '../../actions/action.ts';
 import { describeTarget } from '../../actions/edit.ts';
 import { findWorkload, getRevisions } from '../../actions/workloads/workload.ts';
-import { listUndoCalls } from '../../diagnosis/causes/changes/suspect-change.ts';
+import { toUndoCall } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { addCoupledFields } from '../../diagnosis/changes/coupled-fields.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
 import { toTargetKey } from '../../evidence/format.ts';
@@ -70,5 +70,5 @@ function resolveRevert(params: unknown, context: Context): Resolved {
 function toCall(found: Suspect): Resolved {
   // The round trip drops undefined fields.
   const suspect: Suspect = JSON.parse(JSON.stringify(found));
-  return { params: listUndoCalls({ suspects: [suspect] })[0]?.params ?? {}, suspect };
+  return { params: toUndoCall(suspect)?.params ?? {}, suspect };
 }

@@ -7,6 +7,7 @@ const maxFixes = 10;
 const maxPartLength = 600;
 
 const results: Record<SpentFix['result'], string> = {
+  kept: 'It ran, was not enough, and is still in effect',
   failed: 'It ran and did not help',
   rejected: 'An approver rejected it',
   refused: 'The dry run refused it',
@@ -24,7 +25,10 @@ export function describeSpentFixes(spent: readonly SpentFix[], sendLogs: boolean
       `${action.id} on ${formatResource(target)} ${JSON.stringify(action.params)}`,
       maxPartLength,
     );
-    const detail = reason && (sendLogs || result !== 'failed') ? `: ${truncateText(reason, maxPartLength)}` : '.';
+    const detail =
+      reason && (sendLogs || result === 'rejected' || result === 'refused')
+        ? `: ${truncateText(reason, maxPartLength)}`
+        : '.';
     return `${title} (${call}). ${results[result]}${detail}`;
   });
   return [{ type: 'context', from: 'fixes that were tried and must not be proposed again', text: lines.join('\n') }];

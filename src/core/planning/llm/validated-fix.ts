@@ -1,6 +1,6 @@
 // Ties a plan that is built from live state to what was validated on the evidence.
 
-import { isRevertAction } from '../../../contracts/changes/revert.ts';
+import { restoresHistory } from '../../../contracts/changes/revert.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { LlmFacts } from '../../../contracts/llm/facts.ts';
@@ -11,9 +11,6 @@ import { describeTarget, findTarget } from '../../actions/edit.ts';
 import { splitAtToken } from '../../actions/objects/configuration.ts';
 import { classifyEdit, type FieldEdit, listFieldEdits } from './field-edits.ts';
 import { splitTokens, type Token } from './tokens.ts';
-
-/** Whether an action copies an earlier state, so that none of its values can come from a model. */
-export const restoresHistory = (id: string): boolean => id === 'workload.roll-back' || isRevertAction(id);
 
 /** Lists the edits of all of a draft's writes. */
 export function listDraftEdits(writes: readonly Write[], context: Pick<ActionContext, 'target' | 'cluster'>) {

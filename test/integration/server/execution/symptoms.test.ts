@@ -131,15 +131,35 @@ describe('not recovered', () => {
       /requests to Deployment shop\/cart failed/,
     ],
     [
-      'requests still fail at the caller',
-      { web: { before: [nginx(502)], after: [nginx(502)] } },
+      'requests begin to fail at the caller',
+      { web: { before: [nginx(200)], after: [nginx(502)] } },
       /requests to Deployment shop\/web failed/,
     ],
-  ])('if %s, and the next fix is offered', async (_, logs = {}, message) => {
+  ])('and rolled back if %s, and the next fix is offered', async (_, logs = {}, message) => {
     const { server, result } = await applyFix({ logs });
     expect(result).toMatchObject({ verdict: 'not_recovered', message: expect.stringMatching(message) });
     const next = async () => (await findPendingApproval(server)) ?? findEndedIncident(server);
     expect(await server.until('the next plan', next)).toMatchObject({ kind: 'plan_approval' });
+    expect(server.appliedCount()).toBe(2);
+  });
+
+  test.each<[string, Surroundings['logs']]>([
+    ['requests still fail', { web: { before: [nginx(502)], after: [nginx(502)] } }],
+    [
+      'an error that used to be rare fills the log',
+      { web: { earlier: [ledger, ...Array(200).fill(chatter)], before: [ledger], after: [ledger] } },
+    ],
+    ['a new error continues', { web: { earlier: [chatter], before: [ledger], after: [ledger] } }],
+  ])('but kept without credit if it ended its own finding, and %s at the caller', async (_, logs = {}) => {
+    const { server } = await applyFix({ logs });
+    const incident = await server.until('the handover', () => findEndedIncident(server));
+    // The alerts have resolved, which alone would close the incident.
+    expect(incident).toMatchObject({ status: 'escalated', investigation: { number: 2 } });
+    const outcomes = (await server.log(incident.id)).flatMap(({ event, detail }) =>
+      event === 'outcome_observed' || event === 'remediation_closed' ? [detail.outcome] : [],
+    );
+    expect(outcomes).toEqual(['unknown', 'kept']);
+    expect(server.appliedCount()).toBe(1);
   });
 });
 
@@ -174,21 +194,11 @@ describe('applied, not verified', () => {
       /requests to Deployment shop\/web failed/,
     ],
     [
-      'a new error continues at the caller',
-      { logs: { web: { earlier: [chatter], before: [ledger], after: [ledger] } } },
-      /web still logs .*out of balance/,
-    ],
-    [
       'the caller rejects the requests that it failed before',
       { logs: { web: { before: [nginx(502)], after: [nginx(404)] } }, hasRequestAlert: true },
       /only 0 of the last \d+ requests to Deployment shop\/web succeeded/,
     ],
     ['the ready pods reject every request', { logs: { cart: { after: [json(401)] } } }, /only 0 of the last/],
-    [
-      'an error that used to be rare still fills the log',
-      { logs: { web: { earlier: [ledger, ...Array(200).fill(chatter)], before: [ledger], after: [ledger] } } },
-      /web still logs .*out of balance/,
-    ],
     [
       'an error from when the incident opened was absent at the approval, and returns',
       { logs: { web: { opening: [ledger], after: [ledger, chatter, chatter] } }, waitSeconds: 1200 },

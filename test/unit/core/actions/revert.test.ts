@@ -50,15 +50,13 @@ const reading = (key: string, optional = false) => ({
 });
 
 describe('change.revert', () => {
-  test('tells the approver what it undoes, and who did that when', () => {
+  test('tells the approver what it undoes', () => {
     const [before, after] = [web({ image: 'web:1' }), web({ image: 'web:2' })];
-    const params = { fields: record(before, after), by: 'kubectl-set\n', at: '2026-03-06T11:00:00.000Z' };
+    const params = { fields: record(before, after) };
     const context = { target: toTarget(after), cluster: toCluster({ objects: [after] }), guardrails };
     expect(findAction('change.revert')?.build(params, context)).toMatchObject({
       title: 'Revert containers[app].image of Deployment web',
-      solution: expect.stringMatching(
-        /from "web:1" to "web:2"\. It was made by kubectl-set +at 2026-03-06T11:00.*deliberate/,
-      ),
+      solution: expect.stringMatching(/from "web:1" to "web:2"/),
     });
   });
 

@@ -8,6 +8,7 @@ import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/last-applied.ts';
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
@@ -89,7 +90,8 @@ function investigate({
     actions.filter(({ id, executable }) => executable && isRevertAction(id)),
   );
   const plan = selected && 'plan' in selected ? selected.plan : undefined;
-  return { finding, plan, fixes: fixes.map(({ message }) => message) };
+  const optional = finding?.actions.filter(({ onRequest }) => onRequest).map(({ message }) => message);
+  return { finding, plan, optional, fixes: fixes.map(({ message }) => message) };
 }
 
 const readsSettings = { container: { envFrom: [{ configMapRef: { name: 'settings' } }] } };
@@ -103,6 +105,8 @@ const frontErrors = timedLog(find(silent, 'Pod', 'front'), [
   ['GET /orders/# 200', 590, 340],
   ['ERROR GET /orders/# 502', 330, 1],
 ]);
+/** They begin as the pods become ready. */
+const errorsSinceRollout = timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 590, 1]]);
 const poolChange = (seconds: number) =>
   updated(settings, seconds, ({ data }) => {
     data.POOL_SIZE = '10';
@@ -110,7 +114,7 @@ const poolChange = (seconds: number) =>
 
 describe('the change that explains a failure', () => {
   it('is found two silent services behind the alert, and its consumers are restarted', () => {
-    const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: [frontErrors] });
+    const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: [errorsSinceRollout] });
     expect(finding).toMatchObject({ cause: { id: 'change.preceded-failure' }, object: { name: 'settings' } });
     expect(finding?.evidence[0]?.message).toMatch(/^data.POOL_SIZE changed from "10" to "0" \(at .*, by helm/);
     expect(plan?.steps.map(({ ref }) => `${ref.kind} ${ref.name}`)).toEqual([
@@ -130,7 +134,7 @@ describe('the change that explains a failure', () => {
         spec.template.spec.containers[0].image = 'wiki:1';
       }),
     ];
-    expect(investigate({ objects, changes, reads: [frontErrors] }).fixes).toEqual([
+    expect(investigate({ objects, changes, reads: [errorsSinceRollout] }).fixes).toEqual([
       'Revert data.POOL_SIZE of ConfigMap settings',
     ]);
   });
@@ -147,7 +151,7 @@ describe('the change that explains a failure', () => {
   it.each([
     ['Ungültiger Wert für POOL_SIZE', 'POOL_SIZE'],
     ['通貨 EUR は使えません', 'CURRENCY'],
-  ])('is the field of a release that the error "%s" mentions', (line, key) => {
+  ])('is undone whole, or else in the field that the error "%s" mentions', (line, key) => {
     const prices = crashingApp('prices', line, readsSettings);
     const both = updated(settings, 610, ({ data }) => Object.assign(data, { CURRENCY: 'USD', POOL_SIZE: '10' }));
     const { fixes } = investigate({
@@ -155,7 +159,10 @@ describe('the change that explains a failure', () => {
       reads: prices.reads,
       changes: [both],
     });
-    expect(fixes[0]).toBe(`Revert data.${key} of ConfigMap settings`);
+    expect(fixes).toEqual([
+      'Revert data.CURRENCY and data.POOL_SIZE of ConfigMap settings',
+      `Revert data.${key} of ConfigMap settings`,
+    ]);
   });
 
   it('is not a probe, a larger limit or a node selector while all pods are ready', () => {
@@ -185,20 +192,22 @@ describe('the change that explains a failure', () => {
     expect(fixes).toEqual(reverted.map((key) => `Revert data.${key} of ConfigMap settings`));
   });
 
-  it('names the other candidate when it is close, and offers it next', () => {
+  it('is none that worked until the failure began, but a user can choose to revert those', () => {
     const release = updated(find(silent, 'Deployment', 'prices'), 400, ({ spec }) => {
       spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
     });
-    const { finding, fixes } = investigate({
+    const { finding, plan, optional } = investigate({
       objects: silent,
       changes: [poolChange(610), release],
       reads: [frontErrors],
     });
-    expect(fixes).toEqual([
+    expect(plan).toBeUndefined();
+    expect(finding?.cause.title).toMatch(/^Cause unknown/);
+    expect(optional).toEqual([
       'Revert containers[app].image of Deployment prices',
       'Revert data.POOL_SIZE of ConfigMap settings',
     ]);
-    expect(finding?.evidence.at(-1)?.message).toMatch(/^possibly \(\d+%\): data.POOL_SIZE/);
+    expect(finding?.evidence.at(-1)?.message).toMatch(/^also changed: data.POOL_SIZE/);
   });
 
   it('goes back past an attempt to correct the same field', () => {
@@ -208,7 +217,7 @@ describe('the change that explains a failure', () => {
     const attempt = updated(settings, 100, ({ data }) => {
       data.POOL_SIZE = '-1';
     });
-    const { plan } = investigate({ objects: silent, changes: [first, attempt], reads: [frontErrors] });
+    const { plan } = investigate({ objects: silent, changes: [first, attempt], reads: [errorsSinceRollout] });
     expect(plan?.action.params.fields).toEqual([{ path: ['data', 'POOL_SIZE'], before: '10', after: '0' }]);
   });
 
@@ -220,7 +229,7 @@ describe('the change that explains a failure', () => {
       reads: prices.reads,
       changes: [both],
     });
-    expect(fixes[0]).toBe('Revert data.POOL_SIZE of ConfigMap settings');
+    expect(fixes[0]).toBe('Revert data.POOL_SIZE and data.RETRIES of ConfigMap settings');
   });
 
   it('restores all keys that were removed together, although errors name only one', () => {
@@ -239,7 +248,7 @@ describe('the change that explains a failure', () => {
       data.POOL_SIZE = '0';
     });
     const changes = [poolChange(80_000), undone, poolChange(610)];
-    expect(investigate({ objects: silent, changes, reads: [frontErrors] }).plan?.action.params.at).toBe(at(610));
+    expect(investigate({ objects: silent, changes, reads: [errorsSinceRollout] }).plan?.action.params.at).toBe(at(610));
   });
 
   it.each([
@@ -265,7 +274,7 @@ describe('the change that explains a failure', () => {
     const front = find(objects, 'Service', 'front');
     Object.assign(front.spec as object, { type: to });
     const change = updated(front, 340, ({ spec }) => Object.assign(spec, { type: from }));
-    const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
+    const { finding } = investigate({ objects, changes: [change] });
     expect(finding?.actions.filter(({ id }) => isRevertAction(id)).length ?? 0).toBe(count);
   });
 
@@ -284,7 +293,7 @@ describe('the change that explains a failure', () => {
     const emptied = updated(settings, 610, ({ data }) => {
       data.RULES = 'allow all;'.repeat(3000);
     });
-    const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [frontErrors] });
+    const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [errorsSinceRollout] });
     expect(finding?.evidence[0]?.message).toMatch(
       /^data.RULES was removed .* too large for a plan, so undo it manually/,
     );
@@ -321,13 +330,132 @@ describe('the change that explains a failure', () => {
   });
 });
 
+describe('a release', () => {
+  const oldImage = ({ spec }: Deployment) => {
+    for (const container of spec.template.spec.containers) container.image = 'registry.example/shop/cart:1.4.1';
+  };
+  const prices = crashingApp('prices', 'Abbruch', readsSettings);
+  const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
+  const workload = find(broken.objects, 'Deployment', 'prices');
+  const listSteps = (situation: Situation) =>
+    investigate(situation).plan?.steps.map(({ type, ref }) => `${type} ${ref.name}`);
+
+  it('is undone in all its objects, with one rollout after the configuration', () => {
+    const { plan } = investigate({ ...broken, changes: [poolChange(612), updated(workload, 610, oldImage)] });
+    expect(plan).toMatchObject({
+      isRestore: true,
+      action: { risk: 'medium' },
+      steps: [{ ref: { name: 'settings' } }, { ref: { name: 'prices' }, rollBackLast: true }],
+    });
+    expect(plan?.diff).not.toContain('config-checksum');
+  });
+
+  it.each([
+    ['one command', {}, {}, 611, true],
+    ['two commands', {}, {}, 640, false],
+    ['two authors', {}, { by: 'kubectl-set' }, 610, false],
+    ['the sync waves of a commit', { commit: 'a' }, { commit: 'a' }, 700, true],
+    ['two commits', { commit: 'a' }, { commit: 'b' }, 610, false],
+  ])('of %s', (_, first, second, seconds, isOne) => {
+    const other = updated(find(callers, 'Deployment', 'front'), seconds, oldImage);
+    const changes = [
+      { ...updated(workload, 610, oldImage), ...first },
+      { ...other, ...second },
+    ];
+    expect(listSteps({ ...broken, changes })).toEqual([
+      'kubernetes.patch prices',
+      ...(isOne ? ['kubernetes.patch front'] : []),
+    ]);
+  });
+
+  it('gets back a generated ConfigMap that was pruned, and shows the value that differs', () => {
+    const renamed = updated(workload, 610, ({ spec }) => {
+      spec.template.spec.containers[0].envFrom[0].configMapRef.name = 'settings-7f9k';
+    });
+    const pruned = deleted(configMap('settings-7f9k', { CURRENCY: 'EUR', POOL_SIZE: '10', RETRIES: '3' }), 570);
+    const situation = { ...broken, changes: [renamed, { ...pruned, notBefore: at(630) }] };
+    expect(listSteps(situation)).toEqual(['kubernetes.create settings-7f9k', 'kubernetes.patch prices']);
+    expect(JSON.stringify(investigate(situation).finding?.evidence)).toContain('data.POOL_SIZE changed from');
+  });
+
+  it('never loses a variable without the argument that uses it', () => {
+    const server = crashingApp('prices', 'bad MAX_CLIENTS', {
+      env: { MAX_CLIENTS: 'x' },
+      container: { args: ['--max', '$(MAX_CLIENTS)'] },
+    });
+    const change = updated(find(server.objects, 'Deployment', 'prices'), 610, ({ spec }) =>
+      Object.assign(spec.template.spec.containers[0], { env: undefined, args: undefined }),
+    );
+    const { fixes } = investigate({ objects: [...callers, ...server.objects], reads: server.reads, changes: [change] });
+    expect(fixes).toEqual([expect.stringMatching(/args and .*env|env.* and .*args/)]);
+  });
+
+  it('tells the approver its reason, what stays, and how to undo it at the source', () => {
+    const objects = structuredClone(broken.objects);
+    const { metadata } = find(objects, 'Deployment', 'prices');
+    metadata.annotations = {
+      ...metadata.annotations,
+      'meta.helm.sh/release-name': 'shop',
+      'kubernetes.io/change-cause': 'security patch',
+    };
+    const map = find(objects, 'ConfigMap', 'settings');
+    map.metadata.annotations = { 'meta.helm.sh/release-name': 'shop' };
+    map.immutable = true;
+    const added = updated(map, 611, ({ data }) => delete data.RETRIES);
+    const changes = [added, updated(workload, 610, oldImage)].map((change) => ({
+      ...change,
+      revision: 'Helm (release shop)',
+    }));
+    const { plan } = investigate({ ...broken, objects, changes });
+    expect(plan && describePlan({ plan }).notices.map(({ text }) => text)).toEqual([
+      expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
+      expect.stringMatching(/^ConfigMap settings is not restored/),
+    ]);
+    expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
+  });
+
+  it('has a high risk if undoing it changes privileges', () => {
+    const change = updated(workload, 610, ({ spec }) => {
+      spec.template.spec.containers[0].securityContext = { runAsUser: 1000 };
+    });
+    expect(investigate({ ...broken, changes: [change] }).plan?.action.risk).toBe('high');
+  });
+
+  it('is not blamed for the name of its workload in an error', () => {
+    const server = crashingApp('prices', 'prices: Abbruch', {
+      env: { TITLE: 'prices north' },
+      container: { args: ['-x'] },
+    });
+    const now = find(server.objects, 'Deployment', 'prices');
+    const changes = [
+      updated(now, 900, ({ spec }) => Object.assign(spec.template.spec.containers[0].env[0], { value: 'north' })),
+      updated(now, 610, ({ spec }) => Object.assign(spec.template.spec.containers[0], { args: ['-v'] })),
+    ];
+    const { fixes } = investigate({ objects: [...callers, ...server.objects], reads: server.reads, changes });
+    expect(fixes).toEqual(['Revert containers[app].args of Deployment prices']);
+  });
+
+  it.each([
+    [340, 1],
+    [420, 0],
+  ])('of a failing workload, %i s ago, has %i plans if its errors began 330 s ago', (seconds, count) => {
+    const changes = [updated(find(silent, 'Deployment', 'front'), seconds, oldImage)];
+    expect(investigate({ objects: silent, changes, reads: [frontErrors] }).fixes).toHaveLength(count);
+  });
+
+  it("is never one of Mendgate's own fixes", () => {
+    const changes = [{ ...updated(workload, 610, oldImage), by: 'mendgate-1a2b' }];
+    expect(investigate({ ...broken, changes }).fixes).toEqual([]);
+  });
+});
+
 describe('an alert that nothing in the cluster confirms', () => {
   const release = updated(find(silent, 'Deployment', 'orders'), 320, ({ spec }) => {
     spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
   });
 
-  it('gets a plan with a low confidence if it is severe', () => {
-    expect(investigate({ objects: silent, changes: [release] }).plan?.confidence).toBeLessThan(0.5);
+  it('gets no plan for a new image, even if it is severe', () => {
+    expect(investigate({ objects: silent, changes: [release] }).plan).toBeUndefined();
   });
 
   it.each([
@@ -397,7 +525,7 @@ it('undoes a new image before it estimates a larger memory limit', () => {
   expect(plan?.action.id).toBe('change.revert');
 });
 
-it('offers both a restart of a hung server and the revert of a doubtful release of its caller', () => {
+it('restarts a hung server, and does not revert an old release of its caller', () => {
   const objects = [
     ...appWithService('front', { env: { ORDERS_URL: 'http://orders:80' } }),
     ...appWithService('orders'),
@@ -413,9 +541,9 @@ it('offers both a restart of a hung server and the revert of a doubtful release 
     spec.template.spec.containers[0].image = 'registry.example/shop/cart:1.4.1';
   });
   const { finding } = investigate({ objects, changes: [release], reads });
-  expect(finding?.actions.flatMap(({ executable, message }) => (executable ? message : []))).toEqual(
-    expect.arrayContaining(['Restart orders', 'Revert containers[app].image of Deployment front']),
-  );
+  expect(finding?.actions.flatMap(({ executable, message }) => (executable ? message : []))).toEqual([
+    'Restart orders',
+  ]);
 });
 
 it('follows a queue to a worker that has no Service', () => {
@@ -426,14 +554,14 @@ it('follows a queue to a worker that has no Service', () => {
     ...app('worker', { env: queue, ...readsSettings }),
     settings,
   ];
-  expect(investigate({ objects, changes: [poolChange(610)], reads: [frontErrors] }).finding?.object.name).toBe(
+  expect(investigate({ objects, changes: [poolChange(610)], reads: [errorsSinceRollout] }).finding?.object.name).toBe(
     'settings',
   );
 });
 
 it('blames a ConfigMap that no pod refers to only if a workload with its own account names it', () => {
   const objects = [...structuredClone(callers), settings];
-  const situation = { objects, changes: [poolChange(340)], reads: [frontErrors] };
+  const situation = { objects, changes: [poolChange(350)], reads: [frontErrors] };
   expect(investigate(situation).fixes).toEqual([]);
   const { spec } = find(objects, 'Deployment', 'orders') as Deployment;
   spec.template.spec.serviceAccountName = 'orders';
@@ -514,7 +642,8 @@ describe('a dependency in another namespace', () => {
 });
 
 it('does not run a revert after the same field was edited again', () => {
-  const [precondition] = investigate({ objects: silent, changes: [poolChange(610)] }).plan?.preconditions ?? [];
+  const [precondition] =
+    investigate({ objects: silent, changes: [poolChange(610)], reads: [errorsSinceRollout] }).plan?.preconditions ?? [];
   const check = (data: Record<string, string>) =>
     precondition && revalidatePrecondition(precondition, createClusterState(cluster([configMap('settings', data)]))).is;
   expect(check({ POOL_SIZE: '0', RETRIES: '7' })).toBe('valid');

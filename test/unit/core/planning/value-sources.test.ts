@@ -386,9 +386,9 @@ describe('a container that is OOM-killed', () => {
     ['a new setting', { container: env({ KEEP_RESULTS: 'yes' }) }, 'workload.roll-back'],
     ['a new argument', { container: { args: ['--cache=all'] } }, 'workload.roll-back'],
     [
-      'a lower limit',
+      'a new image with a lower limit',
       { container: { ...newImage.container, resources: { limits: { memory: '128Mi' } } } },
-      'workload.set-resources',
+      'change.revert',
     ],
     ['an unrelated change', { spec: { terminationGracePeriodSeconds: 5 } }, 'workload.set-resources'],
   ])('after %s gets the right fix first', async (_, change, id) => {
@@ -398,8 +398,8 @@ describe('a container that is OOM-killed', () => {
   test('has a less confident plan if the limit is an estimate than if it has worked before', async () => {
     const change = { container: { resources: { limits: { memory: '128Mi' } } } };
     expect((await diagnose(cart(state(), { change }))).plan).toMatchObject({
-      sources: { memoryLimit: 'history' },
-      confidence: 0.9,
+      isRestore: true,
+      confidence: 0.92,
     });
     expect((await diagnose(cart(state()))).plan).toMatchObject({
       sources: { memoryLimit: 'estimate' },

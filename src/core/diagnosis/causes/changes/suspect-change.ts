@@ -17,22 +17,21 @@ export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), fai
 export const hasHealthyPods = ({ analyzer, facts }: Precondition): boolean =>
   analyzer === suspectChange.id && ChangeFacts.parse(facts).failing?.length === 0;
 
-/** Lists the calls that undo the suspects of a finding, whatever its cause. A created object is left to a human. */
-export const listUndoCalls = ({ suspects = [] }: Pick<AnalysisResult, 'suspects'>): (FixValues & { id: string })[] =>
-  suspects.flatMap(({ object, confidence, at, by, fields, manifest }, index) => {
-    if (fields === undefined && manifest === undefined) return [];
-    const isLikely = index === 0 && confidence >= likelySuspect;
-    return {
-      id: fields ? revertActionIds.revert : revertActionIds.recreate,
-      target: object,
-      params: JSON.parse(JSON.stringify({ fields, manifest, at, by })),
-      source: 'history',
-      reason: isLikely
+/** Returns the call that undoes a suspect, whatever the cause of its finding. A created object is left to a human. */
+export function toUndoCall(suspect: Suspect): (FixValues & { id: string }) | undefined {
+  const { object, confidence, at, by, fields, manifest, others } = suspect;
+  if (fields === undefined && manifest === undefined) return undefined;
+  return {
+    id: fields ? revertActionIds.revert : revertActionIds.recreate,
+    target: object,
+    params: JSON.parse(JSON.stringify({ fields, manifest, others, at, by })),
+    source: 'history',
+    reason:
+      confidence >= likelySuspect
         ? 'Of the recent changes, this one fits the failure best.'
-        : 'This change is only a possible cause.',
-      ...(!isLikely && { isLastResort: true }),
-    };
-  });
+        : 'The evidence does not show that this change is the cause.',
+  };
+}
 
 /** Returns the suspect that a call of a revert action undoes. */
 export const findSuspect = (
@@ -40,11 +39,12 @@ export const findSuspect = (
   { id, target, params }: ActionCall,
 ): Suspect | undefined =>
   suspects.find(
-    ({ object, fields }) =>
+    ({ object, fields, others }) =>
       isRevertAction(id) &&
       target !== undefined &&
       toTargetKey(object) === toTargetKey(target) &&
-      isJsonEqual(fields, params.fields),
+      isJsonEqual(fields, params.fields) &&
+      isJsonEqual(others, params.others),
   );
 
 /** A failure that no rule explains, and a change does. It is found from a symptom, not on one object: see `diagnosis/changes`. */

@@ -49,7 +49,11 @@ export const raiseMemory: Fix<MemoryFacts> = {
       getLimitRangeBound(context, 'max', 'memory'),
     ]);
     if (limit === undefined || ceiling === undefined) return undefined;
-    const params = { container: container.name };
+    // A request rises with an equal limit, unless they only became equal when the limit was lowered.
+    const request = context.previous?.resources?.requests?.memory;
+    const wasLowered = (getAmount(context.previous, { side: 'limits', resource: 'memory' }) ?? 0n) > limit;
+    const keepsRequest = wasLowered && request !== undefined && parseQuantity(request) === limit;
+    const params = { container: container.name, ...(keepsRequest && { memoryRequest: String(request) }) };
     const first = estimateMemoryLimit(context, text, limit);
     if (first === undefined)
       return askFor(params, { name: 'memoryLimit', description: `The memory limit to use instead of ${text}` });

@@ -1,4 +1,5 @@
 import { formatFieldPath } from '../../../../contracts/changes/change.ts';
+import { listParts } from '../../../../contracts/changes/suspect.ts';
 import { listKnown } from '../../../actions/edit.ts';
 import { findAutoscaler } from '../../../actions/workloads/rollouts.ts';
 import { listItems, type Workload } from '../../../actions/workloads/workload.ts';
@@ -17,7 +18,8 @@ export const scaleUp: Fix = {
   action: 'workload.scale',
   derive: onWorkload(({ cluster, workload, analysis }) => {
     const recorded = analysis.suspects
-      ?.filter(({ object }) => toTargetKey(object) === toTargetKey(analysis.object))
+      ?.flatMap(listParts)
+      .filter(({ object }) => toTargetKey(object) === toTargetKey(analysis.object))
       .flatMap(({ fields = [] }) => fields)
       .find(({ path }) => formatFieldPath(path) === 'spec.replicas');
     const event = findScaleToZeroEvent(cluster, workload.object);

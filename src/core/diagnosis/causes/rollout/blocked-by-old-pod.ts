@@ -19,6 +19,8 @@ export const blockedByOldPod = defineCause({
   requiredKinds: ['Pod'],
   facts: { updateRevision: z.string() },
   recommendations: ['pod.delete'],
+  // The next pod has the same fault if the change that broke this one is still in effect.
+  canComeFromRelease: () => true,
   detect: forWorkload((cluster, view) => {
     const problems = view.olderPods.flatMap((pod) => findPodProblem(pod, cluster.at) ?? []);
     const [first] = problems;

@@ -1,8 +1,10 @@
 import * as z from 'zod';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Usage } from '../../../../contracts/learning/episode.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { listWorkloadPods } from '../../../actions/workloads/workload.ts';
+import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getContainerUsage } from '../../../evidence/cluster/pods/resources.ts';
 import { listAutoscalers } from '../../../evidence/cluster/scaling/autoscalers.ts';
@@ -12,7 +14,7 @@ import { getNamespaceHealth } from './namespace-health.ts';
 import { getRolloutStatus } from './rollout.ts';
 
 /** The size of a workload just before execution, which verification compares against. */
-export const Baseline = z.strictObject({ desired: z.int(), readyEndpoints: z.int() });
+export const Baseline = z.strictObject({ desired: z.int(), readyEndpoints: z.int(), healthyPods: z.int().exactOptional() });
 export type Baseline = z.infer<typeof Baseline>;
 
 /**
@@ -43,8 +45,17 @@ export function captureBaseline(
   const kept = Object.entries(namespaceHealth.health.services).filter(
     ([name]) => !isRedirected?.({ kind: 'Service', namespace: target.namespace, name }),
   );
-  return { desired: lookup.rollout.desired, readyEndpoints: sumCounts(Object.fromEntries(kept)) };
+  return {
+    desired: lookup.rollout.desired,
+    readyEndpoints: sumCounts(Object.fromEntries(kept)),
+    healthyPods: countHealthyPods(clusterState, lookup.rollout.object),
+  };
 }
+
+/** Counts the pods of all revisions that are ready, and not only between two crashes. */
+export const countHealthyPods = (clusterState: ClusterState, workload: KubeObject): number =>
+  listWorkloadPods(clusterState, workload).filter((pod) => isReady(pod) && !findPodProblem(pod, clusterState.at))
+    .length;
 
 /** Reads a workload's usage from metrics-server. Pods that are not ready do no work, so they are left out. */
 export function measureUsage(clusterState: ClusterState, target: Target): Usage | null {

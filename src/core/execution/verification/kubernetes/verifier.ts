@@ -14,6 +14,7 @@ import { getCause } from '../../../diagnosis/causes/registry.ts';
 import { findPodFailure, isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
 import { revalidateRule } from '../../../diagnosis/sources/user-rules.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { keys } from '../../../platform/store/keys.ts';
 import { loadItem } from '../../../platform/store/read.ts';
@@ -127,11 +128,21 @@ function checkPlan(
   context: SubjectContext,
 ): RecoveryCheck {
   const { clusterState, startedAt, isInterim } = context;
-  const { target } = context.proposal.plan;
-  const result = combineChecks([
-    ...subjects.map((subject) => checkSubject(subject, context)),
-    checkNeighbors(clusterState, target, neighbors, startedAt),
-  ]);
+  const { plan } = context.proposal;
+  const { target } = plan;
+  const checks = subjects.map((subject) => ({
+    key: toTargetKey(subject.object),
+    check: checkSubject(subject, context),
+  }));
+  const named = listPlanObjects(plan).map(toTargetKey);
+  const own = checks.filter(({ key }) => named.includes(key));
+  const hasFinding = plan.preconditions.some((item) => getOrigin(item) === 'rules' && item.cause !== suspectChange.id);
+  const isRepaired = hasFinding && own.length > 0 && own.every(({ check }) => check.is === 'passed');
+  const result: RecoveryCheck = {
+    ...combineChecks([...checks.map(({ check }) => check), checkNeighbors(clusterState, target, neighbors, startedAt)]),
+    ...(isRepaired && { repaired: own.map(({ key }) => key) }),
+    ...(checks.some(({ check }) => check.hasLostPods) && { hasLostPods: true }),
+  };
   if (result.is !== 'passed' || isInterim) return result;
   return { ...result, usage: { before, after: measureUsage(clusterState, target) } };
 }
@@ -225,6 +236,14 @@ export function checkNeighbors(
 /** Exceeds the progress of any unfinished object, so that one that finishes counts as progress. */
 const passedProgress = 1_000_000;
 
+/** A workload may be failing only because another is still rolling out, so all must have failed. */
+function findCommonFailure(checks: readonly Extract<RecoveryCheck, { is: 'waiting' }>[]): Instant | undefined {
+  const times = checks
+    .filter(({ isReady, progress }) => !isReady && progress !== undefined)
+    .map(({ failedAt }) => failedAt);
+  return times.includes(undefined) ? undefined : times.sort()[0];
+}
+
 /** Reports the most serious result, with the progress of all. */
 export function combineChecks(checks: readonly RecoveryCheck[]): RecoveryCheck {
   const blocker = checks.find(({ is }) => is === 'failed') ?? checks.find(({ is }) => is === 'unknown');
@@ -235,6 +254,7 @@ export function combineChecks(checks: readonly RecoveryCheck[]): RecoveryCheck {
   if (first !== undefined)
     return {
       ...first,
+      failedAt: findCommonFailure(waiting),
       isReady: waiting.every((check) => check.isReady),
       progress: waiting.reduce((sum, check) => sum + (check.progress ?? 0), passed.length * passedProgress),
       progressDeadlineSeconds: Math.max(...waiting.map((check) => check.progressDeadlineSeconds ?? 0)),

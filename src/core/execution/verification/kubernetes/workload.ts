@@ -2,12 +2,15 @@ import { type Instant, parseInstant, toMillis } from '../../../../contracts/comm
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import type { RevalidationResult } from '../../../diagnosis/revalidate.ts';
+import { findPodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { findCondition, isAwaitingRestart, isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findTrueCondition } from '../../../evidence/cluster/workloads/jobs.ts';
+import { getWorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { findNovelLogs } from '../../../evidence/logs/novelty.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { RecoveryCheck } from '../verifier.ts';
-import { adjustForAutoscaling, type Baseline, sumCounts } from './baseline.ts';
+import { adjustForAutoscaling, type Baseline, countHealthyPods, sumCounts } from './baseline.ts';
 import { getNamespaceHealth } from './namespace-health.ts';
 import { getRolloutStatus, keepsOldPods, type RolloutStatus } from './rollout.ts';
 
@@ -41,11 +44,18 @@ export function checkWorkload(options: {
   const isObserved = rollout.observedGeneration !== undefined && rollout.observedGeneration >= rollout.generation;
   const newPods = isObserved && options.hasNewRevision ? listNewPods(rollout, startedAt) : [];
   const isFailing = revalidation?.is === 'valid' || (revalidation?.is === 'changed' && revalidation.signal !== 'gone');
+  const hasLostPods = countHealthyPods(clusterState, rollout.object) < (options.baseline.healthyPods ?? 0);
+  const loss = hasLostPods && { hasLostPods };
   const crashing = isFailing ? newPods.find((pod) => hasCrashedSince(pod, startedAt)) : undefined;
   if (crashing !== undefined) {
     const count = countRestarts(crashing);
     const restarts = `pod ${crashing.metadata.name} ${count < 2 ? 'was OOM-killed' : `restarted ${count} times`}`;
-    return { is: 'failed', isSameCause: true, message: `the problem recurred on the new revision: ${restarts}` };
+    return {
+      is: 'failed',
+      isSameCause: true,
+      message: `the problem recurred on the new revision: ${restarts}`,
+      ...loss,
+    };
   }
   const baseline = adjustForAutoscaling(options.baseline, clusterState, target, rollout.desired);
   const startError = newPods.map(describeStartError).find((error) => error !== undefined);
@@ -56,14 +66,46 @@ export function checkWorkload(options: {
     checkEndpoints(namespaceHealth.health.services, rollout, baseline);
   const problem = unready ?? (revalidation && describeUnresolved(revalidation));
   if (problem === undefined) return toPassedCheck(rollout.pods ?? []);
+  const failedAt = isObserved ? findLastFailure(rollout, options) : undefined;
   return {
     is: 'waiting',
     message: `${name}: ${problem}`,
+    ...(failedAt && { failedAt }),
+    ...((failedAt || startError) && loss),
     failsAtDeadline: startError !== undefined,
     isReady: unready === undefined,
     // Counts of an earlier generation describe the previous rollout.
     ...(isObserved && measureProgress(rollout)),
   };
+}
+
+/** Returns when a current pod was last seen to fail. One that is starting, or waits for a node or a retry, has not. */
+function findLastFailure(
+  { object, pods = [] }: RolloutStatus,
+  { clusterState, startedAt, revalidation }: Parameters<typeof checkWorkload>[0],
+): Instant | undefined {
+  const { at } = clusterState;
+  const logsErrors = () => {
+    const found = getWorkloadView(clusterState, object);
+    return found.is === 'found' && findNovelLogs(clusterState, found.view).some(({ isOngoing }) => isOngoing);
+  };
+  const times = pods.flatMap((pod) => {
+    const isNew = isSince(pod.metadata.creationTimestamp, startedAt);
+    switch (findPodProblem(pod, at)?.symptom) {
+      case 'crash':
+        return listContainerStatuses(pod).flatMap(
+          ({ state, lastState }) => parseInstant((state?.terminated ?? lastState?.terminated)?.finishedAt) ?? [],
+        );
+      case 'image':
+      case 'config':
+        return isNew ? at : [];
+      case 'not-ready':
+        return (isNew && revalidation?.is === 'valid') || logsErrors() ? at : [];
+      default:
+        return [];
+    }
+  });
+  return times.sort().at(-1);
 }
 
 /** Says why a finding has not resolved. Its facts differ because of the plan's own change, which is not the reason. */

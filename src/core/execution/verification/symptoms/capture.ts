@@ -33,7 +33,7 @@ import { listUpstreamCallers, resolveServices, resolveWorkloads } from './subjec
 /** These limit the reads of each check, and the size of the stored record. */
 const limits = { namespaces: 3, resources: 50, workloads: 8, symptoms: 60 };
 /** The log that shows the symptoms starts just before the first alert, within these bounds. */
-const recentLog = { leadSeconds: 60, minSeconds: 120, maxSeconds: 600 };
+const recentLog = { leadSeconds: 60, minSeconds: 120, maxSeconds: 600, latestSeconds: 20 };
 /** A failure can precede its alert by 15 minutes or more, so what is usual is read from before that. */
 const earlierLog = { sinceSeconds: 3600, untilSeconds: 1800 };
 
@@ -82,10 +82,12 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
       .filter((view) => !hasReadyPods(view))
       .map((view) => ({ type: 'unready_pods', object: toTarget(view) }) as const),
   ];
+  const failing = logs.filter((log) => log.symptoms.length > 0);
   const distinct = new Map(symptoms.map((symptom) => [JSON.stringify(symptom), symptom]));
   return {
     symptoms: [...distinct.values()].slice(0, limits.symptoms),
     watched: logs.map((log) => log.watched),
+    ...(failing.length > 0 && failing.every((log) => log.hadEnded) && { hadEnded: true }),
     wasHealthy: isAlreadyHealthy(plan, reported),
   };
 }
@@ -124,6 +126,7 @@ async function captureLogs(reader: SymptomReader, view: WorkloadView, { plan, si
   const cited = plan.evidence.map(({ message }) => message);
   return findLogSymptoms(toTarget(view), {
     recent,
+    latest: recent.requests > 0 ? await read({ sinceSeconds: recentLog.latestSeconds }) : undefined,
     opening,
     earlier,
     evidence: summarizeLogs(cited, sinceSeconds, now),

@@ -16,8 +16,11 @@ import type { CheckContext } from '../verifier.ts';
 import { getStabilityWindow } from '../verify.ts';
 import { captureSymptoms } from './capture.ts';
 import { createSymptomReader } from './evidence.ts';
-import { observeSymptoms, sampleUsage } from './observe.ts';
+import { observeRequests, observeSymptoms, sampleUsage } from './observe.ts';
 import { type SymptomCheck, type SymptomStatus, toOpen } from './status.ts';
+
+/** Requests can fail for this long after a rollout, while connections move to the new pods. */
+const warmUpSeconds = 15;
 
 /** Loads the alerts of a plan's incident. */
 export const loadAlerts = async (store: Store, { tenant, incident }: Proposal): Promise<AlertRecord[]> =>
@@ -121,12 +124,15 @@ async function checkRecorded(
   const reader = createSymptomReader(context);
   const record = { ...recorded, symptoms: await sampleUsage(reader, recorded.symptoms, { stableSince, now }) };
   const stableSeconds = secondsBetween(stableSince, now);
-  if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) return { record, statuses: [], isPending: true };
 
   const requestAlerts = monitors.filter(({ alert }) => watchesRequests(alert));
   const hasProbes = (await listExtraProbes(context)).length > 0;
   const isMonitored = hasProbes || (requestAlerts.length > 0 && requestAlerts.every(({ resolvedAt }) => resolvedAt));
   const timing = { stableSeconds, windowSeconds: settings.stabilityWindowSeconds, gapFactor: settings.gapFactor };
+  if (stableSeconds < getStabilityWindow(settings, longestGapSeconds)) {
+    const isDue = stableSeconds >= warmUpSeconds && !isMonitored;
+    return { record, statuses: isDue ? await observeRequests(reader, record, timing) : [], isPending: true };
+  }
   const statuses = await observeSymptoms(reader, record, { timing, isMonitored });
   // Evidence that contradicts a monitor is enough to withhold the verdict, but not to roll back.
   if (isMonitored)

@@ -68,6 +68,9 @@ function toTemplate({ texts: [text = ''] }: LogEntry, match: LogMatch | undefine
     .slice(0, 100);
 }
 
+/** A smaller rise in the share of failed requests may be chance. */
+const worseShare = 0.3;
+
 const getFailedShare = ({ requests, failedRequests }: LogSummary): number => failedRequests / Math.max(1, requests);
 /** A usual share above a half is an outage that began long before its alert. */
 const getToleratedShare = (usual: number): number => Math.min(0.5, Math.max(minFailedShare, 2 * usual));
@@ -80,6 +83,8 @@ export const hasFailures = (summary: LogSummary): boolean =>
 
 interface LogPeriods {
   recent: LogSummary;
+  /** The last moments of `recent`, which may begin before the failure or go on after its end. */
+  latest?: LogSummary | undefined;
   /** From the start of the incident, if `recent` does not cover that. */
   opening?: LogSummary | undefined;
   /** From well before the incident, if there is one. */
@@ -91,8 +96,8 @@ interface LogPeriods {
 /** Finds the symptoms in a workload's log. */
 export function findLogSymptoms(
   object: Resource,
-  { recent, opening, earlier, evidence }: LogPeriods,
-): { symptoms: Symptom[]; watched: WatchedWorkload } {
+  { recent, latest = recent, opening, earlier, evidence }: LogPeriods,
+): { symptoms: Symptom[]; watched: WatchedWorkload; hadEnded: boolean } {
   // An error that was rare and is now frequent is as good as new.
   const earlierErrors = [...(earlier?.errors ?? [])]
     .filter(([, { count }]) => count > (residualErrorShare / 2) * (earlier?.entries ?? 0))
@@ -120,10 +125,15 @@ export function findLogSymptoms(
   const symptoms: Symptom[] = [...current, ...paused].slice(0, maxErrors);
   const share = getFailedShare(recent);
   if (recent.failedRequests >= minOccurrences && share > getToleratedShare(usualFailedShare))
-    symptoms.unshift({ type: 'failed_requests', object, share });
-  const hadRequests = recent.requests > 0;
+    symptoms.unshift({
+      type: 'failed_requests',
+      object,
+      share: latest.failedRequests >= minOccurrences ? getFailedShare(latest) : share,
+    });
+  const hadRequests = latest.requests > 0;
   return {
     symptoms,
+    hadEnded: latest.failedRequests === 0 && share * latest.requests >= minOccurrences,
     watched: { object, usualErrors: usualErrors.slice(0, maxUsualErrors), usualFailedShare, hadRequests },
   };
 }
@@ -155,8 +165,9 @@ export function assessRequests(
   const message = `${log.failedRequests} of the last ${log.requests} requests to ${name} failed`;
   const before = symptom?.share ?? (hadRequests ? 0 : 1);
   if (log.failedRequests < minOccurrences || usualFailedShare >= unchangedShare * share) return toOpen(message);
-  if (share >= Math.min(0.9, before + 0.3)) return { is: 'failing', message };
-  return { is: symptom && share >= unchangedShare * before ? 'unchanged' : 'open', message };
+  if (share >= before + worseShare) return { is: 'worse', message, loggedBy: object };
+  const isUnchanged = share >= 0.9 || (symptom && share >= unchangedShare * before);
+  return isUnchanged ? { is: 'unchanged', message, loggedBy: object } : toOpen(message);
 }
 
 /** Returns for how long an error must be absent. A rare error needs longer than a frequent one. */
@@ -172,7 +183,11 @@ export function assessLogError(symptom: SymptomOf<'log_error'>, log: LogReading,
     const isUnchanged =
       count / log.seconds >= unchangedShare * symptom.perSecond &&
       count >= unchangedShare * symptom.share * log.entries;
-    return { is: isUnchanged && symptom.isNew ? 'unchanged' : 'open', message: `${name} still logs "${line}"` };
+    return {
+      is: isUnchanged && symptom.isNew ? 'unchanged' : 'open',
+      message: `${name} still logs "${line}"`,
+      ...(isUnchanged && { loggedBy: symptom.object }),
+    };
   }
   const quietSeconds = getQuietSeconds(symptom, gapFactor);
   return log.seconds >= quietSeconds

@@ -72,6 +72,17 @@ export async function observeSymptoms(
   return [...logs.flat(), ...others.flat()];
 }
 
+/** Assesses only the requests of the workloads that log them, which show within seconds that a fix is useless or harmful. */
+export async function observeRequests(
+  reader: SymptomReader,
+  record: SymptomRecord,
+  timing: Timing,
+): Promise<SymptomStatus[]> {
+  const symptoms = record.symptoms.filter(({ type }) => type === 'failed_requests');
+  const serving = record.watched.filter(({ hadRequests }) => hadRequests);
+  return (await Promise.all(serving.map((workload) => observeLogs(reader, workload, symptoms, timing, true)))).flat();
+}
+
 /** Returns undefined for the symptoms that are assessed from logs. */
 function assess(symptom: Symptom, cluster: ClusterState, timing: Timing): SymptomStatus | undefined {
   const { object } = symptom;

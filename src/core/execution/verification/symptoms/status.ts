@@ -1,3 +1,4 @@
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
 
 /**
@@ -6,18 +7,23 @@ import type { SymptomRecord } from '../../../../contracts/remediation/symptom.ts
  * - `ended`: `proof` is added to the verdict.
  * - `open`: it continues, or there is no evidence yet that it has ended.
  * - `unchanged`: it is as bad as before the fix.
- * - `failing`: nearly all requests fail, or clearly more than before the fix.
+ * - `worse`: clearly more requests fail than before the fix.
  * - `unobservable`: no later check can tell.
  */
 export type SymptomStatus =
   | { is: 'ended'; proof?: string }
-  | { is: 'open' | 'unchanged' | 'failing' | 'unobservable'; message: string };
+  | {
+      is: 'open' | 'unchanged' | 'worse' | 'unobservable';
+      message: string;
+      /** Set if the log of this workload shows it undiminished. Unlike a metric, a log does not lag. */
+      loggedBy?: Resource;
+    };
 
 /** The symptoms at one check. */
 export interface SymptomCheck {
   record: SymptomRecord | undefined;
   statuses: SymptomStatus[];
-  /** Set until the stability window has passed. `statuses` is then empty. */
+  /** Set until the stability window has passed. `statuses` then has only what the logs show of requests. */
   isPending?: true;
 }
 

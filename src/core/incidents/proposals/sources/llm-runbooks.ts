@@ -62,7 +62,7 @@ async function planRunbook(
     basis: `runbook ${name}, version ${compiled.runbook?.version}; ${describeBasis(analysis, undefined, false)}`,
     confidence: estimateConfidence({
       diagnosis: analysis.confidence,
-      action: call.id,
+      isMitigation: false,
       sources: ['runbook', call.source],
       hasOtherFaults: false,
     }),

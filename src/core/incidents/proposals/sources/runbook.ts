@@ -93,7 +93,7 @@ export async function rebuildFromRunbook(ports: RunbookPorts, options: RebuildOp
 async function listTriedRunbooks(store: Store, incident: Incident): Promise<string[]> {
   const remediations = (await loadRemediations(store, incident))
     .map(({ value }) => value)
-    .filter(({ outcome }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified'].includes(outcome));
+    .filter(({ outcome }) => ['rejected', 'refused', 'failed', 'rolled_back', 'unverified', 'kept'].includes(outcome));
   const episodes = (await loadEpisodes(store, incident.tenant, incident.id)).filter(
     (episode) => hasFailed(episode) || episode.decision === 'rejected',
   );

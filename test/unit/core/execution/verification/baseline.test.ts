@@ -14,6 +14,7 @@ describe('captureBaseline', () => {
     expect(buildBaseline({ ready: 1, extra: [job, lone] })).toEqual({
       desired: 2,
       readyEndpoints: 1,
+      healthyPods: 2,
       // Jobs and the target itself are excluded.
       neighbors: { 'Deployment/web': 2, 'Pod/lone': 1 },
     });

@@ -658,7 +658,7 @@ describe('the deadline', () => {
     'counts a new pod that still cannot start as evidence of failure: %j',
     (state) => {
       const stuck = shop({ pods: [pod('a', { ready: false, ...state })] });
-      expect(runChecks([{ at: 599, shop: stuck }]).verdict).toBe('verifying');
+      expect(runChecks([{ at: 74, shop: stuck }]).verdict).toBe('verifying');
       expect(runChecks([{ at: 600, shop: stuck }]).verdict).toBe('not_recovered');
     },
   );

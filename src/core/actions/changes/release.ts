@@ -1,0 +1,121 @@
+// The two actions that undo a release. They differ in what it did to their target.
+import * as z from 'zod';
+import { FieldDiff } from '../../../contracts/changes/change.ts';
+import { ReleasePart, revertActionIds } from '../../../contracts/changes/revert.ts';
+import { Instant } from '../../../contracts/common/time.ts';
+import { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { toObjectKey } from '../../evidence/format.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
+import { toDraft } from '../objects/define.ts';
+import { templateKinds } from '../workloads/workload.ts';
+import { askForHiddenValue } from './hidden-values.ts';
+import { draftRecreation, recreationRules } from './recreate.ts';
+import { describeFields, draftRevert, revertRules } from './revert.ts';
+import { consumerKinds, type PartRefusal } from './support.ts';
+
+const releaseParams = {
+  /** The other objects of the release. */
+  others: z.array(ReleasePart).max(50).optional(),
+  by: z.string().optional(),
+  at: Instant.optional(),
+};
+const Revert = z.strictObject({
+  /** Differences of one change, in any order. */
+  fields: z.array(FieldDiff).min(1).max(500),
+  ...releaseParams,
+  /** The earlier value that was redacted, entered by an approver. */
+  value: z.string().max(4000).optional(),
+});
+const Recreation = z.strictObject({ manifest: KubeObject, ...releaseParams });
+
+const shared = { risk: 'medium', group: 'by kind', changesRelatedObjects: true } as const;
+
+/** Gives the fields of a recorded change their earlier values. Later edits of other fields stay. */
+export const revertChange: Action<z.infer<typeof Revert>> = {
+  ...shared,
+  id: revertActionIds.revert,
+  title: 'Revert a change',
+  rules: revertRules,
+  reads: (kind) => (kind === 'ConfigMap' ? consumerKinds : []),
+  params: Revert,
+  listInputs: ({ fields }) => askForHiddenValue(fields),
+  build: (params, context) => draftRelease(draftRevert(params, context), params, context),
+};
+
+/** Creates a deleted object again from its last recorded state. */
+export const recreateObject: Action<z.infer<typeof Recreation>> = {
+  ...shared,
+  id: revertActionIds.recreate,
+  title: 'Recreate a deleted object',
+  rules: recreationRules,
+  reads: (kind) => (kind === 'ConfigMap' || templateKinds.some((item) => item === kind) ? consumerKinds : []),
+  params: Recreation,
+  build: (params, context) => draftRelease(draftRecreation(params.manifest, context), params, context),
+};
+
+/** Adds the other objects of a release to the draft for its target. One that Mendgate cannot restore is named. */
+function draftRelease(
+  main: ActionDraft | ActionRefusal,
+  { others = [], ...own }: Omit<ReleasePart, 'object'> & { others?: ReleasePart[] | undefined },
+  context: ActionContext,
+): ActionDraft | ActionRefusal {
+  if ('refused' in main) return { refused: main.refused };
+  if (others.length === 0) return main;
+  const restored = [{ ...own, object: context.target }];
+  const writes = [...main.writes];
+  const omitted: string[] = [];
+  for (const part of others) {
+    const draft = draftPart(part, context);
+    if ('writes' in draft) {
+      // A new checksum or restart time only made the pods read the other changes.
+      if (!part.fields?.every(({ path }) => path.includes('annotations'))) restored.push(part);
+      writes.push(...draft.writes);
+    } else if (draft.isManual) omitted.push(`${formatName(part)} is not restored, because ${draft.refused}`);
+    else return draft;
+  }
+  const names = restored.map(formatName);
+  const changes = restored.map(
+    (part) => `${formatName(part)}: ${part.fields ? describeFields(part.fields) : 'deleted'}.`,
+  );
+  const summary = {
+    title: `Undo the release of ${names[0]} and ${names.length > 2 ? `${names.length - 1} more objects` : names[1]}`,
+    solution: `Undo these changes, which were applied together. ${changes.join(' ')}`,
+  };
+  return {
+    ...toDraft(restored.length > 1 ? summary : main, orderWrites(writes)),
+    ...(omitted.length > 0 && { omitted }),
+  };
+}
+
+const draftPart = (
+  { object, fields = [], manifest }: ReleasePart,
+  context: ActionContext,
+): ActionDraft | PartRefusal =>
+  manifest
+    ? draftRecreation(manifest, { ...context, target: object })
+    : draftRevert({ fields }, { ...context, target: object });
+
+const formatName = ({ object }: ReleasePart): string => `${object.kind} ${object.name}`;
+
+/** Pods read their configuration when they start, so each workload rolls out once, and last in both directions. */
+function orderWrites(writes: readonly Write[]): Write[] {
+  const {
+    settings = [],
+    workloads = [],
+    restarts = [],
+    pods = [],
+  } = Object.groupBy(writes, (write) => {
+    if (write.verb === 'delete') return 'pods';
+    if (write.verb !== 'patch')
+      return templateKinds.some((kind) => kind === write.object.kind) ? 'workloads' : 'settings';
+    if (write.isRestart) return 'restarts';
+    return write.changes.some(({ path }) => path.includes('/template/')) ? 'workloads' : 'settings';
+  });
+  const rollouts = Map.groupBy([...workloads, ...restarts, ...pods], ({ object }) => toObjectKey(object));
+  return [
+    ...settings,
+    ...[...rollouts.values()].flatMap(([write]): Write | [] =>
+      write?.verb === 'patch' ? { ...write, rollBackLast: true } : (write ?? []),
+    ),
+  ];
+}

@@ -1,0 +1,114 @@
+// What it takes to undo a release.
+import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import type { ReleasePart } from '../../../contracts/changes/revert.ts';
+import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { secondsBetween } from '../../../contracts/common/time.ts';
+import { revertFields } from '../../evidence/changes/revert.ts';
+import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { addCoupledFields } from './coupled-fields.ts';
+import type { Difference } from './differences.ts';
+import { describeFailure } from './failures.ts';
+import { hasEffect, listSelectedLabels } from './field-weight.ts';
+import type { RankedRelease } from './rank-releases.ts';
+import { refersTo } from './releases.ts';
+
+/** Keeps a finding well within the size limit of a stored item. */
+const maxSuspectLength = 24_000;
+/** The approver is told no time that is less certain than this. */
+const maxUncertainSeconds = 300;
+/** With the restarts that they need, more objects would exceed the default limit on the steps of a plan. */
+const maxObjects = 7;
+const maxOmittedNames = 5;
+
+/**
+ * Lists the ways to undo a release: all of it and, in case that is refused or rejected, the part that the errors name.
+ * It is empty if neither fits in a plan.
+ */
+export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspect[] {
+  const { difference, confidence, hasServed } = ranked;
+  const { target, at, notBefore = at, by, revision, commit } = difference;
+  const origin = {
+    confidence,
+    ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
+    ...(by !== undefined && { by }),
+    ...(revision !== undefined && { revision }),
+    ...(commit !== undefined && { commit }),
+    ...(hasServed && { hasServed }),
+  };
+  const all = listChangedParts(cluster, ranked);
+  const [main = { object: target }, ...others] = all.filter((part) => isRestored(cluster, part, all, ranked));
+  const left = all.filter((part) => part !== main && !others.includes(part));
+  const whole = {
+    ...main,
+    ...origin,
+    ...(others.length > 0 && { others }),
+    ...(left.length > 0 && { omitted: [describeOmitted(left)] }),
+  };
+  const fields = addCoupledFields(ranked.fields, main.fields ?? []);
+  const isNarrower = fields.length > 0 && (others.length > 0 || fields.length < (main.fields?.length ?? 0));
+  const omitted = ['the rest of the release stays, which makes a state that has never run'];
+  const partial: Suspect = { object: target, fields, ...origin, omitted, isPartial: true };
+  return [whole, ...(isNarrower && canUndoPart(cluster, ranked) ? [partial] : [])].filter(
+    (suspect) => JSON.stringify(suspect).length <= maxSuspectLength,
+  );
+}
+
+/** Part of a release is a new state, so it must not replace pods that serve. */
+function canUndoPart(cluster: ClusterState, { reason, confidence, hop }: RankedRelease): boolean {
+  const isServing = hop.object && describeFailure(cluster, hop.object)?.view.olderPods.some(isReady);
+  return (reason === 'named' || reason === 'dangling') && confidence >= likelySuspect && !isServing;
+}
+
+/** Lists one part for each object that a release changed to some effect, beginning with the one that is blamed. */
+function listChangedParts(
+  cluster: ClusterState,
+  { release, difference, fields: blamed }: RankedRelease,
+): ReleasePart[] {
+  const selectedLabels = listSelectedLabels(cluster, difference.target.namespace);
+  const byObject = Map.groupBy(new Set([difference, ...release]), ({ target }) => toTargetKey(target));
+  return [...byObject.values()].flatMap((changes): ReleasePart[] => {
+    const [{ target: object, type, manifest } = difference] = changes;
+    // Nothing reads a new ConfigMap once its consumers are restored.
+    if (type === 'created' && object.kind === 'ConfigMap') return [];
+    if (type !== 'updated') return [{ object, ...(manifest && { manifest }) }];
+    const all = mergeFields(changes);
+    const effective = all.filter((field) => blamed.includes(field) || hasEffect(field, object.kind, selectedLabels));
+    // With its labels and checksums, a pod template is that of an earlier revision again, whose pods can stay.
+    const restoresTemplate =
+      effective.some(isInTemplate) || changes.some((change) => release.some((other) => refersTo(change, other)));
+    const fields = addCoupledFields([...effective, ...(restoresTemplate ? all.filter(isInTemplate) : [])], all);
+    return fields.length === 0 ? [] : [{ object, fields }];
+  });
+}
+
+const isInTemplate = ({ path }: FieldDiff): boolean => path.includes('template');
+
+/** A revision and the change history can describe one edit in two ways. The revision is then used. */
+function mergeFields(changes: readonly Difference[]): FieldDiff[] {
+  const isRecorded = ({ hasWorked }: Difference) => Number(hasWorked === undefined);
+  const [first, ...rest] = changes.toSorted((a, b) => isRecorded(a) - isRecorded(b));
+  const merged = [...(first?.fields ?? [])];
+  for (const { object, fields } of rest)
+    for (const field of fields)
+      if (object === undefined || revertFields(object, [...merged, field]).is === 'reverted') merged.push(field);
+  return merged;
+}
+
+function isRestored(cluster: ClusterState, part: ReleasePart, all: readonly ReleasePart[], ranked: RankedRelease) {
+  if (part === all[0]) return true;
+  if (part.fields === undefined && part.manifest === undefined) return false;
+  const isPart = ({ target }: Pick<Difference, 'target'>) => toTargetKey(target) === toTargetKey(part.object);
+  if (all.length > maxObjects && !ranked.linked.some(isPart)) return false;
+  // A dead address explains the failure by itself, so other workloads that are healthy keep their new version.
+  const { object } = ranked.release.find(isPart) ?? {};
+  const isBystander = object && !isPart(ranked.hop) && describeFailure(cluster, object)?.shows === 'nothing';
+  return !(ranked.reason === 'dangling' && isBystander && all.every(({ object }) => object.kind === part.object.kind));
+}
+
+function describeOmitted(parts: readonly ReleasePart[]): string {
+  const names = parts.slice(0, maxOmittedNames).map(({ object }) => `${object.kind} ${object.name}`);
+  const more = parts.length > names.length ? ` and ${parts.length - names.length} more objects` : '';
+  return `what the release did to ${names.join(', ')}${more} stays`;
+}

@@ -1,0 +1,81 @@
+// Compares the state after a fix with the state before it.
+
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { Recovery, Verification } from '../../../contracts/remediation/remediation.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import type { SymptomStatus } from './symptoms/status.ts';
+import type { Observation } from './verifier.ts';
+
+/**
+ * For how long a failure must go on after a fix has taken effect. Callers need time to reconnect, and a metric lags by
+ * minutes, so that limit is a share of the deadline.
+ */
+const patience = { worseSeconds: 15, loggedSeconds: 50, podSeconds: 75, deadlineShare: 0.4 };
+/** A failure that goes on for this long after a fix has taken effect is not ended by it. */
+const creditSeconds = 40;
+/** Pods that failed this share of their requests were of no use, so losing them makes nothing worse. */
+const outageShare = 0.5;
+
+const listFailures = ({ symptoms, otherFix }: Observation) =>
+  (symptoms?.statuses ?? [])
+    .filter((status) => status.is !== 'ended')
+    // The incident may need its other fix too.
+    .filter(({ is }) => is === 'worse' || (is === 'unchanged' && otherFix === undefined));
+
+/** Tracks for how long the symptoms have shown that a fix did not end them. An alert never does, because it lags. */
+export function trackFailure(
+  { failingSince, stableSince, hasPersisted }: Verification,
+  observation: Observation,
+): Pick<Verification, 'failingSince' | 'hasPersisted'> {
+  const { symptoms, otherFix, now } = observation;
+  const goesOn = (status: SymptomStatus) => status.is !== 'ended' && status.loggedBy !== undefined;
+  const isLate = otherFix === undefined && secondsBetween(stableSince ?? now, now) >= creditSeconds;
+  // A finding that comes and goes restarts the window, in which most symptoms are not assessed. That is no improvement.
+  const paused: Instant | undefined = symptoms?.isPending && symptoms.statuses.length === 0 ? failingSince : undefined;
+  return {
+    failingSince: listFailures(observation).length > 0 ? (failingSince ?? now) : paused,
+    hasPersisted: hasPersisted ?? ((isLate && symptoms?.statuses.some(goesOn)) || undefined),
+  };
+}
+
+/** Whether the symptoms have gone on for long enough to stop waiting. */
+export function haveSymptomsPersisted({ failingSince }: Verification, observation: Observation): boolean {
+  const { settings, now } = observation;
+  const seconds = secondsBetween(failingSince ?? now, now);
+  return listFailures(observation).some(
+    ({ is, loggedBy }) =>
+      seconds >= patience.deadlineShare * settings.deadlineSeconds ||
+      (loggedBy !== undefined && seconds >= (is === 'worse' ? patience.worseSeconds : patience.loggedSeconds)),
+  );
+}
+
+/** Whether pods have failed well after the last progress of a rollout. */
+export const havePodsStalled = ({ progressAt, firstCheckAt }: Verification, { check, now }: Observation): boolean =>
+  check.is === 'waiting' &&
+  check.failedAt !== undefined &&
+  secondsBetween(progressAt ?? firstCheckAt ?? now, check.failedAt) >= patience.podSeconds;
+
+/** Says what a fix that did not end the incident has done. */
+export function compareWithBefore(
+  { symptoms: before }: Verification,
+  observation: Observation,
+): Verification['effect'] {
+  const { check, symptoms } = observation;
+  const failures = listFailures(observation);
+  const wasDown = before?.symptoms.some((item) => item.type === 'failed_requests' && item.share >= outageShare);
+  if (failures.some(({ is }) => is === 'worse') || (check.hasLostPods && !wasDown)) return 'worse';
+  // Pods that only became ready, and fail their requests, are not repaired.
+  const isRepaired = ({ loggedBy }: (typeof failures)[number]) =>
+    loggedBy !== undefined && check.repaired?.includes(toTargetKey(loggedBy));
+  if (failures.some(isRepaired)) return 'same';
+  const hasEndedFinding = check.repaired !== undefined && !before?.wasHealthy;
+  const hasEndedSymptom = !symptoms?.isPending && symptoms?.statuses.some(({ is }) => is === 'ended');
+  return hasEndedFinding || hasEndedSymptom ? 'better' : 'same';
+}
+
+/** Says why an incident has ended. A plan that repaired no object is credited only if the symptoms ended as it took effect. */
+export function explainRecovery(plan: Plan, { symptoms, hasPersisted }: Verification): Recovery {
+  if (symptoms?.wasHealthy && (hasPersisted || symptoms.hadEnded)) return 'unrelated';
+  return plan.remainingCause === undefined ? 'fixed' : 'mitigated';
+}

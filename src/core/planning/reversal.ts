@@ -1,0 +1,111 @@
+// How a plan relates to the changes that preceded the failure.
+
+import { join } from 'shlex';
+import type { ReleasePart } from '../../contracts/changes/revert.ts';
+import { type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
+import { listBlamed, listParts, type Suspect } from '../../contracts/changes/suspect.ts';
+import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { SourcedCall } from '../../contracts/remediation/plan.ts';
+import type { ActionDraft, Write } from '../actions/action.ts';
+import { applyChanges } from '../actions/edit.ts';
+import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
+import { getField } from '../evidence/changes/revert.ts';
+import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+import { redactText } from '../platform/common/redaction.ts';
+
+const maxQuoteLength = 300;
+
+/** Whether some write replaces a value that a release set, or creates what it deleted. */
+const overwrites = (writes: readonly Write[], { object, fields = [] }: ReleasePart): boolean =>
+  writes.some((write) => {
+    if (toObjectKey(write.object) !== toTargetKey(object)) return false;
+    if (write.verb !== 'patch') return true;
+    const after = applyChanges(write.object, write.changes);
+    return fields.some(({ path }) => !isJsonEqual(getField(write.object, path), getField(after, path)));
+  });
+
+/** Describes the change that a draft reverses, whatever its action. Returns undefined if it reverses none. */
+export function describeReversal(
+  analysis: AnalysisResult,
+  call: SourcedCall,
+  { writes, omitted = [] }: ActionDraft,
+): ReversedChange | undefined {
+  const undone = findSuspect(analysis, call);
+  const suspect = undone ?? analysis.suspects?.find((item) => listParts(item).some((part) => overwrites(writes, part)));
+  const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
+  const reasons = new Set(
+    objects.flatMap(({ metadata }) => metadata.annotations?.['kubernetes.io/change-cause'] || []),
+  );
+  // Without a history, only the annotation shows that someone meant to stop or release a workload.
+  const mayReverse = call.source === 'history' || call.id === 'workload.scale' || call.id === 'rollout.resume';
+  if (suspect === undefined && !(mayReverse && reasons.size > 0)) return undefined;
+  const { by, at, revision } = suspect ?? {};
+  const isWhole = restoresHistory(call.id) || call.source === 'history';
+  const left = [...(undone?.omitted ?? []), ...omitted, ...(revision && isWhole ? warnOfSecrets(objects) : [])];
+  const command = isWhole && suspect && !suspect.isPartial ? formatSourceCommand(suspect, objects) : undefined;
+  return {
+    ...(by && { by: quote(by) }),
+    ...(at && { at }),
+    ...(revision && { revision: quote(revision) }),
+    ...(reasons.size > 0 && { reason: quote([...reasons].join('; ')) }),
+    ...(left.length > 0 && { omitted: left }),
+    ...(command && { command }),
+  };
+}
+
+const quote = (text: string): string => truncateText(redactText(sanitizeLine(text)), maxQuoteLength);
+
+const warnOfSecrets = (objects: readonly KubeObject[]): string[] =>
+  objects.some(({ spec = null }) => /"secret(?:Ref|KeyRef)?":\{/.test(JSON.stringify(spec)))
+    ? ['Mendgate does not read Secrets, so one that this release changed keeps its new value']
+    : [];
+
+/** An edit by hand has no revision, and the source does not have it. */
+function formatSourceCommand({ revision, commit }: Suspect, [object]: readonly KubeObject[]): string | undefined {
+  if (commit !== undefined) return join(['git', 'revert', commit]);
+  if (revision === undefined || object === undefined || findResourceManager(object)?.reverts) return undefined;
+  const { annotations, namespace = 'default' } = object.metadata;
+  const name = annotations?.['meta.helm.sh/release-name'];
+  // Helm keeps the numbers of its revisions in Secrets. Without one, it returns to the previous revision.
+  return (
+    name && quote(join(['helm', 'rollback', name, '-n', annotations?.['meta.helm.sh/release-namespace'] ?? namespace]))
+  );
+}
+
+/** These actions relieve a fault and leave its cause in place. */
+const mitigations = new Set(['node.drain', 'pvc.expand', 'rds.grow-storage']);
+/** These replace pods, which can hide a change that is read only at the start. */
+const replacesPods = (id: string): boolean => restoresHistory(id) || id === 'workload.restart' || id === 'pod.delete';
+
+/**
+ * Says in a clause what would still be wrong if a draft ended the symptom. A fix that makes a release work, as by
+ * creating what it refers to, leaves nothing.
+ */
+export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, { writes }: ActionDraft) {
+  const [blamed] = listBlamed(analysis);
+  const isLeft = blamed && writes.length > 0 && !overwrites(writes, blamed);
+  if (isLeft && !findSuspect(analysis, call) && (replacesPods(call.id) || call.source === 'estimate'))
+    return `the suspected change to ${blamed.object.kind} ${blamed.object.name} stays in place`;
+  const isSameSpec = writes.every(
+    (write) => write.verb !== 'patch' || write.changes.every(({ path }) => path.includes('/metadata/')),
+  );
+  if (call.id === 'workload.roll-back' && isSameSpec && !(blamed && overwrites(writes, blamed)))
+    return 'the earlier revision has the same pod spec, so its pods may fail too when they are next replaced';
+  const isRelief = mitigations.has(call.id) || (call.id === 'workload.restart' && call.source === 'estimate');
+  return isRelief ? `what led to "${analysis.cause.title}" is not removed` : undefined;
+}
+
+/** Whether a draft returns its objects to a state that has worked. */
+export function restoresHealthyState(analysis: AnalysisResult, call: SourcedCall, draft: ActionDraft): boolean {
+  const [blamed] = listBlamed(analysis);
+  const undone = findSuspect(analysis, call);
+  if (undone) return !undone.isPartial;
+  if (blamed === undefined) return call.id === 'workload.roll-back';
+  const isUndone = ({ object, fields }: ReleasePart) =>
+    (fields ?? []).every((field) => overwrites(draft.writes, { object, fields: [field] }));
+  return call.source === 'history' && overwrites(draft.writes, blamed) && listParts(blamed).every(isUndone);
+}

@@ -1,0 +1,94 @@
+import { expect, test } from 'vitest';
+import { readDefaultConfig } from '../../../../../src/adapters/filesystem/default-config.ts';
+import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
+import type { Verification } from '../../../../../src/contracts/remediation/remediation.ts';
+import type { SymptomRecord } from '../../../../../src/contracts/remediation/symptom.ts';
+import { concludeVerification } from '../../../../../src/core/execution/verification/conclude.ts';
+import { scheduleCheck } from '../../../../../src/core/execution/verification/schedule.ts';
+import { ended, type SymptomStatus } from '../../../../../src/core/execution/verification/symptoms/status.ts';
+import type { Observation, RecoveryCheck } from '../../../../../src/core/execution/verification/verifier.ts';
+import { startVerification, updateVerification } from '../../../../../src/core/execution/verification/verify.ts';
+import { at } from './fixtures.ts';
+
+const settings = readDefaultConfig('layers/default-config', 'layers/default-config').config.recovery;
+const loggedBy = { kind: 'Deployment', namespace: 'shop', name: 'web' };
+const unchanged: SymptomStatus = { is: 'unchanged', message: 'requests fail', loggedBy };
+
+interface Attempt {
+  plan?: Partial<Plan>;
+  before?: Partial<SymptomRecord>;
+  /** These take the seconds since the fix took effect. */
+  symptom?: (seconds: number) => SymptomStatus;
+  check?: (seconds: number) => RecoveryCheck;
+}
+
+/** Checks on the default schedule until there is a verdict. Returns its time and what follows. */
+function verify({ plan, before, symptom = () => ended, check = () => ({ is: 'passed' }) }: Attempt) {
+  const record = { symptoms: [], watched: [], wasHealthy: true, ...before };
+  let state: Verification = { ...startVerification(null, 0, at(0)), symptoms: record };
+  for (let seconds = 0; ; ) {
+    const symptoms = {
+      record,
+      statuses: seconds > 0 ? [symptom(seconds)] : [],
+      ...(seconds < 60 && { isPending: true as const }),
+    };
+    const result = check(seconds);
+    const observation: Observation = {
+      check: result,
+      ...(result.is === 'passed' && { symptoms }),
+      settings,
+      now: at(seconds),
+      seesPastFailures: true,
+    };
+    state = updateVerification({ ...observation, previous: state });
+    if (state.verdict !== 'verifying')
+      return { seconds, ...concludeVerification({ steps: [], ...plan } as Plan, state) };
+    seconds += scheduleCheck(state, observation).seconds;
+  }
+}
+
+const plan = { isRestore: true } as const;
+const kept = { next: 'close', update: { outcome: 'kept' } };
+const rolledBack = { next: 'roll_back' };
+const failing = (seconds: number) => ({ is: 'waiting', message: 'not ready', failedAt: at(seconds) }) as const;
+
+test.for<[string, Attempt, object, number]>([
+  ['a useless fix is rolled back', { symptom: () => unchanged }, rolledBack, 90],
+  ['a restored state stays', { plan, symptom: () => unchanged }, kept, 90],
+  [
+    'a restored state that fails more requests goes',
+    { plan, symptom: () => ({ ...unchanged, is: 'worse' }) },
+    rolledBack,
+    45,
+  ],
+  ['pods that fail as before end the attempt', { plan, check: failing }, kept, 100],
+  [
+    'a restored state that loses pods goes',
+    { plan, check: (seconds) => ({ ...failing(seconds), hasLostPods: true }) },
+    rolledBack,
+    100,
+  ],
+])('%s', ([, attempt, conclusion, maxSeconds]) => {
+  const result = verify(attempt);
+  expect(result).toMatchObject(conclusion);
+  expect(result.seconds).toBeLessThanOrEqual(maxSeconds);
+});
+
+test.for<[string, Attempt, string]>([
+  ['callers reconnect', { symptom: (seconds) => (seconds < 30 ? unchanged : ended) }, 'fixed'],
+  [
+    'a metric catches up',
+    { symptom: (seconds) => (seconds < 200 ? { is: 'unchanged', message: 'slow' } : ended) },
+    'fixed',
+  ],
+  ['a caller leaves its back-off', { check: (seconds) => (seconds < 300 ? failing(0) : { is: 'passed' }) }, 'fixed'],
+  ['the cause remains', { plan: { remainingCause: 'the leak stays' } }, 'mitigated'],
+  [
+    'errors outlast the fix',
+    { symptom: (seconds) => (seconds < 150 ? { ...unchanged, is: 'open' } : ended) },
+    'unrelated',
+  ],
+  ['errors ended before the fix', { before: { hadEnded: true } }, 'unrelated'],
+])('a recovery in which %s', ([, attempt, recovery]) => {
+  expect(verify(attempt)).toMatchObject({ update: { outcome: 'recovered', recovery } });
+});
