@@ -35,9 +35,14 @@ export interface HostRequest {
  */
 export async function fetchFromHost(address: string | URL, { method, headers, body }: HostRequest): Promise<Response> {
   const signal = AbortSignal.timeout(timeoutMs);
+  // Node.js sends the body of a DELETE without a length, so the host would read it as another request.
+  const payload = body !== undefined && {
+    body,
+    headers: { ...headers, 'content-length': String(Buffer.byteLength(body)) },
+  };
   let url = new URL(address);
   for (let redirects = 0; redirects <= maxRedirects; redirects++) {
-    const response = await sendRequest(url, { method, headers, ...(body !== undefined && { body }), signal });
+    const response = await sendRequest(url, { method, headers, ...payload, signal });
     const { statusCode: status = 0, headersDistinct } = response;
     const location = status >= 300 && status < 400 && response.headers.location;
     if (!location) {
