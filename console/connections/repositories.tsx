@@ -4,6 +4,7 @@ import { formatIssues } from '../../src/contracts/common/errors.ts';
 import {
   ConnectRepositoryRequest,
   formatMapping,
+  GitProvider,
   parseMapping,
   type Repository,
   RepositoryId,
@@ -94,7 +95,13 @@ function RepositoryDialog(props: {
           ? 'This name is in use.'
           : RepositoryId.safeParse(id).error?.issues[0]?.message,
     },
-    { name: 'provider', label: 'Provider', options: ['github', 'gitlab'], initial: 'github' },
+    {
+      name: 'provider',
+      label: 'Provider',
+      description: 'For Forgejo, choose gitea.',
+      options: GitProvider.options,
+      initial: 'github',
+    },
     {
       name: 'url',
       label: 'URL',

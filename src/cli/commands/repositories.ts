@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { RequestBody } from '../../contracts/api/client.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { parseGitUrl, parseMapping } from '../../contracts/gitops/repository.ts';
+import { GitProvider, inferProvider, parseMapping } from '../../contracts/gitops/repository.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, readInputText } from '../options.ts';
 import { printLine, printTable } from '../output/terminal.ts';
@@ -30,7 +30,9 @@ export const repositoriesCommand = defineCommand({
       description: 'Connect a repository, or replace its token and mappings',
       options: [
         new Option('--token-file <file>', 'File with an access token, or - for standard input').makeOptionMandatory(),
-        new Option('--provider <name>', 'Default: from the host name').choices(['github', 'gitlab']),
+        new Option('--provider <name>', 'For Forgejo, use gitea. Default: from the host name').choices(
+          GitProvider.options,
+        ),
         new Option(
           '--map <pairs>',
           'Source of a namespace: cluster, namespace, path, and optionally name, branch, values (repeatable)',
@@ -41,12 +43,12 @@ export const repositoriesCommand = defineCommand({
         'integrations repositories connect deploy https://gitlab.com/acme/deploy --token-file - --map cluster=prod,namespace=shop,path=shop',
       ],
       run({ client, args: { id, url } }, options: { tokenFile: string; provider?: string; map?: string[] }) {
-        const provider = options.provider ?? parseGitUrl(url)?.host.match(/^(github|gitlab)\./)?.[1];
+        const provider = options.provider ?? inferProvider(url);
         if (provider === undefined)
           throw new MendgateError(
             'InvalidInput',
             'the URL does not identify the provider',
-            'Add --provider github or --provider gitlab.',
+            `Add --provider with one of ${GitProvider.options.join(', ')}.`,
           );
         const request = {
           provider,

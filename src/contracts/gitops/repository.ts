@@ -48,8 +48,19 @@ export function parseMapping(text: string): object {
 export const formatMapping = ({ valueFiles = [], ...fields }: SourceMapping): string =>
   [...Object.entries(fields), ...valueFiles.map((file) => ['values', file])].map((pair) => pair.join('=')).join(',');
 
+/** The API of a Git host. Forgejo has that of `gitea`. */
+export const GitProvider = z.enum(['github', 'gitlab', 'gitea']);
+export type GitProvider = z.infer<typeof GitProvider>;
+
+/** Returns the provider that the host name of a URL identifies, if any. */
+export function inferProvider(url: string): GitProvider | undefined {
+  const host = parseGitUrl(url)?.host ?? '';
+  if (host === 'codeberg.org' || host.startsWith('forgejo.')) return 'gitea';
+  return GitProvider.options.find((provider) => host.startsWith(`${provider}.`));
+}
+
 const RepositorySettings = z.strictObject({
-  provider: z.enum(['github', 'gitlab']),
+  provider: GitProvider,
   /** The web address, such as `https://github.com/acme/deploy`. It determines the only host that receives the token. */
   url: HttpsUrl.regex(/^\w+:\/\/[^/]+(?:\/[\w.-]+){2,}\/?$/, 'must include the owner and the repository name'),
   mappings: z.array(SourceMapping).max(200).default([]),

@@ -29,7 +29,7 @@ const getBranch = ({ proposal, index, isRevert }: PullRequestJob): string =>
 
 /** Returns the pull request in any state, if it has been opened. */
 export const findPullRequest = (job: PullRequestJob): Promise<PullRequest | undefined> =>
-  job.git.findPullRequest(getBranch(job));
+  job.git.findPullRequest(getBranch(job), job.planned.branch);
 
 /**
  * Commits the edit on top of the base branch and opens the pull request.

@@ -119,7 +119,7 @@ export async function connectRepository(
 
 async function checkIdentity(store: Store, { tenant, id, url, provider }: Repository): Promise<void> {
   const segments = parseGitUrl(url)?.project.split('/') ?? [];
-  if (provider === 'github' ? segments.length !== 2 : segments.includes('-'))
+  if (provider === 'gitlab' ? segments.includes('-') : segments.length !== 2)
     throw new MendgateError(
       'InvalidInput',
       `${url} is not the address of a repository`,

@@ -44,8 +44,8 @@ export interface GitRepository {
     files: { path: string; content: string }[];
   }): Promise<void>;
   deleteBranch(branch: string): Promise<void>;
-  /** Returns the latest pull request from a branch of this repository, not of a fork. */
-  findPullRequest(branch: string): Promise<PullRequest | undefined>;
+  /** Returns the pull request from a branch of this repository, not of a fork. `base` is what it was opened against. */
+  findPullRequest(branch: string, base: string): Promise<PullRequest | undefined>;
   openPullRequest(request: { branch: string; base: string; title: string; body: string }): Promise<PullRequest>;
   closePullRequest(number: number): Promise<PullRequest>;
 }

@@ -3,6 +3,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { gitHosts } from '../../../../src/adapters/git/hosts.ts';
+import { GitProvider } from '../../../../src/contracts/gitops/repository.ts';
 
 const token = 'repository-access-token';
 const headers = { 'content-type': 'application/json', connection: 'close' };
@@ -14,7 +15,7 @@ async function listen(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/acme/deploy`;
 }
 
-describe.each(['github', 'gitlab'] as const)('%s', (provider) => {
+describe.each(GitProvider.options)('%s', (provider) => {
   const describeAt = async (url: string) => (await gitHosts.open({ provider, url }, token)).describe();
 
   test('does not follow a redirect to another origin', async () => {
