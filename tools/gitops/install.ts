@@ -13,4 +13,16 @@ export function ensureRenderers(): string {
   return join(prefix, 'bin');
 }
 
+function ensureProgram(name: string, condaPackage: string, version: string): string {
+  const prefix = join(cacheHome, 'mendgate-gitops', `${name}-${version}`);
+  ensureCondaEnvironment(prefix, [`${condaPackage}=${version}`]);
+  return join(prefix, 'bin');
+}
+
+/** Returns the directory with `gitea` and `git`. The first call downloads them from conda-forge. */
+export const ensureGitea = (): string => ensureProgram('gitea', 'gitea', '1.25.5');
+
+/** Returns the directory with `argocd`, which also holds the servers. The first call downloads it from conda-forge. */
+export const ensureArgoCd = (): string => ensureProgram('argocd', 'argocd-cli', '3.4.3');
+
 if (import.meta.main) console.log(ensureRenderers());

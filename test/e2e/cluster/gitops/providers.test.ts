@@ -1,0 +1,123 @@
+// The contract of the Git port. Gitea is real, and GitHub and GitLab are stand-ins.
+import { rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { gitHosts } from '../../../../src/adapters/git/hosts.ts';
+import { GitProvider } from '../../../../src/contracts/gitops/repository.ts';
+import type { GitRepository } from '../../../../src/core/platform/ports/git.ts';
+import { startGitea } from '../../../../tools/node/gitea.ts';
+import { type Files, startGitHost, token, writeFiles } from '../../../support/fakes/git-host.ts';
+
+interface Host {
+  url: string;
+  token: string;
+  push(files: Files, message?: string): Promise<string> | string;
+  /** Creates a branch or a tag. */
+  setRef(ref: string, commit: string): unknown;
+  merge(number: number): unknown;
+}
+
+const cleanups = new AsyncDisposableStack();
+afterAll(() => cleanups.disposeAsync());
+
+async function startHost(provider: GitProvider): Promise<Host> {
+  if (provider === 'gitea') {
+    const directory = cleanups.adopt(writeFiles({}), (path) => rmSync(path, { recursive: true, maxRetries: 3 }));
+    const repository = await cleanups.use(await startGitea(directory)).createRepository('deploy');
+    return { ...repository, setRef: (ref, commit) => repository.git('push', 'origin', `${commit}:${ref}`) };
+  }
+  const { url, commit, git, merge, pulls, stop } = await startGitHost('deploy', { 'README.md': '' });
+  cleanups.defer(stop);
+  return {
+    url,
+    token,
+    push: commit,
+    setRef: (ref, sha) => git('update-ref', ref, sha),
+    merge: (number) => pulls.filter((pull) => pull.number === number).map(merge),
+  };
+}
+
+describe.each(GitProvider.options)('%s', (provider) => {
+  const [values, odd] = ['app/values.yaml', 'app/conf/a b#ü+.txt'];
+  let host: Host;
+  let git: GitRepository;
+  let [first, second, third] = ['', '', ''];
+  beforeAll(async () => {
+    host = await startHost(provider);
+    first = await host.push({ [values]: 'a: 1\n', [odd]: 'größe\r\n', 'app/conf/empty': '' });
+    second = await host.push({ [values]: 'a: 2\n', added: 'new' }, 'Raise a\n\nThe reason.');
+    third = await host.push({ added: 'newer' });
+    await host.setRef('refs/tags/v1.0', first);
+    await host.setRef('refs/heads/env/prod', third);
+    git = await gitHosts.open({ provider, url: host.url }, host.token);
+  });
+  const push = (branch: string, content: string, parent = third) =>
+    git.pushBranch({ branch, parent, message: 'Fix', files: [values, odd].map((path) => ({ path, content })) });
+  const open = (branch: string, base: string) => git.openPullRequest({ branch, base, title: 'Fix', body: 'Why' });
+
+  test('describes the repository, and rejects a wrong token', async () => {
+    expect(await git.describe()).toEqual({ defaultBranch: 'main', isPublic: false, isReadOnly: false });
+    const other = await gitHosts.open({ provider, url: host.url }, 'another-token');
+    await expect(other.describe()).rejects.toMatchObject({ code: 'Forbidden' });
+  });
+
+  test('reads the files of a commit', async () => {
+    expect(await git.readFile(first, values)).toBe('a: 1\n');
+    expect(await git.readFile(first, odd)).toBe('größe\r\n');
+    expect(await git.readFile(first, 'app/conf/empty')).toBe('');
+    expect(await git.listDirectory(first, '')).toContainEqual({ name: 'app', isDirectory: true });
+    expect(await git.listDirectory(first, 'app/conf')).toContainEqual({ name: 'empty', isDirectory: false });
+    for (const revision of [second, 'env/prod'])
+      expect(new TextDecoder().decode((await git.readArchive(revision)).files.get(values))).toBe('a: 2\n');
+  });
+
+  test('returns nothing for what does not exist', async () => {
+    for (const name of ['env', 'v1.0']) expect(await git.getHead(name)).toBeUndefined();
+    for (const path of ['added', 'app']) expect(await git.readFile(first, path)).toBeUndefined();
+    expect(await git.listDirectory(first, 'missing')).toEqual([]);
+    expect(await git.listHistory(first, 'missing', 5)).toEqual([]);
+    for (const revision of ['missing', 'a'.repeat(40)]) {
+      expect((await git.listCommits(revision, third, 5)).commits).toEqual([]);
+      expect((await git.listCommits(first, revision, 5)).commits).toEqual([]);
+    }
+    expect(await git.findPullRequest('missing', 'main')).toBeUndefined();
+    await git.deleteBranch('missing');
+  });
+
+  test('lists commits, newest first', async () => {
+    expect((await git.listCommits('v1.0', third.slice(0, 8), 5)).commits).toMatchObject([
+      { sha: third },
+      { sha: second, subject: 'Raise a', author: 'Test', at: expect.any(String) },
+    ]);
+    expect((await git.listCommits(first, third, 1)).commits).toMatchObject([{ sha: third }]);
+    expect(await git.listHistory(third, 'app', 1)).toEqual([{ commit: second, parent: first }]);
+    expect(await git.listHistory(third, '', 1)).toEqual([{ commit: third, parent: second }]);
+    expect(await git.listModifiedFiles(second)).toEqual([values]);
+  });
+
+  test('resets a branch to one commit on its parent, and deletes it', async () => {
+    await push('mendgate/reset', 'old', first);
+    await push('mendgate/reset', 'new', first);
+    const head = String(await git.getHead('mendgate/reset'));
+    expect(await git.listHistory(head, '', 1)).toEqual([{ commit: head, parent: first }]);
+    expect(await git.readFile(head, odd)).toBe('new');
+    await git.deleteBranch('mendgate/reset');
+    expect(await git.getHead('mendgate/reset')).toBeUndefined();
+  });
+
+  test('keeps a pull request open when its push is repeated, and closes it', async () => {
+    await push('mendgate/close', 'a: 3\n');
+    const pull = await open('mendgate/close', 'env/prod');
+    await push('mendgate/close', 'a: 3\n');
+    expect(await git.findPullRequest('mendgate/close', 'env/prod')).toEqual({ ...pull, state: 'open' });
+    expect(await git.closePullRequest(pull.number)).toEqual({ ...pull, state: 'closed' });
+    expect(await git.findPullRequest('mendgate/close', 'env/prod')).toEqual({ ...pull, state: 'closed' });
+  });
+
+  test('finds a merged pull request whose branch was deleted', async () => {
+    await push('mendgate/merge', 'a: 4\n');
+    const pull = await open('mendgate/merge', 'main');
+    await host.merge(pull.number);
+    expect(await git.findPullRequest('mendgate/merge', 'main')).toEqual({ ...pull, state: 'merged' });
+    expect(await git.listModifiedFiles(String(await git.getHead('main')))).toContain(values);
+  });
+});
