@@ -9,7 +9,7 @@ import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Probe } from '../probes/manifest.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
 import { SafetyWarning } from './safety.ts';
-import { describeStep, PlanStep } from './step.ts';
+import { describeStep, isImpliedStep, PlanStep } from './step.ts';
 import { ValueSource, ValueSources } from './value-source.ts';
 
 /** The risk level of an action, from lowest to highest. */
@@ -216,4 +216,4 @@ nameSchema({ Plan }, 'A remediation plan: cause, evidence, changes and rollback.
 
 /** Whether a human must commit part of the plan. Its `preview` is the strategic merge patch. */
 export const needsManualCommit = ({ steps }: Plan): boolean =>
-  steps.some((step) => step.type === 'git.change' && step.pullRequest === undefined);
+  steps.some((step) => step.type === 'git.change' && step.pullRequest === undefined && !isImpliedStep(step));

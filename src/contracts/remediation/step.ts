@@ -73,6 +73,7 @@ export const GitStep = StepBase.extend({
   manager: z.string(),
   /** The direct patch with the same effect. It is only dry-run. */
   equivalent: PatchStep,
+  /** Empty if the commit of another step also updates this object. */
   changes: z.array(SourceChange),
   /** What the edit of the pull request, or the suggested one, changes in the rendering besides the planned fields. */
   effects: z.array(RenderedEffect).optional(),
@@ -80,6 +81,10 @@ export const GitStep = StepBase.extend({
   pullRequest: PlannedPullRequest.optional(),
 });
 export type GitStep = z.infer<typeof GitStep>;
+
+/** Whether a Git step has nothing to commit. It is in the plan so that its object is checked, locked and verified. */
+export const isImpliedStep = (step: PlanStep | undefined): boolean =>
+  step?.type === 'git.change' && step.changes.length === 0;
 
 /** A step that changes a Kubernetes cluster. */
 export type KubernetesStep = PatchStep | CreateStep | DeleteStep | EvictStep;

@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
-import type { GitStep } from '../../../contracts/remediation/step.ts';
+import { type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
 import { hasOutage } from '../../alerts/incoming.ts';
 import {
   findPullRequest,
@@ -27,10 +27,12 @@ const syncReminderHours = 0.5;
 export const gitExecutor: Executor<GitStep> = {
   dryRun,
   async execute(step, context) {
+    if (isImpliedStep(step)) return leaveToSync(step);
     if (step.pullRequest === undefined) return waitForCommit(step, context);
     return followPullRequest(step, context, await openJob(step.pullRequest, context));
   },
   async rollBack(step, context) {
+    if (isImpliedStep(step)) return leaveToSync(step);
     if (step.pullRequest === undefined) return waitForRevert(step, context);
     const job = await openJob(step.pullRequest, context);
     const fix = await withdrawPullRequest(job);
@@ -40,10 +42,16 @@ export const gitExecutor: Executor<GitStep> = {
   },
 };
 
+const leaveToSync = ({ manager, ref }: GitStep): StepResult => ({
+  outcome: 'done',
+  message: `${manager} updates ${formatName(ref)} in the same sync`,
+});
+
 async function dryRun(step: GitStep, context: DryRunContext): Promise<StepDryRun> {
   const rollback = { ok: true, message: 'The change can be reverted in Git.' };
   const reason = step.pullRequest === undefined ? 'no edit is proven' : step.pullRequest.unprovenReason;
-  const rendering = reason === undefined ? [] : [`what ${step.manager} renders from the source: ${reason}`];
+  const rendering =
+    reason === undefined || isImpliedStep(step) ? [] : [`what ${step.manager} renders from the source: ${reason}`];
   try {
     const result = await patchExecutor.dryRun(step.equivalent, context);
     return { ...result, rollback, limitations: [...(result.limitations ?? []), ...rendering] };

@@ -5,11 +5,13 @@ import { type Assignment, formatEffect, type PlannedPullRequest } from '../../..
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import type { GitStep } from '../../../contracts/remediation/step.ts';
+import { type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { changesPodTemplate } from '../../actions/patch.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
+import { toGitStep } from '../managed-objects.ts';
 import { computePlanHash } from '../plan-hash.ts';
 import { setsSecret } from '../source-changes.ts';
 import { locateSource } from './locate.ts';
@@ -32,8 +34,10 @@ const proofSeconds = { workflow: 60, request: 12 };
 
 const toReason = (error: unknown): string => toLine(toMendgateError(error).message);
 const toLine = (text: string): string => truncateText(redactText(sanitizeLine(text)), 400);
-const describeRefusal = (reason: string): string =>
-  ` No pull request can be opened, because ${reason}. Approve, then commit the patch yourself: Mendgate watches for recovery.`;
+const needsEdit = (step: PlanStep): boolean => step.type === 'git.change' && !isImpliedStep(step);
+const formatObject = ({ ref }: PlanStep): string => `${ref.kind} ${ref.name}`;
+const describeRefusal = (step: GitStep, reason: string): string =>
+  ` No pull request can be opened for ${formatObject(step)}, because ${reason}. Approve, then commit its patch yourself: Mendgate watches for recovery.`;
 
 /**
  * Prepares a pull request for each Git step of a proposal, and puts its diff first in the plan. Where that fails, even
@@ -45,7 +49,7 @@ export async function attachPullRequests(ports: PlanningPorts, proposal: Proposa
   const plan = structuredClone(proposal.plan);
   let editQuestion: EditQuestion | undefined;
   for (const [index, step] of plan.steps.entries()) {
-    if (step.type !== 'git.change') continue;
+    if (step.type !== 'git.change' || isImpliedStep(step)) continue;
     let source: Source | undefined;
     try {
       source = await openSource(ports, proposal, step);
@@ -55,12 +59,30 @@ export async function attachPullRequests(ports: PlanningPorts, proposal: Proposa
       else addPullRequest(plan, index, step, source, choice);
     } catch (error) {
       const problem = toReason(error);
-      plan.solution += describeRefusal(problem);
+      plan.solution += describeRefusal(step, problem);
       if (source !== undefined && toMendgateError(error).code === 'Unprocessable')
         editQuestion ??= await askForEdit(source, step, { step: index, problem }).catch(() => undefined);
     }
   }
+  assignRestarts(plan);
   return { ...proposal, plan, planHash: computePlanHash(plan), editQuestion };
+}
+
+/** If every edit is proven, their rendering shows which workloads the sync restarts. Mendgate restarts the others. */
+function assignRestarts(plan: Plan): void {
+  const edits = plan.steps.filter((step) => step.type === 'git.change').filter(needsEdit);
+  if (edits.some(({ pullRequest }) => pullRequest === undefined || pullRequest.unprovenReason !== undefined)) return;
+  plan.steps = plan.steps.map((step) => {
+    const patch = step.type === 'git.change' && isImpliedStep(step) ? step.equivalent : step;
+    if (patch.type !== 'kubernetes.patch' || !patch.rollBackLast) return step;
+    const name = formatObject(step);
+    const restarting = edits.find(
+      (edit) =>
+        (formatObject(edit) === name && changesPodTemplate(edit.equivalent)) ||
+        edit.effects?.some(({ object, field }) => object === name && field?.startsWith('spec.template.')),
+    );
+    return restarting ? toGitStep(patch, restarting.manager, []) : patch;
+  });
 }
 
 /** @throws MendgateError if the source cannot be rendered, so that no answer could be proven. */
@@ -89,7 +111,8 @@ export async function attachSuggestedEdit(
     const choice = await chooseEdit(candidates, source.prove);
     if (choice.is !== 'proven') throw cannotEdit(choice.reason);
     addPullRequest(plan, question.step, step, source, choice, choice.candidate.suggested);
-    plan.solution = plan.solution.replace(describeRefusal(question.problem), '');
+    plan.solution = plan.solution.replace(describeRefusal(step, question.problem), '');
+    assignRestarts(plan);
   } catch {
     plan.solution += ' An LLM suggested an edit, which could not be proven and is not used.';
   }
@@ -114,7 +137,7 @@ async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitSte
   if (isReadOnly) throw cannotEdit(`the token cannot write to ${url}`);
   const branch = location.branch?.replace(/^refs\/heads\//, '') ?? defaultBranch;
   const commit = await requireHead(git, branch);
-  const steps = plan.steps.filter(({ type }) => type === 'git.change').length;
+  const steps = plan.steps.filter(needsEdit).length;
   const seconds = Math.ceil(proofSeconds[submission ? 'request' : 'workflow'] / steps);
   const getProver = memoize(async () => {
     const revision = { url, git, branch, defaultBranch, commit };
@@ -157,7 +180,7 @@ function addSuggestion(plan: Plan, index: number, step: GitStep, choice: Choice 
   const paths = formatPaths(choice);
   const title = `${step.title}. The diff of ${paths} is a suggestion that is NOT PROVEN`;
   addEdit(plan, index, { ...step, title }, choice);
-  plan.solution += describeRefusal(`rendering cannot prove the edit: ${toLine(choice.reason)}`);
+  plan.solution += describeRefusal(step, `rendering cannot prove the edit: ${toLine(choice.reason)}`);
   plan.solution += ` The diff of ${paths} is a suggestion: check that it makes this change, and none in another environment.`;
 }
 
@@ -178,13 +201,21 @@ function addPullRequest(
     ...(unprovenReason !== undefined && { unprovenReason }),
     ...(suggested && { suggested }),
   };
+  // One value can set the fields of several objects, and it can be edited only once.
+  const isSameEdit = (other: PlanStep) =>
+    other.type === 'git.change' &&
+    (['repository', 'branch', 'digest'] as const).every((key) => other.pullRequest?.[key] === pullRequest[key]);
+  if (plan.steps.some(isSameEdit)) {
+    plan.steps[index] = toGitStep(step.equivalent, step.manager, []);
+    return;
+  }
   const status = unprovenReason
     ? `The revert is NOT PROVEN, because ${unprovenReason}`
     : 'The edit is proven by rendering';
   const title = `Open a pull request for ${paths} on ${planned.branch} of ${planned.repository}, then wait for the merge and sync. ${status}`;
   addEdit(plan, index, { ...step, title, pullRequest }, choice);
   if (reverts)
-    plan.solution += ` The pull request reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
+    plan.solution += ` The pull request for ${formatObject(step)} reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
   if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
   plan.solution += unprovenReason
     ? ` The edit to ${paths} is not proven: check that it makes this change and no other.`

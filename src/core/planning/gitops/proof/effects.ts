@@ -1,7 +1,7 @@
 // What an edit changes besides the planned fields, in the form that approvers see.
 import { diffArrays } from 'diff';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
-import type { FieldPath, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
+import type { RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import { maskJson } from '../../../platform/common/masking.ts';
 import { formatFieldPath, readField } from '../../source-changes.ts';
 import type { Difference } from './compare.ts';
@@ -86,26 +86,4 @@ function formatValues(
     );
   };
   return { before: formatLines(before, 'added'), after: formatLines(after, 'removed') };
-}
-
-const isMetadata = (path: FieldPath, field: string): boolean => path.at(-2) === field && path.at(-3) === 'metadata';
-
-/** Whether a change is to an annotation with a hash, which charts use to restart pods when their configuration changes. */
-export const isChecksum = ({ path, before, after }: SourceChange): boolean =>
-  isMetadata(path, 'annotations') &&
-  String(path.at(-1))
-    .split(/[-_./]|(?<=[a-z])(?=[A-Z])/)
-    .some((word) => /(?:checksums?|hash|^sha\d*(?:sum)?)$/i.test(word)) &&
-  [before, after].every((value) => /^[0-9a-f]{8,128}$/.test(String(value)));
-
-/** Whether a change is to a version label that follows the tag of a planned image. */
-export function isVersionLabel({ path, before, after }: SourceChange, planned: readonly SourceChange[]): boolean {
-  const hasTag = (image: unknown, tag: unknown) => `${image}@`.includes(`:${tag}@`);
-  return (
-    isMetadata(path, 'labels') &&
-    path.at(-1) === 'app.kubernetes.io/version' &&
-    planned.some(
-      (change) => change.path.at(-1) === 'image' && hasTag(change.before, before) && hasTag(change.after, after),
-    )
-  );
 }

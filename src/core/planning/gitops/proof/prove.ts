@@ -6,12 +6,13 @@ import { findResourceManager } from '../../../evidence/cluster/resource-manager.
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { FileTree } from '../../../platform/ports/git.ts';
+import { isChecksum, isVersionLabel } from '../../generated-fields.ts';
 import { formatFieldPath, isSourceOf, readField, withField } from '../../source-changes.ts';
 import { isOwner, listReferenced } from '../objects.ts';
 import type { FileEdit } from '../sources/checkout.ts';
 import { type Difference, describeDifference, listDeviations, listDifferences, type Renderings } from './compare.ts';
 import { isDefinition, parseObjects } from './documents.ts';
-import { isChecksum, isVersionLabel, listEffects } from './effects.ts';
+import { listEffects } from './effects.ts';
 import { type Declared, listDeclared, listOtherApplications, listOtherSources, type Survey } from './environments.ts';
 import { buildMappingSource, buildOwnerSource, type OwnerContext } from './owners.ts';
 import { listInputs, type RenderSource, renderSource } from './render.ts';

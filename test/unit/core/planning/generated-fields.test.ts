@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { isChecksum } from '../../../../../src/core/planning/gitops/proof/effects.ts';
-import { isRandomChange } from '../../../../../src/core/planning/gitops/proof/random.ts';
+import { isChecksum } from '../../../../src/core/planning/generated-fields.ts';
+import { isRandomChange } from '../../../../src/core/planning/gitops/proof/random.ts';
 
 test.for<[string, boolean]>([
   ['checksum/config', true],
