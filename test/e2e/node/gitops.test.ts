@@ -1,0 +1,203 @@
+// From a bad commit to recovery. Gitea, Argo CD, Helm and the containers are real. The test sends the alert and merges.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { createApiClient } from '../../../src/cli/client/api-client.ts';
+import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
+import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
+import { startServer } from '../../../tools/faults/processes.ts';
+import { changeSetting } from '../../../tools/faults/responders/mendgate-server.ts';
+import { ensureRenderers } from '../../../tools/gitops/install.ts';
+import { type ArgoCd, startArgoCd } from '../../../tools/node/argo-cd.ts';
+import { type Gitea, startGitea } from '../../../tools/node/gitea.ts';
+import { launcher } from '../../support/process/server-process.ts';
+import { apply, kubectl, nodeDirectory, run, waitFor } from './environment.ts';
+
+const values = (mode: string, database = 'up') => ({
+  'chart/values.yaml': `# Production\nmode: ${mode}\ndatabase: ${database}\n`,
+});
+
+/** The application exits unless its mode is `cached` and its database is up. The checksum covers one value. */
+const chart = (checksumOf: string) => ({
+  ...values('cached'),
+  'chart/Chart.yaml': 'apiVersion: v2\nname: cart\nversion: 1.0.0\n',
+  'chart/templates/cart.yaml': `apiVersion: v1
+kind: ConfigMap
+metadata: { name: settings }
+data:
+  MODE: {{ .Values.mode }}
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: database }
+stringData:
+  DATABASE: {{ .Values.database }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: cart }
+spec:
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app: cart } }
+  template:
+    metadata:
+      labels: { app: cart }
+      annotations:
+        checksum/config: {{ sha256sum .Values.${checksumOf} }}
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: cart
+          image: busybox:1.35
+          command: [sh, -c, '[ $MODE-$DATABASE = cached-up ] && exec httpd -fp 80; echo "fatal: cannot start in mode $MODE"; exit 1']
+          envFrom: [{ configMapRef: { name: settings } }, { secretRef: { name: database } }]
+          readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, timeoutSeconds: 5 }
+`,
+});
+
+const cleanups = new AsyncDisposableStack();
+const getNamespace = (name: string) => `gitops-${name}-${process.pid}`;
+let directory: string;
+let data: string;
+let gitea: Gitea;
+let argo: ArgoCd;
+let api: ReturnType<typeof createApiClient>;
+let credentials: WebhookCredentials;
+const mendgate = (...args: string[]) => run(process.execPath, [launcher, ...args, `--data=${data}`]);
+
+async function startServers(): Promise<void> {
+  directory = mkdtempSync(join(tmpdir(), 'mendgate-gitops-'));
+  cleanups.defer(() => rmSync(directory, { recursive: true, maxRetries: 3 }));
+  data = join(directory, 'data');
+  const namespaces = ['mendgate', 'mode', 'database', 'useless'].map(getNamespace);
+  await apply(...namespaces.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })));
+  cleanups.defer(async () => void (await kubectl('delete', 'namespace', ...namespaces, '--wait=false')));
+  gitea = cleanups.use(await startGitea(join(directory, 'gitea')));
+  argo = cleanups.use(await startArgoCd(join(directory, 'argo')));
+
+  // Mendgate may write only where it has to restart pods itself.
+  const access = [
+    '--all-namespaces',
+    `--allow=configuration=${getNamespace('database')}`,
+    `--service-accounts=${namespaces[0]}`,
+  ];
+  await mendgate(
+    'clusters',
+    'connect',
+    'prod',
+    `--kubeconfig=${process.env.MENDGATE_TEST_KUBECONFIG}`,
+    '--context=admin',
+    ...access,
+  );
+  const start = [process.execPath, launcher, 'start', `--data=${data}`, '--port=0', '--embeddings=off'];
+  cleanups.use(startServer(start, `${data}.log`, { PATH: `${ensureRenderers()}:${process.env.PATH}` }));
+  api = createApiClient({ data, server: undefined, token: undefined });
+  await waitFor('Mendgate', async () => api.address);
+  await changeSetting(api, 'workflow', { groupWaitSeconds: 1, approvals: { low: 1, medium: 1, high: 1, critical: 1 } });
+  await changeSetting(api, 'recovery', {
+    stabilityWindowSeconds: 10,
+    checkIntervalSeconds: 2,
+    alertResolveSeconds: 0,
+    watchSeconds: 0,
+    gapFactor: 1,
+  });
+  await changeSetting(api, 'history', { intervalSeconds: 10 });
+  credentials = JSON.parse(
+    await mendgate('webhooks', 'add', 'prod', '--source=alertmanager', '--cluster=prod', '--format=json'),
+  );
+}
+
+/** Deploys the chart, commits a bad mode, and sends an alert once the pod crashes. */
+async function releaseBadCommit(namespace: string, checksumOf: string) {
+  const repository = await gitea.createRepository(namespace);
+  const good = await repository.push(chart(checksumOf));
+  await argo.createApplication({ name: namespace, namespace, repository, path: 'chart' });
+  cleanups.defer(() => argo.deleteApplication(namespace));
+  await argo.refresh(namespace, good);
+  await kubectl('rollout', 'status', '-n', namespace, 'deployment/cart', '--timeout=300s');
+  const healthyAt = new Date().toISOString();
+  const tokenFile = join(directory, namespace);
+  writeFileSync(tokenFile, repository.token);
+  await mendgate(
+    'integrations',
+    'repositories',
+    'connect',
+    namespace,
+    repository.url,
+    '--provider=gitea',
+    `--token-file=${tokenFile}`,
+  );
+  using history = openStoredHistory(data);
+  await waitFor(
+    'the healthy state to be recorded',
+    async () => ((await history?.getReadTime('prod')) ?? '') > healthyAt,
+  );
+
+  const bad = await repository.push(values('streaming'), 'Stream prices');
+  await argo.refresh(namespace, bad);
+  if (checksumOf !== 'mode') await kubectl('delete', 'pods', '--all', '-n', namespace);
+  const restarts = '-o=jsonpath={.items[0].status.containerStatuses[0].restartCount}';
+  await waitFor('a crash loop', async () => Number(await kubectl('get', 'pods', '-n', namespace, restarts)) >= 2);
+  const labels = { alertname: 'KubeDeploymentReplicasMismatch', namespace, deployment: 'cart', severity: 'critical' };
+  await fetch(api.address + credentials.webhook.path, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${credentials.secret}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ version: '4', alerts: [{ status: 'firing', labels, startsAt: new Date().toISOString() }] }),
+  });
+  const mergeNext = async () => {
+    const { number } = await waitFor('a pull request', async () => (await repository.listPullRequests())[0]);
+    await argo.refresh(namespace, await repository.merge(number));
+  };
+  return { repository, good, bad, mergeNext };
+}
+
+const waitForRequest = (namespace: string, kind: string) =>
+  waitFor(`a ${kind} in ${namespace}`, async () =>
+    (await api.call('list-approvals', { query: {} })).items.find(
+      (item) => item.plan.target.namespace === namespace && item.kind === kind,
+    ),
+  );
+
+describe.skipIf(nodeDirectory === undefined).concurrent('a bad commit under Argo CD', () => {
+  beforeAll(startServers);
+  afterAll(() => cleanups.disposeAsync());
+
+  test.for([
+    ["the chart's checksum", 'mode', 'git.change'],
+    ['Mendgate', 'database', 'kubernetes.patch'],
+  ] as const)('is fixed by one pull request, and %s restarts the pods', async ([, checksumOf, restart]) => {
+    const namespace = getNamespace(checksumOf);
+    const { repository, good, bad, mergeNext } = await releaseBadCommit(namespace, checksumOf);
+    const { plan, code, incident } = await waitForRequest(namespace, 'plan_approval');
+    expect(plan.solution).toContain(`reverts the relevant lines of commit ${bad.slice(0, 7)}`);
+    expect(plan.solution + plan.preview).not.toMatch(/No pull request|checksum/);
+    expect(plan.steps).toMatchObject([{ pullRequest: { repository: repository.url } }, { type: restart }]);
+    expect(await repository.listPullRequests('all')).toEqual([]);
+
+    await mendgate('approve', code, '--yes');
+    await mergeNext();
+    const ended = await waitFor('an outcome', async () =>
+      (await api.call('get-incident', { params: { incident } })).remediations.find(({ status }) => status === 'ended'),
+    );
+    expect(ended, ended.reason).toMatchObject({ outcome: 'recovered' });
+    expect(await kubectl('exec', '-n', namespace, 'deployment/cart', '--', 'env')).toContain('MODE=cached');
+    expect(await repository.git('diff', good)).toBe('');
+    expect(await repository.listPullRequests('all')).toMatchObject([{ merged: true }]);
+    expect(await kubectl('get', '-n=argocd', 'application', namespace, '-o=jsonpath={.status.sync.status}')).toBe(
+      'Synced',
+    );
+  });
+
+  test('gets a decision, and does not wait for a commit, if the merged fix does not help', async () => {
+    const namespace = getNamespace('useless');
+    const { repository, mergeNext } = await releaseBadCommit(namespace, 'mode');
+    const { code } = await waitForRequest(namespace, 'plan_approval');
+    await repository.push(values('streaming', 'down'));
+    await mendgate('approve', code, '--yes');
+    await mergeNext();
+    const { incident } = await waitForRequest(namespace, 'confirmation');
+    const { operations } = await api.call('get-incident', { params: { incident } });
+    expect(operations).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);
+  });
+});
