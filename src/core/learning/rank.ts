@@ -28,10 +28,10 @@ const alternativeDiscount = 0.8;
 export function rankPlans(candidates: readonly UnrankedPlan[], history: History): BuiltPlans {
   const checked = candidates.map((candidate) => ({ ...candidate, exclusion: findExclusion(candidate.plan, history) }));
   const viable = checked.filter(({ exclusion }) => exclusion === undefined);
-  // Two actions that make the same change are one choice.
-  const plans = [...Map.groupBy(viable, ({ plan }) => hashFix(plan)).values()]
-    .flatMap(([first]) => first ?? [])
-    .map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history))
+  const assessed = viable.map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history));
+  // Actions that make the same change are one choice, which ranks as the first of them does.
+  const plans = [...Map.groupBy(assessed, ({ plan }) => hashFix(plan)).values()]
+    .flatMap(([first, ...same]) => (first ? { ...first, same: same.map(({ plan }) => plan) } : []))
     .sort(
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
@@ -39,7 +39,7 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
         b.balance - a.balance ||
         b.estimate - a.estimate,
     )
-    .map(({ plan }) => plan);
+    .flatMap(({ plan, same }) => [plan, ...same.filter(({ action }) => !isRevertAction(action.id))]);
   return { plans, refusals: checked.flatMap(({ exclusion }) => exclusion ?? []) };
 }
 

@@ -177,8 +177,7 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
   const isBystander =
     isNewVersion &&
     (failure?.shows === 'nothing' || (context.isAboutDependency && !failure?.view.olderPods.some(isReady)));
-  // Images are released so often that one just before an alert, without any errors, may well be chance.
-  const onsets = [context.workedUntil, context.seenAt, context.isSevere && !isNewVersion ? context.onset : undefined];
+  const onsets = [context.workedUntil, context.seenAt, context.isSevere ? context.onset : undefined];
   const reason = findReason({
     isDangling: top.isDangling,
     // Logs print the running version, and the names of settings, whatever is wrong.
@@ -186,7 +185,8 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
     isFailing: place.isSource && !isBystander,
     // A container that crashes has its reason in its log, which would name what it cannot reach.
     isRouting: isRouting && [...context.failures.values()].every((item) => !item?.stages.has('crash')),
-    isAtOnset: onsets.some((at) => compare(at) === 'at-onset'),
+    // Images are released so often that one at the onset may well be chance.
+    isAtOnset: !isNewVersion && onsets.some((at) => compare(at) === 'at-onset'),
     hasServed,
     isExplainedElsewhere: (knownCause !== undefined && !place.isAccused) || place.isCleared,
   });

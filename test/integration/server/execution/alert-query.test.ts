@@ -150,7 +150,7 @@ describe('verification', () => {
       /required\)\.$/,
     ],
     // The fix is kept, because it ended the crashes.
-    ['the new pod is as slow', { after: () => 3 }, 'unverified', /still returns 3 \(alerts at > 1\)/],
+    ['the new pod is as slow', { after: () => 3 }, 'not_recovered', /still returns 3 \(alerts at > 1\)/],
     [
       "each sample is low, but not a monitor's sum",
       { after: () => 0.9, rule: { aggregate: 'sum' } },
