@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { cacheHome } from '../conda.ts';
 
 /**
  * An image's settings.
@@ -63,6 +64,16 @@ async function archive(directory: string): Promise<Buffer<ArrayBuffer>> {
   return (await promisify(execFile)('tar', args, { encoding: 'buffer', maxBuffer: 2 ** 31 })).stdout;
 }
 
+const pushedLayers = new Map<string, Awaited<ReturnType<typeof pushBlob>>>();
+
+/** A directory in the cache never changes, so it is archived once per repository. */
+async function pushLayer(repository: URL, directory: string) {
+  const key = `${repository} ${directory}`;
+  const layer = pushedLayers.get(key) ?? (await pushBlob(repository, 'layer.v1.tar', await archive(directory)));
+  if (directory.startsWith(join(cacheHome, 'mendgate-node/'))) pushedLayers.set(key, layer);
+  return layer;
+}
+
 /**
  * Builds an image with one layer per directory and pushes it to the test registry. On a node, call this from a
  * command that runs in its network.
@@ -81,8 +92,7 @@ export async function pushImage(
   const [path, tag = 'latest'] = name.split(':');
   const repository = new URL(`http://${registry}/v2/${path}/`);
   const layers = [];
-  for (const directory of directories)
-    layers.push(await pushBlob(repository, 'layer.v1.tar', await archive(directory)));
+  for (const directory of directories) layers.push(await pushLayer(repository, directory));
   const settings = {
     architecture: 'amd64',
     os: 'linux',

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheHome, ensureCondaEnvironment, runInstaller } from '../conda.ts';
 import { withFileLock } from '../file-lock.js';
@@ -84,6 +84,18 @@ export function ensureUnpackedPackages(packages: readonly string[]): string {
       rmSync(join(directory, file));
     }
   });
+}
+
+/** Unpacks Debian packages and all their dependencies into a layer, without documentation. No install script runs. */
+export function unpackWithDependencies(layer: string, packages: readonly string[]): void {
+  const archives = join(layer, 'archives');
+  mkdirSync(join(archives, 'partial'), { recursive: true });
+  // With an empty status file, apt takes nothing as installed.
+  const paths = ['State::status=/dev/null', `Cache::archives=${archives}`, 'Cache::pkgcache=', 'Cache::srcpkgcache='];
+  const options = paths.flatMap((path) => ['-o', `Dir::${path}`]);
+  runApt(['install', '--download-only', '--no-install-recommends', ...options, ...packages]);
+  for (const file of globSync(`${archives}/*.deb`)) runInstaller('dpkg-deb', ['-x', file, layer]);
+  for (const path of [archives, ...globSync(`${layer}/usr/share/{doc,man,locale}`)]) rmSync(path, { recursive: true });
 }
 
 /** Installs the node's programs and base layers in the user's cache, unless that was done before. */
