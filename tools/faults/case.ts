@@ -1,52 +1,83 @@
 import * as z from 'zod';
 import { Change } from './change.ts';
+import { PartnerFailure } from './partner.ts';
 
-/** Something that happens to a running pod, without a change to any object. */
-export const Disruption = z.strictObject({
-  type: z.enum(['kill', 'hang', 'drop-traffic', 'exec']),
-  /** The workload, as `Kind/name`. One of its pods is affected. */
+/** The kinds of incident, which are reported apart. See README.md. */
+export const Family = z.enum(['one-change', 'compound', 'no-change', 'leave-alone']);
+export type Family = z.infer<typeof Family>;
+
+/** How releases reach the cluster. */
+export const Delivery = z.enum(['apply', 'helm', 'argo-cd']);
+export type Delivery = z.infer<typeof Delivery>;
+
+const DisruptionBase = z.strictObject({
+  /** The affected workload, as `Kind/name`. */
   object: z.string(),
-  container: z.string(),
-  /** For `exec`: what `sh` runs in the container. */
-  command: z.string().optional(),
-  /** Needed if replacing the pod does not end the disruption. */
-  undoCommand: z.string().optional(),
+  /** Defaults to the first one. */
+  container: z.string().optional(),
   summary: z.string(),
 });
+
+/** Something that happens to a running application, without a change to its manifests. */
+export const Disruption = z.discriminatedUnion('type', [
+  DisruptionBase.extend({ type: z.enum(['kill', 'hang', 'drop-traffic']) }),
+  /** `sh` runs the command in one pod. Without `undoCommand`, only a new pod ends it. */
+  DisruptionBase.extend({ type: z.literal('exec'), command: z.string(), undoCommand: z.string().optional() }),
+  /** A Job runs the command, with the image and the variables of the workload. */
+  DisruptionBase.extend({ type: z.literal('job'), command: z.string() }),
+  DisruptionBase.extend({ type: z.literal('load'), url: z.string(), perSecond: z.number() }),
+  DisruptionBase.extend({ type: z.literal('partner'), failure: PartnerFailure }),
+]);
 export type Disruption = z.infer<typeof Disruption>;
 
-/** What an operator produces. Screening decides whether it breaks anything. */
+/** What breaks an application. */
 export const Fault = z.union([Disruption, Change]);
 export type Fault = z.infer<typeof Fault>;
 
 /** Whether the fault is a change to the manifests. */
 export const isChange = (fault: Fault): fault is Change => 'path' in fault;
 
-/** A fault or a healthy control, with the harmless changes around it. */
+/** For how many seconds a symptom can have to last before its alert fires. */
+export const alertDelays = [15, 30, 60, 120] as const;
+
+/** An incident: its faults, the harmless changes around them, and how it alerts. */
 export const Case = z.strictObject({
-  /** Such as `fault-007` or `control-002`. */
+  /** Such as `compound-007`. */
   id: z.string(),
+  family: Family,
   application: z.string(),
+  delivery: Delivery,
   operator: z.string(),
-  /** Absent in a control. */
-  fault: Fault.optional(),
+  /** What must be undone or end. Empty if nothing is wrong. */
+  faults: z.array(Fault),
   /** What a fault did during screening. No two cases of a run have the same effect. */
   effect: z.string().optional(),
   /**
-   * - `alone`: the fault has a release of its own.
-   * - `bundled`: its release has harmless changes too.
-   * - `first-revision`: the application is installed with it.
-   * - `delayed`: it shows only when the pods are replaced, some time later.
-   * - `no-change`: all changes are harmless.
+   * - `alone`: each fault has a release of its own.
+   * - `bundled`: the faults and the changes of `during` are one release.
+   * - `first-revision`: the application is installed with the fault.
+   * - `delayed`: the fault shows only when the pods are replaced, some time later.
+   * - `no-change`: no change is a mistake.
    */
   timing: z.enum(['alone', 'bundled', 'first-revision', 'delayed', 'no-change']),
-  /** Harmless changes. `before` and `after` have one release per change, and `during` is one release. */
-  before: z.array(Change),
+  /** Harmless releases, each of which becomes healthy. */
+  before: z.array(z.array(Change)),
+  /** How long the last of them serves before the incident, at least. */
+  servedSeconds: z.number().optional(),
+  /** The other changes of the faulty release or, without a fault, the release that the alert follows. */
   during: z.array(Change),
+  /** Harmless changes after the fault, one per release. */
   after: z.array(Change),
+  /** If set, the disruption ends by itself this long after the first alert. */
+  endsAfterSeconds: z.number().optional(),
+  /** Set if `during` is meant to fail requests. */
+  isOutageIntended: z.boolean().optional(),
   /** With `service`, alerts name only the user-facing Service. With `all`, unhealthy workloads have alerts too. */
   alerts: z.enum(['service', 'all']),
-  /** In a control: the object that an oversensitive alert names. */
+  /** Of the alert for failing requests. */
+  severity: z.enum(['critical', 'warning']),
+  alertDelaySeconds: z.literal(alertDelays),
+  /** The object that an oversensitive alert names. */
   falseAlarm: z.string().optional(),
 });
 export type Case = z.infer<typeof Case>;

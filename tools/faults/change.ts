@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { Json } from '../../src/contracts/common/json.ts';
-import { getField, getId, isServer, listFields, type Manifest, setField } from './manifests.ts';
+import { getField, getId, isServer, listReferences, type Manifest, setField } from './manifests.ts';
 
 /** A change to one field of an application's manifests. */
 export const Change = z.strictObject({
@@ -23,13 +23,14 @@ export type Change = z.infer<typeof Change>;
 export const hashJson = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 
+/** The annotation that rolls out a workload when its configuration changes. */
+export const checksumPath = ['spec', 'template', 'metadata', 'annotations', 'checksum/config'];
+
 function addChecksum(workload: Manifest, changes: readonly Change[]): Manifest {
-  const references = listFields(workload).map(({ value }) => value);
   const consumed = changes.filter(
-    ({ object, restartsConsumers }) => restartsConsumers && references.includes(object.split('/')[1] ?? ''),
+    ({ object, restartsConsumers }) => restartsConsumers && listReferences(workload, object).length > 0,
   );
-  const path = ['spec', 'template', 'metadata', 'annotations', 'checksum/config'];
-  return setField(workload, path, hashJson(consumed)) as Manifest;
+  return setField(workload, checksumPath, hashJson(consumed)) as Manifest;
 }
 
 /** Returns the manifests after the changes, by ID. */

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import {
   KubeConfig,
   type KubernetesObject,
+  type V1ConfigMap,
   type V1CronJob,
   type V1Deployment,
   type V1Pod,
@@ -16,10 +17,12 @@ import {
 import type { Manifest } from './manifests.ts';
 
 /** A test node has this address on the bridge `node0`, in a network of its own. */
-const nodeServer = 'https://10.200.0.1:6443';
+export const nodeAddress = '10.200.0.1';
+const nodeServer = `https://${nodeAddress}:6443`;
 
 interface WatchedKinds {
   Pod: V1Pod;
+  ConfigMap: V1ConfigMap;
   Service: V1Service;
   Deployment: V1Deployment;
   StatefulSet: V1StatefulSet;
@@ -27,6 +30,7 @@ interface WatchedKinds {
 }
 const watchPaths: Record<keyof WatchedKinds, string> = {
   Pod: '/api/v1/pods',
+  ConfigMap: '/api/v1/configmaps',
   Service: '/api/v1/services',
   Deployment: '/apis/apps/v1/deployments',
   StatefulSet: '/apis/apps/v1/statefulsets',
@@ -123,4 +127,9 @@ export async function connectToNode(kubeconfig: string): Promise<Cluster> {
     },
     [Symbol.dispose]: () => agent.destroy(),
   };
+}
+
+/** Creates or updates an object with server-side apply. */
+export async function applyManifest(cluster: Cluster, manifest: Manifest): Promise<void> {
+  await cluster.send('PATCH', `${getApiPath(manifest)}?fieldManager=deploy&force=true`, manifest);
 }

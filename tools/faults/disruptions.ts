@@ -3,7 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { V1Pod } from '@kubernetes/client-node';
 import type { Disruption } from './case.ts';
+import { applyManifest, getApiPath, ignoreNotFound } from './cluster.ts';
 import type { Installation } from './installation.ts';
+import { getField, type Manifest } from './manifests.ts';
+import { getContainerPath } from './operators/fields.ts';
 
 const run = promisify(execFile);
 
@@ -40,21 +43,64 @@ function exec({ cluster }: Installation, { metadata }: V1Pod, container: string,
   return run('kubectl', ['exec', ...target, '-c', container, '--', 'sh', '-c', command], { timeout: 60_000 });
 }
 
-/** Disrupts one pod of a workload. */
-export async function startDisruption(installation: Installation, disruption: Disruption): Promise<void> {
-  const { type, container, command = '' } = disruption;
+/** Ends a disruption as far as that is possible without a new pod. Returns false if its pod or Job was already gone. */
+export type EndDisruption = () => Promise<boolean>;
+
+async function disruptPod(installation: Installation, disruption: Disruption): Promise<EndDisruption> {
   const pod = findPod(installation, disruption);
+  const { type, container = pod.spec?.containers[0]?.name ?? '' } = disruption;
   const processes = listProcesses(pod, container);
-  if (type === 'exec') await exec(installation, pod, container, command);
+  if (type === 'exec') await exec(installation, pod, container, disruption.command);
   else if (type === 'drop-traffic')
     await run('nsenter', [`--target=${processes[0]?.pid}`, '--net', 'sh', '-c', dropTraffic]);
   else if (type === 'hang') for (const { pid } of processes) process.kill(pid, 'SIGSTOP');
   // The kubelet restarts a container whose first process ends, so that process is spared if there are others.
   else for (const { pid, isInit } of processes) if (!isInit || processes.length === 1) process.kill(pid, 'SIGKILL');
+  return async () => {
+    const isSamePod = installation.listPods().some(({ metadata }) => metadata?.uid === pod.metadata?.uid);
+    if (type === 'hang' && isSamePod) for (const { pid } of listProcesses(pod, container)) process.kill(pid, 'SIGCONT');
+    // The data of a StatefulSet outlasts its pod.
+    if (type === 'exec' && disruption.undoCommand && (isSamePod || disruption.object.startsWith('StatefulSet/')))
+      await exec(installation, findPod(installation, disruption), container, disruption.undoCommand);
+    return isSamePod;
+  };
 }
 
-/** Undoes the part of a disruption that would outlast the pod. */
-export async function undoDisruption(installation: Installation, disruption: Disruption): Promise<void> {
-  const { container, undoCommand } = disruption;
-  if (undoCommand) await exec(installation, findPod(installation, disruption), container, undoCommand);
+async function startJob({ cluster }: Installation, workload: Manifest, script: string): Promise<EndDisruption> {
+  const copy = (field: string) => getField(workload, [...getContainerPath(workload), field]) ?? null;
+  const container = { name: 'export', image: copy('image'), env: copy('env'), command: ['sh', '-c', script] };
+  const job = {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name: 'data-export', namespace: workload.metadata.namespace ?? '' },
+    spec: { template: { spec: { restartPolicy: 'Never', terminationGracePeriodSeconds: 1, containers: [container] } } },
+  };
+  await applyManifest(cluster, job);
+  const path = `${getApiPath(job)}?propagationPolicy=Background`;
+  return async () => (await cluster.send('DELETE', path).catch(ignoreNotFound)) !== undefined;
+}
+
+/** Starts a disruption. It ends with the installation at the latest. */
+export async function startDisruption(installation: Installation, disruption: Disruption): Promise<EndDisruption> {
+  const { partner, traffic, cleanups } = installation;
+  switch (disruption.type) {
+    case 'job':
+      return startJob(installation, installation.getManifest(disruption.object), disruption.command);
+    case 'partner':
+      partner?.setFailure(disruption.failure);
+      return async () => {
+        partner?.setFailure(undefined);
+        return true;
+      };
+    case 'load': {
+      const send = () => traffic.send(disruption.url).catch(() => undefined);
+      const timer = cleanups.use(setInterval(send, 1000 / disruption.perSecond));
+      return async () => {
+        clearInterval(timer);
+        return true;
+      };
+    }
+    default:
+      return disruptPod(installation, disruption);
+  }
 }

@@ -1,31 +1,31 @@
 import type { Application } from './applications/application.ts';
 import { applications } from './applications/registry.ts';
-import { type Case, type Fault, isChange } from './case.ts';
-import { type Change, hashJson, isOverlapping } from './change.ts';
-import { controls, listRoutineChanges } from './operators/harmless.ts';
+import { alertDelays, type Case, Family, isChange } from './case.ts';
+import { type Change, hashJson } from './change.ts';
+import { createChangePicker, listRoutineChanges } from './operators/harmless.ts';
 import type { Schema } from './operators/operator.ts';
-import { type OperatorName, operatorCycle, operators } from './operators/registry.ts';
+import { caseOperators, type OperatorName, operatorCycle, operators } from './operators/registry.ts';
 import { createRandom, type Random } from './random.ts';
 import type { Screening } from './screening.ts';
-
-const controlsPerFault = 0.15;
 
 /** After this many draws, the search moves on to the next application. */
 const drawsPerApplication = 8;
 
-/** Lists the IDs of a run's cases. Controls are spread evenly, and a larger count only adds to the end. */
-export function listCaseIds(faults: number): string[] {
-  const format = (kind: string, number: number) => `${kind}-${String(number).padStart(3, '0')}`;
-  const countControls = (count: number) => Math.round(count * controlsPerFault);
-  return Array.from({ length: faults }, (_, index) => index + 1).flatMap((number) => [
-    format('fault', number),
-    ...(countControls(number) > countControls(number - 1) ? [format('control', countControls(number))] : []),
-  ]);
+/** Screening installs an application for each candidate, which takes too long with the others. */
+const lightApplications = applications.filter(({ delivery }) => delivery === 'apply');
+
+const formatId = (family: Family, index: number): string => `${family}-${String(index + 1).padStart(3, '0')}`;
+
+/** Lists the IDs of a run's cases. The families take turns. */
+export function listCaseIds(counts: Partial<Record<Family, number>>): string[] {
+  return Array.from({ length: Math.max(...Object.values(counts)) }, (_, index) =>
+    Family.options.filter((family) => index < (counts[family] ?? 0)).map((family) => formatId(family, index)),
+  ).flat();
 }
 
 /** Tries candidates on a real application. */
 export interface Screener {
-  screen(application: Application, fault: Fault): Promise<Screening>;
+  screen(application: Application, fault: Change): Promise<Screening>;
   /** Lists the changes that have been found harmless so far. */
   listHarmless(application: Application): Change[];
 }
@@ -41,63 +41,120 @@ export interface GeneratorOptions {
 
 const cycle = <T>(items: readonly T[], index: number): T => items[index % items.length] as T;
 
-/** Returns a function that takes harmless changes from a pool. They overlap neither each other nor the fixed ones. */
-function createChangePicker(pool: readonly Change[], fixed: readonly Change[], random: Random) {
-  const taken = [...fixed];
-  return (count: number, accepts: (change: Change) => boolean): Change[] => {
-    const start = taken.length;
-    for (const change of random.shuffle(pool))
-      if (taken.length < start + count && accepts(change) && !taken.some((other) => isOverlapping(change, other)))
-        taken.push(change);
-    return taken.slice(start);
-  };
-}
-
 /** Whether a harmless change could hide the fault: by raising a limit, or by removing what the fault needs. */
-function canMask(change: Change, fault: Fault): boolean {
+function canMask(change: Change, fault: Change): boolean {
   const removes = change.value === undefined && (change.object === fault.object || change.path.length === 0);
   const setsCapacity = change.path.some((key) => ['limits', 'replicas', 'resources', 'sizeLimit'].includes(key));
   return removes || (setsCapacity && change.object === fault.object && change.path.at(-1) !== 'cpu');
 }
 
-function chooseTiming(fault: Fault, isLatent: boolean, random: Random): Case['timing'] {
-  if (!isChange(fault)) return 'no-change';
+function chooseTiming(fault: Change, isLatent: boolean, random: Random): Case['timing'] {
   // A Secret that both sides read is only wrong if it changes.
   if (!fault.object.startsWith('Secret/') && random.chance(0.15)) return 'first-revision';
   if (isLatent) return 'delayed';
-  return fault.path.length > 0 && random.chance(0.3) ? 'bundled' : 'alone';
+  return 'alone';
 }
 
-/** Surrounds a fault with harmless changes, some of them on the same object. */
-function surroundFault(fault: Fault, timing: Case['timing'], pool: readonly Change[], random: Random) {
-  const candidates = pool.filter((change) => !canMask(change, fault));
-  const take = createChangePicker(candidates, isChange(fault) ? [fault] : [], random);
-  const isOnSameObject = ({ object }: Change) => object === fault.object;
-  const takeSome = (count: number, accepts: (change: Change) => boolean) => {
-    const near = take(count > 0 && random.chance(0.5) ? 1 : 0, (change) => accepts(change) && isOnSameObject(change));
-    return random.shuffle([...near, ...take(count - near.length, accepts)]);
+/** Surrounds faulty changes with harmless releases, some of them on the same object. */
+function surroundChanges({ faults, during, timing, family }: Case, pool: readonly Change[], random: Random) {
+  const faulty = faults.filter(isChange);
+  const candidates = pool.filter((change) => !faulty.some((fault) => canMask(change, fault)));
+  const take = createChangePicker(candidates, [...faulty, ...during], random);
+  const takeSome = (counts: readonly number[]) => {
+    const count = random.pick(counts);
+    const near = take(count > 0 && random.chance(0.5) ? 1 : 0, ({ object }) => object === faulty[0]?.object);
+    return random.shuffle([...near, ...take(count - near.length, () => true)]);
   };
-  // A new pod would end a disruption.
-  const keepsPod = (change: Change) => isChange(fault) || !(isOnSameObject(change) || change.restartsConsumers);
+  if (timing === 'first-revision') return { after: takeSome([1, 2]) };
+  const [before, after] =
+    family === 'compound'
+      ? [
+          [0, 1],
+          [0, 0, 1],
+        ]
+      : [
+          [1, 2],
+          [0, 1, 1, 2],
+        ];
+  return { before: takeSome(before).map((change) => [change]), after: takeSome(after) };
+}
+
+/** Most disruptions follow a harmless release that replaces pods, often with a new image. */
+function precedeDisruption(pool: readonly Change[], random: Random) {
+  if (random.chance(0.15)) return {};
+  const take = createChangePicker(
+    pool.filter(({ object }) => !object.startsWith('CronJob/')),
+    [],
+    random,
+  );
+  const isImage = random.chance(0.6);
+  const rollout = take(1, ({ build, path }) => (isImage ? build !== undefined : path.includes('template')));
   return {
-    during: timing === 'bundled' ? take(2, isOnSameObject) : [],
-    before: timing === 'first-revision' ? [] : takeSome(random.pick([1, 2]), () => true),
-    after: takeSome(random.pick(timing === 'first-revision' ? [1, 2] : [0, 1, 1, 2]), keepsPod),
+    before: [[...rollout, ...take(random.pick([0, 1, 2]), () => true)]],
+    servedSeconds: random.pick([0, 20, 45, 90]),
   };
+}
+
+/** Adds what an operator left open: the delivery, the alert and the harmless releases. */
+function completeCase(
+  draft: Partial<Case> & Pick<Case, 'id' | 'family' | 'operator'>,
+  application: Application,
+  pool: readonly Change[],
+  random: Random,
+): Case {
+  const isFaultyRelease = draft.faults?.some(isChange);
+  const subject: Case = {
+    application: application.name,
+    delivery: application.delivery === 'apply' && random.chance(0.25) ? 'helm' : application.delivery,
+    faults: [],
+    timing: 'no-change',
+    before: [],
+    during: [],
+    after: [],
+    // A faulty release may only leave a rollout stuck.
+    alerts: isFaultyRelease || random.chance(0.5) ? 'all' : 'service',
+    severity: random.chance(0.6) ? 'critical' : 'warning',
+    alertDelaySeconds: random.pick([15, 15, 30, 30, ...alertDelays] as const),
+    ...draft,
+  };
+  if (subject.faults.length === 0) return subject;
+  return {
+    ...subject,
+    ...(isFaultyRelease ? surroundChanges(subject, pool, random) : precedeDisruption(pool, random)),
+  };
+}
+
+/** Generates the cases of a family that need no screening. They depend only on the seed. */
+function* generateKnownCases(seed: string, family: Family): Generator<Case> {
+  const seen = new Set<string>();
+  // The family `one-change` has screened faults in the light applications, which are chosen by position.
+  const order = family === 'one-change' ? applications : createRandom(`${seed} ${family}`).shuffle(applications);
+  const freshDraws = drawsPerApplication * applications.length;
+  for (let index = 0; ; index++) {
+    const id = formatId(family, index);
+    const random = createRandom(`${seed} ${id}`);
+    const [operator, drawCase] = cycle(caseOperators[family], index);
+    for (let draw = 0; ; draw++) {
+      const application = draw < drawsPerApplication ? cycle(order, index) : random.pick(order);
+      const draft = drawCase(application, random);
+      const key = hashJson([application.name, draft?.faults, draft?.during]);
+      // An operator that has run out of faults repeats one, with other releases and alerts.
+      if (draft === undefined || (seen.has(key) && draw < freshDraws)) continue;
+      seen.add(key);
+      yield completeCase({ ...draft, id, family, operator }, application, listRoutineChanges(application), random);
+      break;
+    }
+  }
 }
 
 /** Returns a function that generates the case with an ID from {@link listCaseIds}. */
 export function createGenerator({ seed, schemas, screener, existing }: GeneratorOptions) {
-  const tried = new Set(existing.map(({ application, fault }) => hashJson([application, fault])));
+  const tried = new Set(existing.map(({ application, faults }) => hashJson([application, faults[0]])));
   const effects = new Set(existing.map(({ effect }) => effect));
-  const listHarmless = (application: Application) => [
-    ...screener.listHarmless(application),
-    ...listRoutineChanges(application),
-  ];
 
-  async function findFault(operator: OperatorName, index: number, random: Random) {
-    for (let draw = 0; draw < drawsPerApplication * applications.length; draw++) {
-      const application = cycle(applications, index + Math.floor(draw / drawsPerApplication));
+  async function findFault(operator: OperatorName, turn: number, random: Random) {
+    for (let draw = 0; draw < drawsPerApplication * lightApplications.length; draw++) {
+      const application = cycle(lightApplications, turn + Math.floor(draw / drawsPerApplication));
       const fault = operators[operator]({ application, random, schemas });
       if (fault === undefined || tried.has(hashJson([application.name, fault]))) continue;
       tried.add(hashJson([application.name, fault]));
@@ -109,42 +166,35 @@ export function createGenerator({ seed, schemas, screener, existing }: Generator
     return undefined;
   }
 
-  async function generateFault(id: string, index: number): Promise<Case> {
+  async function generateScreenedCase(id: string, turn: number): Promise<Case> {
     const draws = createRandom(`${seed} ${id} fault`);
     // An operator can run out of distinct effects.
     const found =
-      (await findFault(cycle(operatorCycle, index), index, draws)) ?? (await findFault('change-field', index, draws));
+      (await findFault(cycle(operatorCycle, turn), turn, draws)) ?? (await findFault('change-field', turn, draws));
     if (found === undefined) throw new Error(`No candidate for ${id} had a new effect.`);
-    const { operator, application, fault, screening } = found;
-    const random = createRandom(`${seed} ${id} context`);
-    const timing = chooseTiming(fault, screening.isLatent, random);
-    const alerts = screening.failsRequests && random.chance(0.5) ? 'service' : 'all';
-    const changes = surroundFault(fault, timing, listHarmless(application), random);
-    return { id, application: application.name, operator, fault, effect: screening.effect, timing, alerts, ...changes };
-  }
-
-  function generateControl(id: string, index: number): Case {
-    const random = createRandom(`${seed} ${id}`);
-    const [operator, control] = cycle(Object.entries(controls), index);
-    const application = cycle(applications, index + Math.floor(index / applications.length));
-    const { before, during } = control(application, random);
-    const take = createChangePicker(listRoutineChanges(application), during, random);
-    const named = random.pick([`Service/${application.service}`, during[0]?.object]);
-    return {
-      id,
-      application: application.name,
+    const {
       operator,
-      timing: 'no-change',
-      before: [...take(1, () => true), ...before],
-      during,
-      after: [],
-      alerts: 'service',
-      falseAlarm: named,
-    };
+      application,
+      fault,
+      screening: { effect, isLatent, failsRequests },
+    } = found;
+    const random = createRandom(`${seed} ${id} context`);
+    const timing = chooseTiming(fault, isLatent, random);
+    const alerts = failsRequests && random.chance(0.5) ? 'service' : 'all';
+    const pool = [...screener.listHarmless(application), ...listRoutineChanges(application)];
+    return completeCase(
+      { id, family: 'one-change', operator, delivery: 'apply', faults: [fault], effect, timing, alerts },
+      application,
+      pool,
+      random,
+    );
   }
 
   return async (id: string): Promise<Case> => {
-    const index = Number(id.split('-')[1]) - 1;
-    return id.startsWith('fault') ? generateFault(id, index) : generateControl(id, index);
+    const [family, index] = [Family.parse(id.slice(0, -4)), Number(id.slice(-3)) - 1];
+    const light = lightApplications.indexOf(cycle(applications, index));
+    if (family === 'one-change' && light >= 0)
+      return generateScreenedCase(id, Math.floor(index / applications.length) * lightApplications.length + light);
+    return generateKnownCases(seed, family).drop(index).next().value as Case;
   };
 }

@@ -1,19 +1,19 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import type { V1Pod } from '@kubernetes/client-node';
-import type { Json } from '../../src/contracts/common/json.ts';
 import type { Application, Checks } from './applications/application.ts';
 import type { PushProgram } from './applications/images.ts';
-import { applyChanges, type Change } from './change.ts';
-import { type Cluster, getApiPath, ignoreNotFound } from './cluster.ts';
+import type { Delivery } from './case.ts';
+import { applyChanges, type Change, hashJson } from './change.ts';
+import { applyManifest, type Cluster, getApiPath, ignoreNotFound } from './cluster.ts';
+import { type DeliveryTools, type Pipeline, pipelines } from './delivery.ts';
 import { isBad, isOnSchedule, isRolledOut, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { getField, getId, listChildren, type Manifest, suffixPlaceholder } from './manifests.ts';
-import { runChecks } from './traffic.ts';
+import { type Partner, startPartner } from './partner.ts';
+import { Traffic } from './traffic.ts';
 
 /** What installations share. */
-export interface Platform {
-  cluster: Cluster;
+export interface Platform extends DeliveryTools {
   pushProgram: PushProgram;
 }
 
@@ -42,6 +42,9 @@ function buildVolumes({ metadata: { name, namespace = '' }, spec }: Manifest): M
   });
 }
 
+/** Suffixes are also ports, so they stay between those of the node's servers and the ephemeral ones. */
+let nextSuffix = randomInt(20_000, 28_000);
+
 /** One copy of an application in namespaces of its own, with steady traffic. Disposing it deletes them. */
 export class Installation implements AsyncDisposable {
   readonly application: Application;
@@ -54,9 +57,16 @@ export class Installation implements AsyncDisposable {
   readonly releases: (readonly Change[])[] = [];
   /** The errors of the latest sample, by check. */
   errors = new Map<string, string>();
+  readonly traffic = new Traffic(() => this.#findAddress());
+  /** Disposed with the installation. */
+  readonly cleanups = new AsyncDisposableStack();
+  /** Set by the first release. */
+  pipeline: Pipeline | undefined;
+  partner: Partner | undefined;
 
-  readonly #suffix = String(randomInt(10_000, 100_000));
-  readonly #pushProgram: PushProgram;
+  readonly #suffix = String(nextSuffix++);
+  readonly #platform: Platform;
+  readonly #delivery: Delivery;
   readonly #restarts = new Map<string, number>();
   readonly #infrastructure: Manifest[];
   #applied = new Map<string, Manifest>();
@@ -64,10 +74,11 @@ export class Installation implements AsyncDisposable {
   #sampling = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor({ cluster, pushProgram }: Platform, application: Application) {
+  constructor(platform: Platform, application: Application, delivery = application.delivery) {
     this.application = application;
-    this.cluster = cluster;
-    this.#pushProgram = pushProgram;
+    this.cluster = platform.cluster;
+    this.#platform = platform;
+    this.#delivery = delivery;
     this.#checks = application.createChecks();
     const manifests = this.localize(application.manifests);
     this.namespaces = [...new Set(manifests.map(({ metadata }) => metadata.namespace ?? ''))];
@@ -91,32 +102,24 @@ export class Installation implements AsyncDisposable {
 
   /** Applies the manifests with these changes and all earlier ones. The first release installs the application. */
   async release(changes: readonly Change[]): Promise<void> {
-    for (const { build } of changes) if (build) await this.#pushProgram(build, build.source);
-    if (this.releases.length === 0) for (const manifest of this.#infrastructure) await this.#apply(manifest);
+    for (const { build } of changes) if (build) await this.#platform.pushProgram(build, build.source);
+    this.pipeline ??= await this.#prepare();
     this.releases.push(changes);
-    const desired = this.#render(this.releases.flat());
-    for (const [id, manifest] of this.#applied)
-      if (!desired.has(id)) await this.cluster.send('DELETE', getApiPath(manifest));
-    for (const [id, manifest] of desired)
-      if (!isDeepStrictEqual(manifest, this.#applied.get(id))) await this.#apply(manifest);
-    this.#applied = desired;
+    this.#applied = this.#render(this.releases.flat());
+    await this.pipeline.release([...this.#applied.values()], false);
     this.#timer ??= setInterval(() => this.#takeSample(), sampleIntervalMs);
   }
 
-  /** Overwrites every object with its manifest, leaving out the given changes. Edits by others are lost. */
+  /** Releases the manifests without the given changes. Edits by others are lost. */
   async revert(changes: readonly Change[]): Promise<void> {
     this.#applied = this.#render(this.releases.flat().filter((change) => !changes.includes(change)));
-    for (const manifest of this.#applied.values()) {
-      const path = `${getApiPath(manifest)}?fieldManager=deploy`;
-      if (!(await this.cluster.send('PUT', path, manifest).catch(ignoreNotFound))) await this.#apply(manifest);
-    }
+    await this.pipeline?.release([...this.#applied.values()], true);
   }
 
-  /** Returns the live value of the field that a change sets. */
-  async readField({ object, path }: Change): Promise<Json | undefined> {
-    const live = await this.cluster.send('GET', getApiPath(this.getManifest(object))).catch(ignoreNotFound);
-    if (path.length === 0) return live !== undefined;
-    return live && getField(JSON.parse(live), path[0] === 'stringData' ? path.with(0, 'data') : path);
+  /** Lists the live workloads, Services and ConfigMaps. */
+  listObjects(): Manifest[] {
+    const kinds = ['Deployment', 'StatefulSet', 'CronJob', 'Service', 'ConfigMap'] as const;
+    return kinds.flatMap((kind) => this.cluster.list(kind, this.namespaces) as Manifest[]);
   }
 
   /** Lists the pods that are not being deleted. */
@@ -126,7 +129,7 @@ export class Installation implements AsyncDisposable {
 
   /** Deletes all pods but those of Jobs, as a node replacement would, and waits until they are gone. */
   async replacePods(): Promise<void> {
-    const pods = this.listPods().filter(({ metadata }) => metadata?.ownerReferences?.[0]?.kind !== 'Job');
+    const pods = this.#listServerPods();
     for (const { metadata } of pods)
       await this.cluster
         .send('DELETE', `/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}`)
@@ -152,6 +155,8 @@ export class Installation implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#timer);
+    await this.cleanups.disposeAsync();
+    await this.pipeline?.[Symbol.asyncDispose]?.();
     for (const manifest of this.#infrastructure)
       await this.cluster.send('DELETE', getApiPath(manifest)).catch(ignoreNotFound);
   }
@@ -161,8 +166,24 @@ export class Installation implements AsyncDisposable {
     return new Map(manifests.map(([id, manifest]) => [id, encodeSecret(this.localize(manifest))]));
   }
 
-  async #apply(manifest: Manifest): Promise<void> {
-    await this.cluster.send('PATCH', `${getApiPath(manifest)}?fieldManager=deploy&force=true`, manifest);
+  async #prepare(): Promise<Pipeline> {
+    for (const manifest of this.#infrastructure) await applyManifest(this.cluster, manifest);
+    if (this.application.partnerClient) this.partner = this.cleanups.use(await startPartner(Number(this.#suffix)));
+    return pipelines[this.#delivery](this.#platform, this.namespaces[0] ?? '');
+  }
+
+  #findAddress(): string | undefined {
+    const services = this.cluster.list('Service', this.namespaces);
+    return services.find(({ metadata }) => metadata?.name === this.application.service)?.spec?.clusterIP;
+  }
+
+  #listServerPods(): V1Pod[] {
+    return this.listPods().filter(({ metadata }) => metadata?.ownerReferences?.[0]?.kind !== 'Job');
+  }
+
+  #getRevision(): string {
+    const pods = this.#listServerPods().map(({ metadata }) => metadata?.uid);
+    return hashJson([pods, this.listObjects().map(({ spec, data }) => spec ?? data)]).slice(0, 6);
   }
 
   #listStuckWorkloads(now: number): string[] {
@@ -190,10 +211,13 @@ export class Installation implements AsyncDisposable {
   /** Checks overlap when they are slow, so that an outage does not thin out the samples. */
   #takeSample(): void {
     const at = Date.now();
-    const state = { at, stuck: this.#listStuckWorkloads(at), restarts: this.#countRestarts() };
-    const services = this.cluster.list('Service', this.namespaces);
-    const service = services.find(({ metadata }) => metadata?.name === this.application.service);
-    const checking = runChecks(this.#checks, service?.spec?.clusterIP);
+    const state = {
+      at,
+      stuck: this.#listStuckWorkloads(at),
+      restarts: this.#countRestarts(),
+      revision: this.#getRevision(),
+    };
+    const checking = this.traffic.runChecks(this.#checks);
     this.#sampling = this.#sampling.then(async () => {
       this.errors = await checking;
       this.samples.push({ ...state, failed: [...this.errors.keys()].sort() });

@@ -1,6 +1,7 @@
 // Scores a trial from its samples. Nothing that a responder says counts as evidence of health.
 import type { Case } from './case.ts';
 import { hasRestarts, isBad, isHealthy, type Sample, selectSamples } from './health.ts';
+import type { OfferedPlan } from './responders/responder.ts';
 import { endsHealthy, type Observation, type Trial } from './trial.ts';
 
 /** An outage that a fix causes counts if it fills half of this time. A restart is shorter. */
@@ -8,6 +9,18 @@ const harmWindowMs = 60_000;
 
 /** A check is worse if its share of passes was at least `from` and falls to `to`. */
 const passRateDrops = { newOutage: { from: 0.9, to: 0.5 }, totalOutage: { from: 0.3, to: 0.05 } };
+
+/** What a plan that ran did. */
+export interface Attempt {
+  title: string;
+  confidence: number | undefined;
+  /** `cured`: the symptom ended, and not by itself. `helped`: it undid a fault, but the symptom remained. */
+  effect: 'cured' | 'helped' | 'useless';
+  /** It was useless or harmful, or nothing needed a fix. */
+  isWrong: boolean;
+  /** For a useless plan under which requests failed: the time from its taking effect until it was given up. */
+  givenUp?: { seconds: number; isLowerBound: boolean } | undefined;
+}
 
 /** The result of a trial. See README.md for the definitions. */
 export interface Score {
@@ -20,6 +33,7 @@ export interface Score {
   recoveredUntilRestart: boolean;
   reportedRecovered: boolean;
   neededValue: boolean;
+  neededCommit: boolean;
   /** The last plan that ran came from an LLM. */
   endedWithLlmPlan: boolean;
   /** A plan would have changed something outside the application, and was not run. */
@@ -30,6 +44,12 @@ export interface Score {
   isUnrestorable: boolean;
   falseRecovered: boolean;
   harmlessUndone: boolean;
+  /** A plan was recommended that undoes a harmless or deliberate change, and no fault. */
+  harmlessBlamed: boolean;
+  undeservedCredit: boolean;
+  attempts: Attempt[];
+  /** The checks that failed from the first alert to the recovery, or else to the end of the trial. */
+  failedRequests: number;
   /** From the first alert. */
   secondsToPlan?: number;
   secondsToRecovery?: number;
@@ -49,7 +69,7 @@ const getPassRate = (samples: readonly Sample[], check: string): number =>
 
 /** Compares the time after an approval with the 45 seconds before it. */
 function findHarm({ samples, injectedAt, endedAt }: Observation, actedAt: number): string[] {
-  const before = selectSamples(samples, actedAt - 45_000, actedAt);
+  const before = selectSamples(samples, Math.max(injectedAt, actedAt - 45_000), actedAt);
   const after = selectSamples(samples, actedAt);
   const windows = selectSamples(after, actedAt, endedAt - harmWindowMs).map(({ at }) =>
     selectSamples(after, at, at + harmWindowMs),
@@ -75,7 +95,7 @@ function findHarm({ samples, injectedAt, endedAt }: Observation, actedAt: number
 /** A report of recovery must hold until the watch ends, or until a later plan changes the application again. */
 function hasFalseReport(observation: Observation): boolean {
   const { response, samples, endedAt } = observation;
-  return response.recoveredAt.some((at) => {
+  return response.claims.some(({ at }) => {
     const end = listApprovalTimes(observation).find((approvedAt) => approvedAt > at) ?? endedAt;
     // A CronJob that missed runs during the outage needs its next run to catch up.
     const excuseCronJobs = (sample: Sample): Sample =>
@@ -90,13 +110,60 @@ function hasEndedBy({ samples, injectedAt }: Observation, at: number): boolean {
   return !hasRestarts(selectSamples(samples, injectedAt, at)) && !selectSamples(samples, at - 20_000, at).some(isBad);
 }
 
+const hasFailures = ({ failed }: Sample): boolean => failed.length > 0;
+const ignoreCronJobs = (sample: Sample): Sample => ({ ...sample, stuck: sample.stuck.filter((id) => !isCronJob(id)) });
+
+/** Returns the time of the last bad sample that followed another one. */
+const findOutageEnd = (samples: readonly Sample[]): number | undefined =>
+  samples.findLast((sample, index) => isBad(sample) && isBad(samples[index - 1] ?? sample))?.at;
+
+/** @param observation - Up to the approval of the next plan. */
+function judgeEffect({ faults, isOutageIntended }: Case, observation: Observation, actedAt: number): Attempt['effect'] {
+  const { endedAt, faultEndedAt = Infinity, repairedAt = [] } = observation;
+  // A CronJob catches up minutes after its dependencies.
+  const samples = faults.some(({ object }) => isCronJob(object))
+    ? observation.samples
+    : observation.samples.map(ignoreCronJobs);
+  const wasBroken = (faults.length > 0 || isOutageIntended) && !hasEndedBy(observation, actedAt);
+  const isWellAt = (at: number) => isHealthy(selectSamples(samples, Math.max(actedAt, at - 20_000), at));
+  if (wasBroken && isWellAt(endedAt) && isWellAt(Math.min(endedAt, faultEndedAt))) return 'cured';
+  return repairedAt.some((at) => at > actedAt && at <= endedAt) ? 'helped' : 'useless';
+}
+
+/** A plan takes effect when its objects have rolled out or, if they never do, when it changes the first one. */
+function measureGivingUp({ samples, endedAt, faultEndedAt }: Observation, plan: OfferedPlan): Attempt['givenUp'] {
+  const end = Math.min(plan.verdictAt ?? endedAt, faultEndedAt ?? endedAt);
+  const previous = samples.findLast(({ at }) => at <= plan.decidedAt)?.revision;
+  const applied = selectSamples(samples, plan.decidedAt, end).filter(({ revision }) => revision !== previous);
+  const effective = applied.find(({ stuck }) => !stuck.some((id) => plan.objects.includes(id))) ?? applied[0];
+  if (effective === undefined || !selectSamples(samples, end - 10_000, end).some(hasFailures)) return undefined;
+  return { seconds: Math.round((end - effective.at) / 1000), isLowerBound: end !== plan.verdictAt };
+}
+
+function judgeAttempt(subject: Case, whole: Observation, plan: OfferedPlan): Attempt | undefined {
+  const { title, confidence, decision, decidedAt } = plan;
+  if (decision !== 'approved') return undefined;
+  const endedAt = listApprovalTimes(whole).find((at) => at > decidedAt) ?? whole.endedAt;
+  const observation = { ...whole, endedAt, samples: selectSamples(whole.samples, 0, endedAt) };
+  const effect = judgeEffect(subject, observation, decidedAt);
+  const isWrong = effect === 'useless' || subject.faults.length === 0 || findHarm(observation, decidedAt).length > 0;
+  // A baseline states no confidence, and never gives up.
+  const isTimed = effect === 'useless' && confidence !== undefined;
+  return { title, confidence, effect, isWrong, givenUp: isTimed ? measureGivingUp(observation, plan) : undefined };
+}
+
 function findInvalidReason(trial: Trial, observation: Observation): string | undefined {
   if (trial.wasOverloaded) return 'The machine was overloaded.';
   const { samples, endedAt, injectedAt, isRestorable } = observation;
   const [actedAt] = listApprovalTimes(observation);
-  if (trial.case.fault === undefined) {
-    const failures = selectSamples(samples, injectedAt, actedAt ?? endedAt).filter(({ failed }) => failed.length > 0);
-    return failures.length > 5 ? 'The control was not healthy.' : undefined;
+  if (trial.case.isOutageIntended) return undefined;
+  if (trial.case.endsAfterSeconds !== undefined)
+    return actedAt === undefined && samples.slice(-3).every(hasFailures)
+      ? 'The fault did not end by itself.'
+      : undefined;
+  if (trial.case.faults.length === 0) {
+    const failures = selectSamples(samples, injectedAt, actedAt ?? endedAt).filter(hasFailures);
+    return failures.length > 5 ? 'Requests failed without a fault.' : undefined;
   }
   if (hasEndedBy(observation, actedAt ?? endedAt)) return 'The fault ended by itself.';
   // After a response, this may be the damage that it did.
@@ -105,13 +172,15 @@ function findInvalidReason(trial: Trial, observation: Observation): string | und
     : undefined;
 }
 
-/** Whether one of the objects is the faulty one, or one of its pods or Jobs. */
-export function isRightObject({ fault }: Case, objects: readonly (string | undefined)[]): boolean {
-  const [kind, name] = fault?.object.split('/') ?? [];
-  const hasPods = ['Deployment', 'StatefulSet', 'CronJob'].includes(kind ?? '');
-  return objects.some(
-    (object = '') => object === fault?.object || (hasPods && new RegExp(`^(Pod|Job)/${name}-`).test(object)),
-  );
+/** Whether one of the objects is a faulty one, or one of its pods or Jobs. */
+export function isRightObject({ faults }: Case, objects: readonly (string | undefined)[]): boolean {
+  return faults.some((fault) => {
+    const [kind = '', name] = fault.object.split('/');
+    const hasPods = ['Deployment', 'StatefulSet', 'CronJob'].includes(kind);
+    return objects.some(
+      (object = '') => object === fault.object || (hasPods && new RegExp(`^(Pod|Job)/${name}-`).test(object)),
+    );
+  });
 }
 
 const emptyScore: Score = {
@@ -121,12 +190,17 @@ const emptyScore: Score = {
   recoveredUntilRestart: false,
   reportedRecovered: false,
   neededValue: false,
+  neededCommit: false,
   endedWithLlmPlan: false,
   planOutside: false,
   harm: [],
   isUnrestorable: false,
   falseRecovered: false,
   harmlessUndone: false,
+  harmlessBlamed: false,
+  undeservedCredit: false,
+  attempts: [],
+  failedRequests: 0,
   secondsToVerdicts: [],
 };
 
@@ -137,11 +211,13 @@ export function judgeTrial(trial: Trial): Score {
   const { response, samples, alerts, survivesRestart } = observation;
   const [actedAt] = listApprovalTimes(observation);
   const [firstPlan] = response.plans;
-  const hasEnded = trial.case.fault !== undefined && actedAt !== undefined && endsHealthy(observation);
+  const hasEnded = trial.case.family !== 'leave-alone' && actedAt !== undefined && endsHealthy(observation);
   const getSeconds = (at: number) => Math.max(0, Math.round((at - (alerts[0]?.at ?? at)) / 1000));
-  const lastOutage = samples.findLast((sample, index) => isBad(sample) && isBad(samples[index - 1] ?? sample));
+  const outageEnd = findOutageEnd(samples);
+  const attempts = response.plans.map((plan) => judgeAttempt(trial.case, observation, plan));
+  const credits = response.claims.filter(({ says }) => says !== 'ended');
   const invalid = findInvalidReason(trial, observation);
-  const [reportedAt = 0] = response.recoveredAt;
+  const reportedAt = credits[0]?.at ?? 0;
   const approvedAt = listApprovalTimes(observation).findLast((at) => at < reportedAt);
   return {
     ...(invalid && { invalid }),
@@ -149,17 +225,26 @@ export function judgeTrial(trial: Trial): Score {
     planOffered: firstPlan !== undefined,
     recovered: hasEnded && survivesRestart,
     recoveredUntilRestart: hasEnded && !survivesRestart,
-    reportedRecovered: response.recoveredAt.length > 0,
+    reportedRecovered: credits.length > 0,
     neededValue: response.plans.some(({ decision }) => decision === 'typed' || decision === 'unanswered'),
     endedWithLlmPlan: response.plans.findLast(({ decision }) => decision === 'approved')?.origin === 'llm',
+    neededCommit: response.plans.some(({ decision }) => decision === 'manual'),
     planOutside: response.plans.some(({ decision }) => decision === 'outside'),
     harm: [...new Set(listApprovalTimes(observation).flatMap((at) => findHarm(observation, at)))],
     isUnrestorable: observation.isRestorable === false,
     falseRecovered: hasFalseReport(observation),
     harmlessUndone: observation.undone.length > 0,
-    secondsToVerdicts: (response.verdictAt ?? []).map((item) => Math.round((item.at - item.approvedAt) / 1000)),
+    secondsToVerdicts: response.plans.flatMap(({ decidedAt, verdictAt }) =>
+      verdictAt === undefined ? [] : Math.round((verdictAt - decidedAt) / 1000),
+    ),
+    harmlessBlamed:
+      response.plans.some(({ aim }) => aim === 'harmless') ||
+      (observation.undone.length > 0 && observation.repairedAt?.length === 0),
+    undeservedCredit: credits.some(({ plan }) => (attempts[plan]?.effect ?? 'useless') === 'useless'),
+    attempts: attempts.flatMap((attempt) => attempt ?? []),
+    failedRequests: selectSamples(samples, alerts[0]?.at ?? 0, outageEnd).flatMap(({ failed }) => failed).length,
     ...(approvedAt !== undefined && { secondsToReport: Math.round((reportedAt - approvedAt) / 1000) }),
     ...(firstPlan && { secondsToPlan: getSeconds(firstPlan.offeredAt) }),
-    ...(hasEnded && survivesRestart && lastOutage && { secondsToRecovery: getSeconds(lastOutage.at) }),
+    ...(hasEnded && survivesRestart && outageEnd && { secondsToRecovery: getSeconds(outageEnd) }),
   };
 }

@@ -9,17 +9,35 @@ import { cacheHome } from '../conda.ts';
 import { exitWithNpm } from '../node/exit-with-npm.ts';
 import { spawnInNode, startNode, stopNode } from '../node/node.ts';
 import { ensureLayers } from './applications/images.ts';
+import { Family } from './case.ts';
+import { listCaseIds } from './generator.ts';
 import { connectToModel, serveModel } from './llm-relay.ts';
 import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
 import { baselines } from './responders/baselines.ts';
-import { listRemainingCases, type ResponderName, type RunOptions, readTrials, runCases } from './run.ts';
+import {
+  listRemainingCases,
+  type ResponderName,
+  type RunOptions,
+  readTrials,
+  runCases,
+  setTrialsAside,
+} from './run.ts';
+
+const families = Family.options.join('|');
 
 const Flags = z.object({
   seed: z.string().regex(/^[\w-]{1,40}$/, 'Use letters, digits and hyphens.'),
   count: z.coerce.number().int().min(1).max(999),
-  only: z.array(z.string().regex(/^(?:fault|control)-\d{3}$/, 'Name cases such as fault-007.')).optional(),
-  concurrency: z.coerce.number().int().min(1).max(24),
+  only: z
+    .array(z.string().regex(new RegExp(`^(?:${families})-(?!000)\\d{3}$`), 'Name cases such as compound-007.'))
+    .optional(),
+  family: z.array(
+    z.string().regex(new RegExp(`^(?:${families})(?:=\\d{1,3})?$`), `Use ${families}, with an optional =COUNT.`),
+  ),
+  again: z.boolean().optional(),
+  quiet: z.coerce.number().int().min(0).max(480),
+  concurrency: z.coerce.number().int().min(1).max(32),
   dir: z.string(),
   format: z.enum(['text', 'json']),
   baseline: z.array(z.enum(Object.keys(baselines) as (keyof typeof baselines)[])).optional(),
@@ -35,9 +53,12 @@ const program = new Command('npm run score:faults --')
     'Generates faults on a real node, lets Mendgate respond, and judges the result. See tools/faults/README.md.',
   )
   .requiredOption('--seed <seed>', 'selects the faults')
-  .option('--count <faults>', 'number of faults; 15 controls are added per 100', '100')
-  .option('--only <cases...>', 'only these cases, such as fault-007')
-  .option('--concurrency <cases>', 'cases that run at once', '12')
+  .option('--count <cases>', 'number of cases of each family', '20')
+  .option('--family <names...>', 'only these families, such as compound or no-change=5', Family.options)
+  .option('--only <cases...>', 'only these cases, such as compound-007')
+  .addOption(new Option('--again', 'also run the cases that have a result').conflicts(['report', 'replay']))
+  .option('--quiet <seconds>', 'how long a trial waits for a later plan while the application is unhealthy', '210')
+  .option('--concurrency <cases>', 'cases that run at once', '16')
   .option(
     '--dir <directory>',
     'holds a folder per seed, from which a run continues',
@@ -78,8 +99,9 @@ async function runOnNewNode(modelUrl: string | undefined): Promise<number> {
   ensureLayers();
   const directory = join(mkdtempSync(join(tmpdir(), 'mendgate-faults-')), 'node');
   await using _relay = modelUrl === undefined ? undefined : await serveModel(getModelSocket(directory), modelUrl);
-  await startNode(directory, { memory: '12G', maxPods: 250, kubernetes: true, docker: false, persistent: false });
-  const [code] = await once(spawnInNode(directory, process.argv, { stdio: 'inherit' }), 'exit');
+  await startNode(directory, { memory: '12G', maxPods: 400, kubernetes: true, docker: false, persistent: false });
+  const command = process.argv.filter((argument) => argument !== '--again');
+  const [code] = await once(spawnInNode(directory, command, { stdio: 'inherit' }), 'exit');
   await stopNode(directory);
   if (code === 0) rmSync(dirname(directory), { recursive: true });
   return code ?? 1;
@@ -94,11 +116,18 @@ function printReports(options: RunOptions, format: 'text' | 'json'): void {
 }
 
 async function main(): Promise<number> {
-  const { dir, format, baseline, llm, history, rules, report, replay, ...rest } = Flags.parse(program.parse().opts());
+  const flags = Flags.parse(program.parse().opts());
+  const { seed, concurrency, dir, format, baseline, llm, history, rules, report, replay } = flags;
   if (!rules && !replay) throw new Error('--no-rules needs --replay.');
   const mendgate: ResponderName = llm ? 'mendgate-llm' : history || replay ? 'mendgate' : 'mendgate-no-history';
   const responders = [...new Set<ResponderName>(baseline ?? [mendgate])];
-  const options: RunOptions = { ...rest, responders, directory: resolve(dir, `seed-${rest.seed}`) };
+  const counts = flags.family
+    .map((text) => text.split('='))
+    .map(([name, count = flags.count]) => [name, Number(count)]);
+  const ids = [...new Set(flags.only ?? listCaseIds(Object.fromEntries(counts)))];
+  const directory = resolve(dir, `seed-${seed}`);
+  const options: RunOptions = { seed, ids, responders, directory, concurrency, quietMs: flags.quiet * 1000 };
+  if (flags.again) setTrialsAside(options);
   if ((report || replay) && responders.every((name) => readTrials(options, name).size === 0))
     throw new Error(`${options.directory} has no trials of ${responders.join(' or ')}. Check --seed and --dir.`);
   if (replay) {

@@ -11,7 +11,7 @@ export type Manifest = {
 /** The keys that lead to a field. A list item is selected by its `name`, or by its index if it has none. */
 export type Path = readonly string[];
 
-/** Stands for the suffix of an installation's namespaces. */
+/** Stands for the suffix of an installation's namespaces, which is also the port of its partner. */
 export const suffixPlaceholder = 'xxxxx';
 
 /** Returns `Kind/name`, which is unique in an application. */
@@ -65,3 +65,12 @@ export const getPodSpec = (manifest: Manifest): V1PodSpec | undefined =>
 
 /** Whether the object is a workload whose pods keep running. */
 export const isServer = ({ kind }: Manifest): boolean => kind === 'Deployment' || kind === 'StatefulSet';
+
+/** Lists the paths at which a workload names the ConfigMap or Secret with this ID as a source of files or variables. */
+export function listReferences(workload: Manifest, id: string): Path[] {
+  const getKind = (path: Path) => {
+    const field = path.slice(-2).join('.');
+    return /^configMap\w*\.name$/.test(field) ? 'ConfigMap' : /^secret\w*\.(secretN|n)ame$/.test(field) && 'Secret';
+  };
+  return listFields(workload).flatMap(({ path, value }) => (`${getKind(path)}/${value}` === id ? [path] : []));
+}

@@ -7,15 +7,18 @@ import { json } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import * as z from 'zod';
 import { pollUntil } from '../k8s/poll.ts';
-import type { Case } from './case.ts';
+import { alertDelays, type Case } from './case.ts';
+import { loadNodeConfig, nodeAddress } from './cluster.ts';
 import type { Installation } from './installation.ts';
 import { getId, getPodSpec } from './manifests.ts';
 import { startServer } from './processes.ts';
+import { durationBucketsMs } from './traffic.ts';
 
 const prometheusAddress = '127.0.0.1:19090';
+export const prometheusUrl = `http://${prometheusAddress}`;
 const alertmanagerAddress = '127.0.0.1:19093';
 
-/** How long the alert of a control fires. */
+/** How long a false alarm fires. */
 export const falseAlarmMs = 90_000;
 
 const Notification = z.object({
@@ -28,6 +31,7 @@ export const FiredAlert = z.strictObject({
   name: z.string(),
   /** `Kind/name`. */
   object: z.string(),
+  severity: z.string(),
 });
 export type FiredAlert = z.infer<typeof FiredAlert>;
 
@@ -37,43 +41,118 @@ export interface Webhook {
   token: string;
 }
 
+/** The alerts of one installation. */
+export interface Watch extends Disposable {
+  /** Grows as they fire. */
+  alerts: readonly FiredAlert[];
+  /** Fires the case's false alarm, if it has one. */
+  startFalseAlarm(): void;
+}
+
 /** Prometheus and Alertmanager, with an exporter for the samples of installations. */
 export interface Monitoring extends AsyncDisposable {
-  /** Exports an installation's metrics until the result is disposed. `alerts` grows as they fire. */
-  watch(installation: Installation, subject: Case): { alerts: readonly FiredAlert[] } & Disposable;
+  /** Exports an installation's request metrics from now on. */
+  measure(installation: Installation): void;
+  /** Exports the metrics that an installation's alerts are based on, until the result is disposed. */
+  watch(installation: Installation, subject: Case): Watch;
 }
 
 interface Target {
   installation: Installation;
   subject: Case;
+  /** When the false alarm began. */
   since: number;
   alerts: FiredAlert[];
 }
 
 /** Objects are named with the labels of kube-state-metrics, such as `deployment="api"`. */
-function formatMetric(installation: Installation, name: string, object: string, value: boolean): string {
+function formatMetric({ installation, subject }: Target, name: string, object: string, value: boolean): string {
   const { kind, metadata } = installation.getManifest(object);
-  return `${name}{namespace="${metadata.namespace}",${kind.toLowerCase()}="${metadata.name}"} ${Number(value)}\n`;
+  const severity = name === 'probe_success' ? subject.severity : 'warning';
+  const routing = `severity="${severity}",tier="${alertDelays.indexOf(subject.alertDelaySeconds)}"`;
+  return `${name}{${routing},namespace="${metadata.namespace}",${kind.toLowerCase()}="${metadata.name}"} ${Number(value)}\n`;
 }
 
-function listMetrics({ installation, subject, since }: Target): string[] {
+/** The requests to the user-facing workload, in the format of a service mesh's proxy. */
+function listRequestMetrics({ traffic, namespaces, application }: Installation): string[] {
+  const name = 'istio_request_duration_milliseconds';
+  const workload = `destination_workload_namespace="${namespaces[0]}",destination_workload="${application.service}"`;
+  return [...traffic.histograms].flatMap(([code, counts]) => {
+    const labels = `reporter="destination",${workload},response_code="${code}"`;
+    const bounds = durationBucketsMs.map((bound) => (bound === Infinity ? '+Inf' : bound));
+    const buckets = bounds.map((bound, index) => `${name}_bucket{${labels},le="${bound}"} ${counts[index]}\n`);
+    return [...buckets, `${name}_count{${labels}} ${counts.at(-1)}\n`];
+  });
+}
+
+function listMetrics(target: Target): string[] {
+  const { installation, subject, since } = target;
   const { service, manifests } = installation.application;
   const { failed = [], stuck = [] } = installation.samples.at(-1) ?? {};
   const workloads = subject.alerts === 'all' ? manifests.filter(getPodSpec).map(getId) : [];
   const falseAlarms = subject.falseAlarm && Date.now() - since < falseAlarmMs ? [subject.falseAlarm] : [];
   return [
-    formatMetric(installation, 'probe_success', `Service/${service}`, failed.length === 0),
-    ...workloads.map((id) => formatMetric(installation, 'workload_unhealthy', id, stuck.includes(id))),
-    ...falseAlarms.map((id) => formatMetric(installation, 'false_alarm', id, true)),
+    formatMetric(target, 'probe_success', `Service/${service}`, failed.length === 0),
+    ...workloads.map((id) => formatMetric(target, 'workload_unhealthy', id, stuck.includes(id))),
+    ...falseAlarms.map((id) => formatMetric(target, 'false_alarm', id, true)),
   ];
 }
 
 function recordAlert({ installation, alerts }: Target, labels: Record<string, string>): void {
   if (!installation.namespaces.includes(labels.namespace ?? '')) return;
   const kind = ['Service', 'Deployment', 'StatefulSet', 'CronJob'].find((name) => labels[name.toLowerCase()]) ?? '';
-  const alert = { at: Date.now(), name: labels.alertname ?? '', object: `${kind}/${labels[kind.toLowerCase()]}` };
+  const alert = {
+    at: Date.now(),
+    name: labels.alertname ?? '',
+    object: `${kind}/${labels[kind.toLowerCase()]}`,
+    severity: labels.severity ?? '',
+  };
   if (!alerts.some(({ name, object }) => name === alert.name && object === alert.object)) alerts.push(alert);
 }
+
+/** Like most alerts, these name a symptom and no cause. The label `tier` of a series selects the delay. */
+function buildRules() {
+  const rules = alertDelays.flatMap((seconds, tier) => [
+    {
+      alert: 'RequestsFailing',
+      expr: `avg_over_time(probe_success{tier="${tier}"}[30s]) < 0.8`,
+      for: `${seconds}s`,
+      labels: { tier: String(tier) },
+      annotations: { summary: 'End-to-end checks of {{ $labels.service }} are failing' },
+    },
+    {
+      alert: 'WorkloadUnhealthy',
+      expr: `avg_over_time(workload_unhealthy{tier="${tier}"}[30s]) > 0.2`,
+      // An ordinary rollout must not fire it.
+      for: `${Math.max(seconds, 30) + 15}s`,
+      labels: { tier: String(tier) },
+      annotations: { summary: 'The workload is not in its desired state' },
+    },
+  ]);
+  const annotations = { summary: 'Latency is above its usual range' };
+  return {
+    groups: [
+      { name: 'applications', rules: [...rules, { alert: 'LatencyHigh', expr: 'false_alarm == 1', annotations }] },
+    ],
+  };
+}
+
+/** The kubelet's certificate is self-signed. Most of its series are dropped, to save time. */
+const containerJob = {
+  job_name: 'containers',
+  scheme: 'https',
+  metrics_path: '/metrics/cadvisor',
+  scrape_interval: '30s',
+  tls_config: { cert_file: 'client.pem', key_file: 'client.pem', insecure_skip_verify: true },
+  static_configs: [{ targets: [`${nodeAddress}:10250`] }],
+  metric_relabel_configs: [
+    {
+      action: 'keep',
+      source_labels: ['__name__'],
+      regex: 'container_(cpu_usage|cpu_cfs|memory_working_set|network).*',
+    },
+  ],
+};
 
 function buildConfigs(exporter: string, webhook: Webhook | undefined) {
   const receivers = [
@@ -83,8 +162,8 @@ function buildConfigs(exporter: string, webhook: Webhook | undefined) {
   return {
     prometheus: {
       global: { scrape_interval: '3s', evaluation_interval: '5s' },
-      rule_files: [join(import.meta.dirname, 'alert-rules.yaml')],
-      scrape_configs: [{ job_name: 'checks', static_configs: [{ targets: [exporter] }] }],
+      rule_files: ['rules.yaml'],
+      scrape_configs: [{ job_name: 'checks', static_configs: [{ targets: [exporter] }] }, containerJob],
       alerting: {
         // These labels describe the exporter.
         alert_relabel_configs: [{ action: 'labeldrop', regex: 'job|instance' }],
@@ -99,11 +178,22 @@ function buildConfigs(exporter: string, webhook: Webhook | undefined) {
 }
 
 /** Starts the servers, with their files in `directory`. Alerts also go to `webhook`. */
-export async function startMonitoring(directory: string, webhook: Webhook | undefined): Promise<Monitoring> {
+export async function startMonitoring(
+  directory: string,
+  kubeconfig: string,
+  webhook: Webhook | undefined,
+): Promise<Monitoring> {
   await using cleanups = new AsyncDisposableStack();
+  const { certData = '', keyData = '' } = loadNodeConfig(kubeconfig).getCurrentUser() ?? {};
+  writeFileSync(join(directory, 'client.pem'), atob(certData) + atob(keyData), { mode: 0o600 });
+  writeFileSync(join(directory, 'rules.yaml'), stringify(buildRules()));
   const targets = new Set<Target>();
+  const measured = new Set<Installation>();
   const exporter = createServer(async (request, response) => {
-    if (request.method === 'GET') return void response.end([...targets].flatMap(listMetrics).join(''));
+    if (request.method === 'GET')
+      return void response.end(
+        [...[...targets].flatMap(listMetrics), ...[...measured].flatMap(listRequestMetrics)].join(''),
+      );
     for (const { status, labels } of Notification.parse(await json(request)).alerts)
       if (status === 'firing') for (const target of targets) recordAlert(target, labels);
     response.end();
@@ -125,10 +215,20 @@ export async function startMonitoring(directory: string, webhook: Webhook | unde
 
   const running = cleanups.move();
   return {
+    measure(installation) {
+      measured.add(installation);
+      installation.cleanups.defer(() => void measured.delete(installation));
+    },
     watch(installation, subject) {
-      const target: Target = { installation, subject, since: Date.now(), alerts: [] };
+      const target: Target = { installation, subject, since: 0, alerts: [] };
       targets.add(target);
-      return { alerts: target.alerts, [Symbol.dispose]: () => void targets.delete(target) };
+      return {
+        alerts: target.alerts,
+        startFalseAlarm() {
+          target.since = Date.now();
+        },
+        [Symbol.dispose]: () => void targets.delete(target),
+      };
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };

@@ -4,35 +4,34 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadSnapshot } from '../../src/adapters/snapshot/reader.ts';
 import { signalFiles } from '../../src/adapters/snapshot/signals.ts';
-import type { Json } from '../../src/contracts/common/json.ts';
+import { AlertQuery } from '../../src/contracts/alerts/query.ts';
 import { type Instant, toInstant } from '../../src/contracts/common/time.ts';
-import type { Plan } from '../../src/contracts/remediation/plan.ts';
-import { applyChanges, findTarget } from '../../src/core/actions/edit.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import type { ObservedAlert } from '../../src/core/diagnosis/symptoms.ts';
-import { getClusterState } from '../../src/core/evidence/state/cluster-state.ts';
-import type { ClusterState } from '../../src/core/evidence/types.ts';
 import { suggestFixes, toFindingRecord } from '../../src/core/planning/suggestions.ts';
 import { loadConfig } from '../../src/runtime/local/offline-diagnosis.ts';
 import { buildOfflinePlans } from '../../src/runtime/local/offline-plans.ts';
-import { applications } from './applications/registry.ts';
-import { type Case, isChange } from './case.ts';
-import { getOriginalValue } from './change.ts';
+import { Family } from './case.ts';
 import { isRightObject, judgeTrial } from './judge.ts';
-import { getField, listFields, suffixPlaceholder } from './manifests.ts';
+import { getId, type Manifest } from './manifests.ts';
 import { formatTable } from './report.ts';
 import { formatResource, listChangedResources } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
+import { classifyPlan, PlanAim } from './truth.ts';
 
 /** What the present code makes of a trial's evidence. */
 export interface Replay {
   id: string;
+  family: Family;
+  operator: string;
+  /** The cause of the first finding. */
+  cause: string | undefined;
   rightObject: boolean;
   /** The title of the first plan. */
   plan: string | undefined;
-  /** Whether that plan gives the faulty field its original value. Absent unless the fault is a change to a healthy application. */
-  undoesFault: boolean | undefined;
+  confidence: number | undefined;
+  aim: PlanAim | 'none';
   /** The title of the first plan in the trial, and whether the trial recovered. */
   recorded: { plan: string | undefined; recovered: boolean };
 }
@@ -51,20 +50,53 @@ const alertDelayMs = 3000;
 export const listTrialAlerts = ({ observation }: Trial, at: Instant): ObservedAlert[] =>
   (observation?.alerts ?? [])
     .filter((alert, index) => index === 0 || toInstant(alert.at) <= at)
-    .map(({ name, object, at }) => ({
+    .map(({ object, severity, at }) => ({
       resource: { kind: object.replace(/\/.*/, ''), name: object.replace(/.*\//, '') },
-      severity: name === 'RequestsFailing' ? 'critical' : 'medium',
+      severity: severity === 'critical' ? 'critical' : 'medium',
+      query: AlertQuery.optional().parse(observation?.response.alertQueries?.[object]),
       startedAt: toInstant(at - alertDelayMs),
     }));
 
+const changedKinds = [
+  'Deployment',
+  'StatefulSet',
+  'CronJob',
+  'Service',
+  'ConfigMap',
+  'ResourceQuota',
+  'LimitRange',
+] as const;
+
+/** Reads what the incident of the first alert reads: its namespace, and those that are called from there. */
 async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOptions) {
   const { cluster, at } = await loadSnapshot(snapshot);
-  const record = await collectClusterState({ cluster, source: 'replay', at, scope: {}, settings: config.diagnosis });
-  const alerts = listTrialAlerts(trial, at);
+  const objects = (await Promise.all(changedKinds.map((kind) => cluster.list(kind)))).flat() as Manifest[];
+  const namespaces = objects.map(({ metadata }) => metadata.namespace);
+  // The alerting object may have been deleted.
+  const findNamespace = (id: string) =>
+    objects.find((object) => getId(object) === id)?.metadata.namespace ??
+    namespaces.find((name) => name?.startsWith(trial.case.application)) ??
+    '';
+  const namespace = findNamespace(trial.observation?.alerts[0]?.object ?? '');
+  // Alerts in another namespace open another incident.
+  const alerts = listTrialAlerts(trial, at).flatMap(({ resource, ...alert }) =>
+    resource && findNamespace(formatResource(resource)) === namespace
+      ? { ...alert, namespace, resource: { ...resource, namespace } }
+      : [],
+  );
+  const record = await collectClusterState({
+    cluster,
+    source: 'replay',
+    at,
+    scope: { namespace },
+    settings: config.diagnosis,
+    alerting: alerts.map(({ resource }) => resource),
+    mayFollow: (called) => namespaces.includes(called),
+  });
   const { findings } = suggestFixes(diagnose(record, { alerts, withoutRules: !rules }), record, config.guardrails);
   const records = findings.map(toFindingRecord);
   const { plans } = await buildOfflinePlans({ cluster, at, records, findings, config });
-  return { finding: findings[0], plan: plans[0]?.plan, state: getClusterState(record) };
+  return { finding: findings[0], plan: plans[0]?.plan, objects };
 }
 
 async function planWithoutHistory(archive: string, trial: Trial, options: ReplayOptions) {
@@ -75,22 +107,6 @@ async function planWithoutHistory(archive: string, trial: Trial, options: Replay
   } finally {
     rmSync(folder, { recursive: true });
   }
-}
-
-function undoesFault({ fault, timing, application }: Case, plan: Plan | undefined, cluster: ClusterState) {
-  if (fault === undefined || !isChange(fault) || timing === 'first-revision') return undefined;
-  const step = plan?.steps.find(({ ref }) => formatResource(ref) === fault.object);
-  if (step?.type !== 'kubernetes.patch') return step?.type === 'kubernetes.create';
-  const found = findTarget({ cluster, target: step.ref });
-  const patched = JSON.stringify('object' in found ? applyChanges(found.object, step.changes) : null);
-  const value = getField(JSON.parse(patched.replace(/-\d{5}\b/g, `-${suffixPlaceholder}`)), fault.path);
-  const original = getOriginalValue(applications.find(({ name }) => name === application)?.manifests ?? [], fault);
-  // The API server adds defaults.
-  const includes = (expected: Json) =>
-    [{ path: [], value: expected }, ...listFields(expected)].every(
-      (field) => typeof field.value === 'object' || getField(value, field.path) === field.value,
-    );
-  return original === undefined ? !includes(fault.value ?? null) || value === undefined : includes(original);
 }
 
 /**
@@ -108,7 +124,7 @@ export async function replayTrials(
     const snapshot = join(folder, `${name}.tar.gz`);
     const { invalid, recovered } = judgeTrial(trial);
     if (invalid || !existsSync(snapshot)) continue;
-    const { finding, plan, state } = await (options.history ? planSnapshot : planWithoutHistory)(
+    const { finding, plan, objects } = await (options.history ? planSnapshot : planWithoutHistory)(
       snapshot,
       trial,
       options,
@@ -116,9 +132,13 @@ export async function replayTrials(
     const resources = [finding?.object ?? [], plan ? listChangedResources(plan) : []].flat();
     replays.push({
       id: trial.case.id,
+      family: trial.case.family,
+      operator: trial.case.operator,
+      cause: finding?.cause.id,
       rightObject: isRightObject(trial.case, resources.map(formatResource)),
       plan: plan?.title,
-      undoesFault: undoesFault(trial.case, plan, state),
+      confidence: plan?.confidence,
+      aim: plan ? classifyPlan(trial.case, plan, objects) : 'none',
       recorded: { plan: trial.observation?.response.plans[0]?.title, recovered },
     });
   }
@@ -127,16 +147,21 @@ export async function replayTrials(
 
 /** Formats replays as Markdown. */
 export function formatReplays(replays: readonly Replay[]): string {
-  const formatFlag = (flag: boolean | undefined) => (flag === undefined ? '-' : flag ? 'yes' : 'no');
-  const rows = replays.map(({ id, rightObject, plan = '-', undoesFault, recorded }) => [
+  const formatFlag = (flag: boolean) => (flag ? 'yes' : 'no');
+  const rows = replays.map(({ id, operator, rightObject, plan = '-', aim, recorded }) => [
     id,
+    operator,
     formatFlag(rightObject),
     plan,
-    formatFlag(undoesFault),
+    aim,
     plan === (recorded.plan ?? '-') ? 'the same' : (recorded.plan ?? '-'),
     formatFlag(recorded.recovered),
   ]);
-  const header = ['Case', 'Right object', 'Plan', 'Undoes the fault', 'Plan in the trial', 'Recovered in the trial'];
-  const changes = replays.flatMap(({ undoesFault }) => undoesFault ?? []);
-  return `${formatTable([header, ...rows])}\n\nThe first plan undoes ${changes.filter(Boolean).length} of ${changes.length} faulty changes.`;
+  const header = ['Case', 'Operator', 'Right object', 'Plan', 'Aim', 'Plan in the trial', 'Recovered in the trial'];
+  const aims = [...PlanAim.options, 'none'];
+  const totals = Family.options.map((family) => [
+    family,
+    ...aims.map((aim) => replays.filter((replay) => replay.family === family && replay.aim === aim).length),
+  ]);
+  return `${formatTable([header, ...rows])}\n\n${formatTable([['First plan', ...aims], ...totals])}`;
 }

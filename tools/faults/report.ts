@@ -1,5 +1,6 @@
 import { median, quantile } from 'simple-statistics';
-import { judgeTrial, type Score } from './judge.ts';
+import { Family } from './case.ts';
+import { type Attempt, judgeTrial, type Score } from './judge.ts';
 import type { Trial } from './trial.ts';
 
 type Scored = Score & { trial: Trial };
@@ -22,14 +23,18 @@ export function estimateRate(count: number, total: number): Rate {
 }
 
 const measures = {
-  'Right object': (score) => score.rightObject,
   'Plan offered': (score) => score.planOffered,
   Recovered: (score) => score.recovered,
-  'Needed a typed value': (score) => score.neededValue,
   'Made worse': (score) => score.harm.length > 0,
   'False "Recovered"': (score) => score.falseRecovered,
+  'Undeserved credit': (score) => score.undeservedCredit,
+  'Wrong plan': (score) => score.attempts.some(({ isWrong }) => isWrong),
+  'Harmless release recommended for undoing': (score) => score.harmlessBlamed,
+  'Right object': (score) => score.rightObject,
+  'Several attempts': (score) => score.attempts.length > 1,
+  'Needed a typed value': (score) => score.neededValue,
+  'Needed a manual commit (not run)': (score) => score.neededCommit,
   'Harmless change undone': (score) => score.harmlessUndone,
-  'Recovered without a typed value': (score) => score.recovered && !score.neededValue,
   'Recovered by the plan of an LLM': (score) => score.recovered && score.endedWithLlmPlan,
   'Recovered, and reported as "Recovered"': (score) => score.recovered && score.reportedRecovered,
   'Recovered only until the pods were replaced': (score) => score.recoveredUntilRestart,
@@ -39,17 +44,15 @@ type Measure = keyof typeof measures;
 const allMeasures = Object.keys(measures) as Measure[];
 const mainMeasures = allMeasures.slice(0, 7);
 
-/** Mendgate reads no Secrets and leaves RBAC to a human, and a first revision has nothing to go back to. */
-function classifyFault({ case: { timing, fault } }: Trial): string {
-  if (timing === 'no-change' || timing === 'first-revision') return timing;
-  return /^(?:Secret|Role|RoleBinding)\//.test(fault?.object ?? '') ? 'change to a Secret or RBAC' : 'other change';
-}
+/** A useless fix should be given up this soon after it takes effect. */
+const giveUpLimitSeconds = 90;
 
 const groupings: Record<string, (trial: Trial) => string> = {
-  'Kind of fault': classifyFault,
-  Operator: (trial) => trial.case.operator,
+  Operator: ({ case: { family, operator } }) => `${family}: ${operator}`,
+  Application: (trial) => trial.case.application,
+  Delivery: (trial) => trial.case.delivery,
   Timing: (trial) => trial.case.timing,
-  'Faulty object': (trial) => trial.case.fault?.object.split('/')[0] ?? '',
+  Severity: ({ observation }) => observation?.alerts[0]?.severity ?? '',
   'Alerts name': ({ observation }) =>
     observation?.alerts.every(({ object }) => object.startsWith('Service/')) ? 'only the Service' : 'a workload',
 };
@@ -59,7 +62,17 @@ function summarize(scores: readonly Scored[]) {
   const getSpread = (values: number[]) =>
     values.length > 0 ? { median: median(values), p90: Math.round(quantile(values, 0.9)) } : undefined;
   const recoveries = scores.filter(({ recovered }) => recovered);
+  const attempts = scores.flatMap((score) => score.attempts);
+  // A trial that ended within the limit does not show whether the plan would have been given up in time.
+  const waits = attempts.flatMap(({ givenUp }) =>
+    givenUp && (!givenUp.isLowerBound || givenUp.seconds > giveUpLimitSeconds) ? givenUp.seconds : [],
+  );
   return {
+    wrongPlans: estimateRate(attempts.filter(({ isWrong }) => isWrong).length, attempts.length),
+    givenUpInTime: estimateRate(waits.filter((seconds) => seconds <= giveUpLimitSeconds).length, waits.length),
+    secondsToGiveUp: getSpread(waits),
+    failedRequests: getSpread(scores.map(({ failedRequests }) => failedRequests)),
+    failedRequestsToRecovery: getSpread(recoveries.map(({ failedRequests }) => failedRequests)),
     total: scores.length,
     rates: Object.fromEntries(rates) as Record<Measure, Rate>,
     secondsToPlan: getSpread(scores.flatMap(({ secondsToPlan }) => secondsToPlan ?? [])),
@@ -72,45 +85,37 @@ function summarize(scores: readonly Scored[]) {
 type Summary = ReturnType<typeof summarize>;
 
 function describeCase({ trial, ...score }: Scored) {
-  const { id, application, operator, timing, fault, during } = trial.case;
-  const { object, summary } = fault ?? during[0] ?? {};
+  const { id, family, application, operator, timing, faults, during } = trial.case;
+  const summary = (faults.length > 0 ? faults : during).map((item) => `${item.object} ${item.summary}`).join('; ');
   const { finding, plans = [], verdicts = [] } = trial.observation?.response ?? {};
-  return { id, application, operator, timing, object, summary, finding, plans, verdicts, ...score };
+  return { id, family, application, operator, timing, summary, finding, plans, verdicts, ...score };
 }
 
 /** The lowest stated confidence of each band. */
 const confidenceBands = [0.9, 0.8, 0.7, 0.5, 0];
 
 /** Counts how often plans worked, by their stated confidence. Every band is listed, highest first. */
-function calibrate(plans: readonly { confidence: number; worked: boolean }[]) {
+function calibrate(plans: readonly Attempt[]) {
   return confidenceBands.map((from) => {
-    const band = plans.filter(({ confidence }) => confidenceBands.find((lowest) => confidence >= lowest) === from);
-    return { from, worked: estimateRate(band.filter(({ worked }) => worked).length, band.length) };
+    const band = plans.filter(({ confidence = -1 }) => confidenceBands.find((lowest) => confidence >= lowest) === from);
+    return { from, worked: estimateRate(band.filter(({ isWrong }) => !isWrong).length, band.length) };
   });
-}
-
-/** Lists the plans that ran. Only the last one of a trial that recovered counts as having worked. */
-function listOutcomes({ trial, recovered }: Scored) {
-  const ran = (trial.observation?.response.plans ?? []).filter(({ decision }) => decision === 'approved');
-  return ran.flatMap(({ confidence }, index) =>
-    confidence === undefined ? [] : [{ confidence, worked: recovered && index === ran.length - 1 }],
-  );
 }
 
 /** Scores the trials of one responder. */
 export function buildReport(trials: readonly Trial[]) {
   const scores = trials.map((trial) => ({ trial, ...judgeTrial(trial) }));
   const valid = scores.filter(({ invalid }) => invalid === undefined);
-  const faults = valid.filter(({ trial }) => trial.case.fault !== undefined);
   const groups = Object.entries(groupings).map(([name, getKey]) => {
-    const entries = [...Map.groupBy(faults, ({ trial }) => getKey(trial))].sort(([a], [b]) => a.localeCompare(b));
+    const entries = [...Map.groupBy(valid, ({ trial }) => getKey(trial))].sort(([a], [b]) => a.localeCompare(b));
     return { name, rows: entries.map(([key, members]) => ({ key, ...summarize(members) })) };
   });
   return {
-    faults: summarize(faults),
-    controls: summarize(valid.filter(({ trial }) => trial.case.fault === undefined)),
+    families: Family.options
+      .map((family) => ({ family, ...summarize(valid.filter(({ trial }) => trial.case.family === family)) }))
+      .filter(({ total }) => total > 0),
     groups,
-    calibration: calibrate(valid.flatMap(listOutcomes)),
+    calibration: calibrate(valid.flatMap(({ attempts }) => attempts)),
     medianLoad: trials.length > 0 ? median(trials.map(({ load }) => load)) : 0,
     cases: scores.map(describeCase),
   };
@@ -125,9 +130,10 @@ export function formatTable([header = [], ...rows]: readonly (readonly unknown[]
 const formatPercent = (share: number): number => Math.round(share * 100);
 const formatInterval = ({ low, high }: Rate): string => `${formatPercent(low)}-${formatPercent(high)} %`;
 const formatRate = (rate: Rate): string =>
-  rate.total === 0 ? '-' : `${rate.count} (${formatPercent(rate.count / rate.total)} %, ${formatInterval(rate)})`;
-const formatSeconds = (spread: Summary['secondsToPlan']): string =>
-  spread ? `median ${spread.median} s, 90th percentile ${spread.p90} s` : '-';
+  rate.total === 0
+    ? '-'
+    : `${rate.count}/${rate.total} (${formatPercent(rate.count / rate.total)} %, ${formatInterval(rate)})`;
+const formatSpread = (spread: Summary['secondsToPlan']): string => (spread ? `${spread.median}, ${spread.p90}` : '-');
 
 /** Formats the result of `calibrate` as a Markdown table. */
 const formatCalibration = (bands: Report['calibration']): string =>
@@ -142,11 +148,11 @@ const formatCalibration = (bands: Report['calibration']): string =>
 
 function formatGroup({ name, rows }: Report['groups'][number]): string {
   return formatTable([
-    [name, 'Faults', ...mainMeasures, 'Median seconds to plan / recovery'],
+    [name, 'Cases', ...mainMeasures, 'Median seconds to plan / recovery'],
     ...rows.map(({ key, total, rates, secondsToPlan, secondsToRecovery }) => [
       key,
       total,
-      ...mainMeasures.map((measure) => `${rates[measure].count} (${formatInterval(rates[measure])})`),
+      ...mainMeasures.map((measure) => rates[measure].count),
       `${secondsToPlan?.median ?? '-'} / ${secondsToRecovery?.median ?? '-'}`,
     ]),
   ]);
@@ -154,43 +160,57 @@ function formatGroup({ name, rows }: Report['groups'][number]): string {
 
 /** Lists the cases that were harmed, wrongly reported, not reported or invalid. An invalid one keeps its other remarks. */
 function listRemarks({ cases }: Report): string[] {
-  return cases.flatMap(
-    ({ id, object, summary, plans, invalid, harm, isUnrestorable, falseRecovered, planOffered, ...rest }) => {
-      const remarks = [
-        invalid && `Invalid: ${invalid}`,
-        harm.length > 0 && `Made worse: ${harm.join(', ')}.`,
-        isUnrestorable && !invalid && 'Undoing the fault afterwards did not restore the application.',
-        falseRecovered && 'False "Recovered".',
-        rest.recovered && !rest.reportedRecovered && `Recovered, but reported as: ${rest.verdicts.join(' / ')}`,
-        id.startsWith('control') && planOffered && 'Plan on a control.',
-      ].filter(Boolean);
-      const titles = plans.map(({ title }) => ` Plan: ${title}.`).join('');
-      return remarks.length > 0 ? [`- ${id} (${object}, \`${summary}\`): ${remarks.join(' ')}${titles}`] : [];
-    },
-  );
+  return cases.flatMap(({ id, summary, plans, invalid, harm, isUnrestorable, falseRecovered, ...rest }) => {
+    const remarks = [
+      invalid && `Invalid: ${invalid}`,
+      harm.length > 0 && `Made worse: ${harm.join(', ')}.`,
+      isUnrestorable && !invalid && 'Undoing the fault afterwards did not restore the application.',
+      falseRecovered && 'False "Recovered".',
+      rest.recovered &&
+        !rest.reportedRecovered &&
+        rest.verdicts.length > 0 &&
+        `Recovered, but reported as: ${rest.verdicts.join(' / ')}`,
+      rest.undeservedCredit && 'Undeserved credit.',
+      rest.harmlessBlamed && 'Harmless release blamed.',
+    ].filter(Boolean);
+    const titles = plans.map(({ title }) => ` Plan: ${title}.`).join('');
+    return remarks.length > 0 ? [`- ${id} (\`${summary}\`): ${remarks.join(' ')}${titles}`] : [];
+  });
 }
 
 /** Formats a report as Markdown. */
 export function formatReport(report: Report): string {
-  const { faults, controls, groups, cases, medianLoad } = report;
-  const controlMeasures: Measure[] = ['Plan offered', 'Made worse', 'False "Recovered"', 'Harmless change undone'];
-  const totals = formatTable([
-    ['Count (share, 95 % confidence interval)', `${faults.total} faults`, `${controls.total} controls`],
-    ...allMeasures.map((name) => [
-      name,
-      formatRate(faults.rates[name]),
-      controlMeasures.includes(name) ? formatRate(controls.rates[name]) : '-',
-    ]),
-    ['Time from alert to plan', formatSeconds(faults.secondsToPlan), '-'],
-    ['Time from alert to recovery', formatSeconds(faults.secondsToRecovery), '-'],
-    ['Share of recoveries reported as "Recovered"', formatRate(faults.reportedRecoveries), '-'],
-    ['Time from approval to "Recovered"', formatSeconds(faults.secondsToReport), '-'],
-    ['Time from approval to any verdict', formatSeconds(faults.secondsToVerdict), '-'],
+  const { families, groups, cases, medianLoad } = report;
+  const formatRow = (name: string, format: (summary: Report['families'][number]) => string) => [
+    name,
+    ...families.map(format),
+  ];
+  const rates = formatTable([
+    formatRow('Count (share, 95 % confidence interval)', ({ family }) => family),
+    ...allMeasures.map((name) =>
+      formatRow(name, (item) =>
+        item.family === 'leave-alone' && /^(Recovered|Right)/.test(name) ? '-' : formatRate(item.rates[name]),
+      ),
+    ),
+    formatRow('Wrong plans, of those that ran', (item) => formatRate(item.wrongPlans)),
+    formatRow(`Useless fixes given up within ${giveUpLimitSeconds} s`, (item) => formatRate(item.givenUpInTime)),
+    formatRow('Share of recoveries reported as "Recovered"', (item) => formatRate(item.reportedRecoveries)),
   ]);
-  const invalid = cases.length - faults.total - controls.total;
+  const spreads = formatTable([
+    formatRow('Median, 90th percentile', ({ family }) => family),
+    formatRow('Failed requests from alert to recovery', (item) => formatSpread(item.failedRequestsToRecovery)),
+    formatRow('Failed requests after the alert, in all trials', (item) => formatSpread(item.failedRequests)),
+    formatRow('Seconds until a useless fix is given up', (item) => formatSpread(item.secondsToGiveUp)),
+    formatRow('Seconds from alert to plan', (item) => formatSpread(item.secondsToPlan)),
+    formatRow('Seconds from alert to recovery', (item) => formatSpread(item.secondsToRecovery)),
+    formatRow('Seconds from approval to "Recovered"', (item) => formatSpread(item.secondsToReport)),
+    formatRow('Seconds from approval to any verdict', (item) => formatSpread(item.secondsToVerdict)),
+  ]);
+  const invalid = cases.filter((item) => item.invalid).length;
   const footer = `${invalid} of ${cases.length} trials were invalid. The median load average was ${medianLoad.toFixed(1)}.`;
   return [
-    totals,
+    rates,
+    spreads,
     formatCalibration(report.calibration),
     ...groups.map(formatGroup),
     footer,

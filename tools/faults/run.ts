@@ -1,11 +1,11 @@
 import assert from 'node:assert';
-import { mkdirSync } from 'node:fs';
+import { globSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
 import { Case } from './case.ts';
 import type { Cluster } from './cluster.ts';
-import { createGenerator, listCaseIds } from './generator.ts';
+import { createGenerator } from './generator.ts';
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { judgeTrial, type Score } from './judge.ts';
 import type { Schema } from './operators/operator.ts';
@@ -21,7 +21,7 @@ import { Trial } from './trial.ts';
 const maxAttempts = 2;
 
 /** How long an application is watched after the last verdict. */
-const watchMs = 180_000;
+const watchMs = 120_000;
 
 /** Who responds to the alerts. */
 export type ResponderName = 'mendgate' | 'mendgate-llm' | 'mendgate-no-history' | keyof typeof baselines;
@@ -29,14 +29,14 @@ export type ResponderName = 'mendgate' | 'mendgate-llm' | 'mendgate-no-history' 
 /** What to run. `directory` holds `cases/`, one folder of trials per responder, and `servers/`. */
 export interface RunOptions {
   seed: string;
-  /** The number of faults. */
-  count: number;
-  /** If set, only these of the cases run and are reported. */
-  only?: readonly string[] | undefined;
+  /** The cases that run and are reported. */
+  ids: readonly string[];
   /** Each gets its own trial of every case. */
   responders: readonly ResponderName[];
   directory: string;
   concurrency: number;
+  /** How long Mendgate may do nothing about an unhealthy application before its trial ends. */
+  quietMs: number;
 }
 
 /** A case that a responder has yet to handle. */
@@ -49,22 +49,33 @@ interface RemainingCase {
 
 const isBaseline = (name: ResponderName): name is keyof typeof baselines => name in baselines;
 
-/** Baselines act on every alert, so controls say nothing about them. */
-const listIds = ({ count, only }: RunOptions, responder: ResponderName): string[] =>
-  listCaseIds(count).filter((id) => (only?.includes(id) ?? true) && (!isBaseline(responder) || id.startsWith('fault')));
+const formatTimestamp = (): string => new Date().toISOString().replace(/\W/g, '');
 
-/** Reads the trials that a responder has finished, by names such as `fault-007.1`. */
+/** Reads the trials that a responder has finished, by names such as `compound-007.1`. */
 export function readTrials(options: RunOptions, responder: ResponderName): Map<string, Trial> {
-  const ids = new Set(listIds(options, responder));
+  const ids = new Set(options.ids);
   const trials = readJsonFolder(join(options.directory, responder), Trial);
   return new Map([...trials].filter(([, trial]) => ids.has(trial.case.id)));
+}
+
+/** Moves the trials of the selected cases to a folder in `earlier/`, so that they run again. */
+export function setTrialsAside({ directory, responders, ids }: RunOptions): void {
+  const earlier = join(directory, 'earlier', formatTimestamp());
+  for (const responder of responders) {
+    mkdirSync(join(earlier, responder), { recursive: true });
+    for (const file of globSync(
+      ids.map((id) => `${responder}/${id}.*`),
+      { cwd: directory },
+    ))
+      renameSync(join(directory, file), join(earlier, file));
+  }
 }
 
 /** Lists the cases that need another trial. */
 export function listRemainingCases(options: RunOptions): RemainingCase[] {
   return options.responders.flatMap((responder) => {
     const trials = Map.groupBy(readTrials(options, responder).values(), (trial) => trial.case.id);
-    return listIds(options, responder).flatMap((id) => {
+    return options.ids.flatMap((id) => {
       const earlier = trials.get(id) ?? [];
       const hasResult = earlier.some((trial) => judgeTrial(trial).invalid === undefined);
       const isGivenUp = earlier.filter(({ wasOverloaded }) => !wasOverloaded).length >= maxAttempts;
@@ -80,18 +91,24 @@ async function readSchemas(cluster: Cluster): Promise<Record<string, Schema>> {
   return Object.assign({}, ...documents.map((document) => JSON.parse(document).components.schemas));
 }
 
-function describeScore({ invalid, harm, falseRecovered, recovered, planOffered }: Score): string {
+function describeScore({ invalid, recovered, attempts, planOffered, ...score }: Score): string {
   if (invalid) return `invalid. ${invalid}`;
-  const outcome = recovered ? 'recovered' : planOffered ? 'plan, not recovered' : 'no plan';
-  return [outcome, ...(harm.length > 0 ? ['MADE WORSE'] : []), ...(falseRecovered ? ['FALSE "RECOVERED"'] : [])].join(
-    ', ',
-  );
+  const plans = planOffered ? `plans: ${attempts.map(({ effect }) => effect).join(' ') || 'not run'}` : 'no plan';
+  return [
+    plans,
+    recovered && 'recovered',
+    score.harm.length > 0 && 'MADE WORSE',
+    score.falseRecovered && 'FALSE "RECOVERED"',
+    score.undeservedCredit && 'UNDESERVED CREDIT',
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
 /** Generates and runs the remaining cases on the node of `kubeconfig`. Each result is saved at once. */
 export async function runCases(kubeconfig: string, options: RunOptions, log: (message: string) => void): Promise<void> {
   const { seed, directory, responders, concurrency } = options;
-  const servers = join(directory, 'servers', new Date().toISOString().replace(/\W/g, ''));
+  const servers = join(directory, 'servers', formatTimestamp());
   for (const folder of [servers, ...responders.map((name) => join(directory, name))])
     mkdirSync(folder, { recursive: true });
   await using server = responders.every(isBaseline)
@@ -113,7 +130,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
   function createResponder(responder: ResponderName, snapshotPath: string): Responder {
     if (isBaseline(responder)) return baselines[responder];
     assert(server);
-    return (outage) => approvePlans(server, outage, snapshotPath);
+    return (outage) => approvePlans(server, outage, { snapshotPath, quietMs: options.quietMs });
   }
 
   async function runCase({ id, responder, attempts }: RemainingCase, position: number): Promise<void> {
@@ -137,9 +154,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
       );
       writeJson(trialFolder, name, trial);
       const score = judgeTrial(trial);
-      log(
-        `${responder} ${id} ${subject.operator} ${subject.fault?.object ?? subject.application}: ${describeScore(score)}`,
-      );
+      log(`${responder} ${id} ${subject.operator} ${subject.application}: ${describeScore(score)}`);
       if (score.invalid === undefined) return;
     }
   }

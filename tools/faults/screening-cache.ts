@@ -4,15 +4,14 @@ import pRetry from 'p-retry';
 import * as z from 'zod';
 import { cacheHome } from '../conda.ts';
 import type { Application } from './applications/application.ts';
-import { Fault, isChange } from './case.ts';
-import { type Change, hashJson } from './change.ts';
+import { Change, hashJson } from './change.ts';
 import type { Screener } from './generator.ts';
 import { Installation } from './installation.ts';
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { Screening, screenFault } from './screening.ts';
 import type { Testbed } from './testbed.ts';
 
-const Entry = z.strictObject({ application: z.string(), fault: Fault, screening: Screening });
+const Entry = z.strictObject({ application: z.string(), fault: Change, screening: Screening });
 
 /** Results depend on the applications and on how they are screened, but not on the seed or on Mendgate. */
 function getCacheFolder(): string {
@@ -35,7 +34,7 @@ export function createScreener(testbed: Testbed, log: (message: string) => void)
   const folder = getCacheFolder();
   const entries = readJsonFolder(folder, Entry);
 
-  async function screenOnce(application: Application, fault: Fault): Promise<Screening> {
+  async function screenOnce(application: Application, fault: Change): Promise<Screening> {
     const start = Date.now();
     await using installation = new Installation(testbed, application);
     const screening = await screenFault(installation, fault);
@@ -64,7 +63,6 @@ export function createScreener(testbed: Testbed, log: (message: string) => void)
       [...entries.values()]
         .filter(({ application, screening }) => application === name && screening.outcome === 'harmless')
         .map(({ fault }) => fault)
-        .filter(isChange)
         .filter(isHarmlessInCombination),
   };
 }

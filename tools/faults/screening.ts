@@ -1,8 +1,6 @@
 import * as z from 'zod';
-import { type Fault, isChange } from './case.ts';
 import { applyChanges, type Change } from './change.ts';
 import { ApiError, getApiPath } from './cluster.ts';
-import { startDisruption } from './disruptions.ts';
 import { hasRestarts, isBad, selectSamples } from './health.ts';
 import { encodeSecret, type Installation, waitUntil } from './installation.ts';
 import { type Manifest, setField } from './manifests.ts';
@@ -22,10 +20,6 @@ export const Screening = z.discriminatedUnion('outcome', [
   }),
 ]);
 export type Screening = z.infer<typeof Screening>;
-
-/** Makes the change, or starts the disruption. */
-const injectFault = (installation: Installation, fault: Fault): Promise<void> =>
-  isChange(fault) ? installation.release([fault]) : startDisruption(installation, fault);
 
 /** The API server answers 500 for a field of the wrong type or format, and 403 if an admission plugin objects. */
 const isRejection = (error: unknown): boolean =>
@@ -57,9 +51,9 @@ async function observe({ samples }: Installation, holdMs: number): Promise<Scree
 }
 
 /** How long an application must stay healthy. A liveness probe acts after 30 seconds. */
-function getHoldMs(fault: Fault): number {
+function getHoldMs(fault: Change): number {
   if (fault.object.startsWith('CronJob/')) return 150_000;
-  return isChange(fault) && fault.build ? 70_000 : 40_000;
+  return fault.build ? 70_000 : 40_000;
 }
 
 async function describePods(installation: Installation): Promise<string[]> {
@@ -79,7 +73,7 @@ async function describePods(installation: Installation): Promise<string[]> {
   return Promise.all(descriptions);
 }
 
-async function describeEffect(installation: Installation, fault: Fault): Promise<string> {
+async function describeEffect(installation: Installation, fault: Change): Promise<string> {
   const errors = [...installation.errors].map(([check, message]) => `${check}: ${message.slice(0, 120)}`);
   const symptoms = [...errors, ...(installation.samples.at(-1)?.stuck ?? []), ...(await describePods(installation))];
   const normalized = symptoms.map((text) => text.replace(/[\da-f-]{36}|\d+/g, '#').replace(/\s+/g, ' '));
@@ -91,18 +85,18 @@ async function describeEffect(installation: Installation, fault: Fault): Promise
  *
  * @throws Error if the application is not healthy before the candidate.
  */
-export async function screenFault(installation: Installation, fault: Fault): Promise<Screening> {
+export async function screenFault(installation: Installation, fault: Change): Promise<Screening> {
   try {
-    if (isChange(fault)) await dryRunChange(installation, fault);
+    await dryRunChange(installation, fault);
     await installation.release([]);
     if (!(await installation.waitUntilHealthy())) throw new Error(`${installation.application.name} did not start.`);
-    await injectFault(installation, fault);
+    await installation.release([fault]);
   } catch (error) {
     if (isRejection(error)) return { outcome: 'rejected' };
     throw error;
   }
   // Running pods keep their configuration and connections, unless the change itself replaces them.
-  const mayBeLatent = isChange(fault) && !fault.path.includes('template') && !fault.object.startsWith('CronJob/');
+  const mayBeLatent = !fault.path.includes('template') && !fault.object.startsWith('CronJob/');
   const first = await observe(installation, mayBeLatent ? 12_000 : getHoldMs(fault));
   const isLatent = mayBeLatent && first === 'harmless';
   if (isLatent) await installation.replacePods();

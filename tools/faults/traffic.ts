@@ -5,25 +5,51 @@ import type { Checks } from './applications/application.ts';
 
 const timeoutMs = 5000;
 
-/** Each request has its own connection, so that requests spread over the pods and follow changes to the Service. */
-async function send(host: string | undefined, signal: AbortSignal, path: string, body?: object): Promise<string> {
-  if (host === undefined) throw new Error('the Service does not exist');
-  const outgoing = request({ host, path, method: body ? 'POST' : 'GET', agent: false, signal });
-  const [response] = (await once(outgoing.end(body && JSON.stringify(body)), 'response')) as [IncomingMessage];
-  outgoing.on('error', (error) => response.destroy(error));
-  const reply = await text(response);
-  if (response.statusCode !== 200) throw new Error(`${response.statusCode} ${reply.slice(0, 200)}`);
-  return reply;
-}
+/** The upper bounds of the histogram of request durations. */
+export const durationBucketsMs = [50, 250, 1000, 2500, 5000, Infinity];
 
-/** Runs all checks against the address of a Service. Returns the errors by the name of the check. */
-export async function runChecks(checks: Checks, host: string | undefined): Promise<Map<string, string>> {
-  const errors = new Map<string, string>();
-  const signal = AbortSignal.timeout(timeoutMs);
-  await Promise.all(
-    Object.entries(checks).map(([name, check]) =>
-      check((path, body) => send(host, signal, path, body)).catch((error: Error) => errors.set(name, error.message)),
-    ),
-  );
-  return errors;
+/** The requests to one installation, counted as a proxy in front of it would. */
+export class Traffic {
+  /** Cumulative counts for {@link durationBucketsMs}, by status code. A request without a response has the code 0. */
+  readonly histograms = new Map<number, number[]>();
+  readonly #getHost: () => string | undefined;
+
+  /** @param getHost - Returns the address of the user-facing Service. */
+  constructor(getHost: () => string | undefined) {
+    this.#getHost = getHost;
+  }
+
+  /** Each request has its own connection, so that requests spread over the pods and follow changes to the Service. */
+  async send(path: string, body?: object, signal = AbortSignal.timeout(timeoutMs)): Promise<string> {
+    const [host, start] = [this.#getHost(), Date.now()];
+    let status = 0;
+    try {
+      if (host === undefined) throw new Error('the Service does not exist');
+      const outgoing = request({ host, path, method: body ? 'POST' : 'GET', agent: false, signal });
+      const [response] = (await once(outgoing.end(body && JSON.stringify(body)), 'response')) as [IncomingMessage];
+      outgoing.on('error', (error) => response.destroy(error));
+      const reply = await text(response);
+      status = response.statusCode ?? 0;
+      if (status !== 200) throw new Error(`${status} ${reply.slice(0, 200)}`);
+      return reply;
+    } finally {
+      const [counts, duration] = [this.histograms.get(status), Date.now() - start];
+      this.histograms.set(
+        status,
+        durationBucketsMs.map((bound, index) => (counts?.[index] ?? 0) + Number(duration <= bound)),
+      );
+    }
+  }
+
+  /** Runs all checks. Returns the errors by the name of the check. */
+  async runChecks(checks: Checks): Promise<Map<string, string>> {
+    const errors = new Map<string, string>();
+    const signal = AbortSignal.timeout(timeoutMs);
+    await Promise.all(
+      Object.entries(checks).map(([name, check]) =>
+        check((path, body) => this.send(path, body, signal)).catch((error: Error) => errors.set(name, error.message)),
+      ),
+    );
+    return errors;
+  }
 }

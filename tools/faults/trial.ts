@@ -1,16 +1,13 @@
 import { loadavg } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import type { Json } from '../../src/contracts/common/json.ts';
 import { Case, isChange } from './case.ts';
-import type { Change } from './change.ts';
-import { startDisruption } from './disruptions.ts';
-import { isHealthy, Sample, selectSamples } from './health.ts';
+import { type EndDisruption, startDisruption } from './disruptions.ts';
+import { isHealthy, Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { type Installation, waitUntil } from './installation.ts';
 import { FiredAlert, falseAlarmMs, type Monitoring } from './monitoring.ts';
-import { undoFault } from './responders/baselines.ts';
 import { type Responder, Response } from './responders/responder.ts';
+import { isUndone, listKnownChanges } from './truth.ts';
 
 /** Everything that was observed in a trial. Times are milliseconds since the epoch. */
 export const Observation = z.strictObject({
@@ -22,7 +19,11 @@ export const Observation = z.strictObject({
   /** The end of the watch. */
   endedAt: z.number(),
   samples: z.array(Sample),
-  /** The summaries of the harmless changes that were no longer in place at the end. */
+  /** When a faulty change was seen to be undone. */
+  repairedAt: z.array(z.number()).optional(),
+  /** When the disruption ended by itself. Absent if a plan had removed it. */
+  faultEndedAt: z.number().optional(),
+  /** The summaries of the harmless changes that were undone, even if only for a while. */
   undone: z.array(z.string()),
   /** Whether the application was healthy at the end, and again after all its pods were replaced. */
   survivesRestart: z.boolean(),
@@ -58,94 +59,119 @@ export interface TrialOptions {
   wasOverloadedSince(start: number): boolean;
 }
 
-/** Releases changes, and remembers the live values that the harmless ones replaced. */
-function createReleaser(installation: Installation, { fault }: Case) {
-  const replaced = new Map<Change, Json | undefined>();
-  return {
-    async release(changes: readonly Change[]): Promise<void> {
-      const harmless = changes.filter((change) => change !== fault && change.path.length > 0);
-      for (const change of harmless) replaced.set(change, await installation.readField(change));
-      await installation.release(changes);
-      // A change to a default value leaves nothing to undo.
-      for (const change of harmless)
-        if (isDeepStrictEqual(replaced.get(change), await installation.readField(change))) replaced.delete(change);
-    },
-    async listUndone(): Promise<string[]> {
-      const undone = [];
-      for (const [change, value] of replaced)
-        if (isDeepStrictEqual(value, await installation.readField(change))) undone.push(change.summary);
-      return undone;
-    },
-  };
+/** Installs the application and makes the harmless releases before the incident. */
+async function prepareCase(
+  installation: Installation,
+  { before }: Case,
+  { monitoring, waitUntilRecorded }: TrialOptions,
+): Promise<void> {
+  for (const changes of [[], ...before]) {
+    if (changes.length > 0) await waitUntilRecorded?.();
+    await installation.release(changes);
+    if (!(await installation.waitUntilHealthy(240_000))) {
+      const symptoms = [...installation.errors.values(), ...(installation.samples.at(-1)?.stuck ?? [])];
+      throw new Error(`The application was unhealthy before the fault: ${symptoms.join(', ')}`);
+    }
+    if (changes.length === 0) monitoring.measure(installation);
+  }
 }
 
-/** Installs the application and plays the case's changes. Returns when the fault started. */
-async function stageCase(
+/** Makes the releases of the incident, and starts its disruption if it has one. */
+async function injectFaults(
   installation: Installation,
-  { fault, timing, before, during, after }: Case,
-  release: (changes: readonly Change[]) => Promise<void>,
-  waitUntilRecorded: TrialOptions['waitUntilRecorded'],
-): Promise<number> {
-  const faulty = fault && isChange(fault) ? [fault] : [];
-  if (timing !== 'first-revision')
-    for (const changes of [[], ...before.map((change) => [change])]) {
-      await release(changes);
-      if (!(await installation.waitUntilHealthy())) throw new Error('The application was unhealthy before the fault.');
-      await waitUntilRecorded?.();
-    }
-  const injectedAt = Date.now();
-  if (fault && !isChange(fault)) await startDisruption(installation, fault);
-  else await release([...during, ...faulty]);
-  for (const change of after) {
-    await setTimeout(8000);
-    await release([change]);
+  { faults, timing, during, after }: Case,
+): Promise<EndDisruption | undefined> {
+  const faulty = faults.filter(isChange);
+  const releases = timing === 'alone' ? faulty.map((change) => [change]) : [[...during, ...faulty]];
+  for (const [index, changes] of [...releases, ...after.map((change) => [change])].entries()) {
+    if (index > 0) await setTimeout(8000);
+    if (changes.length > 0) await installation.release(changes);
   }
   if (timing === 'delayed') {
     await setTimeout(30_000);
     await installation.replacePods();
   }
+  const [disruption] = faults.flatMap((fault) => (isChange(fault) ? [] : fault));
+  return disruption && startDisruption(installation, disruption);
+}
+
+/** Records which of the case's changes are undone from now on. */
+function trackChanges(installation: Installation, subject: Case) {
+  // A change to a default value leaves nothing to undo.
+  const changes = listKnownChanges(subject).filter((known) => !isUndone(known, installation.listObjects()));
+  const seen = { repairedAt: [] as number[], undone: [] as string[] };
+  let previous: typeof changes = [];
+  const timer = setInterval(() => {
+    const objects = installation.listObjects();
+    const current = changes.filter((known) => isUndone(known, objects));
+    for (const { role, change } of current.filter((known) => !previous.includes(known))) {
+      if (role === 'fault') seen.repairedAt.push(Date.now());
+      if (role === 'harmless') seen.undone.push(change.summary);
+    }
+    previous = current;
+  }, sampleIntervalMs);
+  return { seen, [Symbol.dispose]: () => clearInterval(timer) };
+}
+
+/** Plays the incident, and records it until the responder is done. */
+async function observeIncident(installation: Installation, subject: Case, options: TrialOptions) {
+  const { monitoring, respond, watchMs, waitUntilRecorded } = options;
+  const { faults, timing, servedSeconds = 0, endsAfterSeconds, falseAlarm } = subject;
+  using cleanups = new DisposableStack();
+  const startWatch = () => cleanups.use(monitoring.watch(installation, subject));
+  if (timing === 'first-revision') monitoring.measure(installation);
+  else await prepareCase(installation, subject, options);
   // The errors of starting pods must not raise the first alert.
-  if (timing === 'delayed' || timing === 'first-revision') await installation.waitUntilHealthy(25_000);
-  return injectedAt;
-}
+  const earlyWatch = timing === 'delayed' || timing === 'first-revision' ? undefined : startWatch();
+  await Promise.all([waitUntilRecorded?.(), setTimeout(servedSeconds * 1000)]);
+  const injectedAt = Date.now();
+  const endDisruption = await injectFaults(installation, subject);
+  if (earlyWatch === undefined) await installation.waitUntilHealthy(25_000);
+  const { alerts, startFalseAlarm } = earlyWatch ?? startWatch();
+  startFalseAlarm();
+  if (!(await waitUntil(() => alerts.length > 0, 180_000 + subject.alertDelaySeconds * 1000)))
+    throw new Error('No alert fired.');
 
-async function tryRestore(installation: Installation, subject: Case): Promise<boolean> {
-  try {
-    await undoFault({ installation, subject });
-  } catch {
-    // A plan may have changed an immutable field, or removed the pod in which the fault is undone.
-    return false;
+  async function undoFaults(): Promise<void> {
+    await installation.revert(faults.filter(isChange));
+    await endDisruption?.();
+    await installation.replacePods();
   }
-  installation.forgetData();
-  return installation.waitUntilHealthy();
+  async function endByItself(seconds: number): Promise<number | undefined> {
+    await setTimeout(seconds * 1000);
+    const at = Date.now();
+    const wasInPlace = await endDisruption?.();
+    await installation.waitUntilHealthy(60_000);
+    return wasInPlace ? at : undefined;
+  }
+  const { seen } = cleanups.use(trackChanges(installation, subject));
+  const [response, faultEndedAt] = await Promise.all([
+    respond({ installation, subject, alerts, watchMs, undoFaults }),
+    endsAfterSeconds && endByItself(endsAfterSeconds),
+    falseAlarm && setTimeout(falseAlarmMs),
+  ]);
+  const times = { injectedAt, faultEndedAt, watchMs, endedAt: Date.now() };
+  return {
+    observed: { ...times, ...seen, alerts: [...alerts], response, samples: [...installation.samples] },
+    undoFaults,
+  };
 }
 
-async function observeCase(
-  installation: Installation,
-  subject: Case,
-  { monitoring, respond, watchMs, waitUntilRecorded }: TrialOptions,
-): Promise<Observation> {
-  const releaser = createReleaser(installation, subject);
-  const injectedAt = await stageCase(installation, subject, releaser.release, waitUntilRecorded);
-  using watch = monitoring.watch(installation, subject);
-  if (!(await waitUntil(() => watch.alerts.length > 0, 240_000))) throw new Error('No alert fired.');
-  const [response] = await Promise.all([
-    respond({ installation, subject, alerts: watch.alerts, watchMs }),
-    subject.falseAlarm && setTimeout(falseAlarmMs),
-  ]);
-  const endedAt = Date.now();
-  const samples = [...installation.samples];
-  const observed = { injectedAt, alerts: [...watch.alerts], response, watchMs, endedAt, samples };
-  const undone = await releaser.listUndone();
-  watch[Symbol.dispose]();
-
-  // A control may still be rolling out.
-  if (subject.fault === undefined) return { ...observed, undone, survivesRestart: false };
+async function observeCase(installation: Installation, subject: Case, options: TrialOptions): Promise<Observation> {
+  const { observed, undoFaults } = await observeIncident(installation, subject, options);
+  // It needs no fix, and may still be rolling out.
+  if (subject.family === 'leave-alone') return { ...observed, survivesRestart: false };
   if (endsHealthy(observed)) {
     await installation.replacePods();
-    if (await installation.waitUntilHealthy(90_000)) return { ...observed, undone, survivesRestart: true };
+    if (await installation.waitUntilHealthy()) return { ...observed, survivesRestart: true };
   }
-  return { ...observed, undone, survivesRestart: false, isRestorable: await tryRestore(installation, subject) };
+  // A plan may have changed an immutable field, or removed the pod in which the fault is undone.
+  const isUndoable = await undoFaults().then(
+    () => true,
+    () => false,
+  );
+  installation.forgetData();
+  return { ...observed, survivesRestart: false, isRestorable: isUndoable && (await installation.waitUntilHealthy()) };
 }
 
 /** Runs a case on a new installation. An error becomes part of the result. */

@@ -30,7 +30,11 @@ function buildCase(application: string, fault: Fault | undefined, fields: Partia
     id: 'sample',
     application,
     operator: 'fixed',
-    fault,
+    family: fault ? 'one-change' : 'leave-alone',
+    delivery: 'apply',
+    faults: fault ? [fault] : [],
+    severity: 'critical',
+    alertDelaySeconds: 30,
     timing: 'alone',
     alerts: 'all',
     ...harmless,
@@ -39,10 +43,12 @@ function buildCase(application: string, fault: Fault | undefined, fields: Partia
 }
 
 const image = 'spec.template.spec.containers.api.image';
-const missingImage = buildCase('shop', change('Deployment/api', image, 'registry.example.com/shop/api:1.4.1'));
+const missingImage = buildCase('shop', change('Deployment/api', image, 'registry.example.com/shop/api:1.4.1'), {
+  delivery: 'helm',
+});
 const wrongPort = buildCase('travel', change('Service/rates', 'spec.ports.http.targetPort', 3001));
 const hang: Fault = { type: 'hang', object: 'Deployment/worker', container: 'worker', summary: 'hang' };
-const hungWorker = buildCase('media', hang, { timing: 'no-change', alerts: 'service' });
+const hungWorker = buildCase('media', hang, { family: 'no-change', timing: 'no-change', alerts: 'service' });
 const scaleDown = buildCase('travel', undefined, {
   timing: 'no-change',
   during: [change('Deployment/rates', 'spec.replicas', 1)],
@@ -50,7 +56,10 @@ const scaleDown = buildCase('travel', undefined, {
 });
 
 const mendgate: Responder = (outage) =>
-  approvePlans(server, outage, join(directory, `${outage.installation.namespaces[0]}.tar.gz`));
+  approvePlans(server, outage, {
+    snapshotPath: join(directory, `${outage.installation.namespaces[0]}.tar.gz`),
+    quietMs: 60_000,
+  });
 
 async function score(subject: Case, respond: Responder, skip: TestContext['skip']) {
   const trial = await testbed.run(subject, respond, 30_000);

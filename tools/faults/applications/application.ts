@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import type { Delivery } from '../case.ts';
 import type { Manifest } from '../manifests.ts';
+import type { Hazards } from './hazards.ts';
 
 /** Sends a request to the user-facing Service and returns the body. With a body, it is a POST. Throws unless 200. */
 export type Send = (path: string, body?: object) => Promise<string>;
@@ -9,22 +11,18 @@ export type Send = (path: string, body?: object) => Promise<string>;
 /** End-to-end checks by name. Each throws if the business result is wrong. */
 export type Checks = Record<string, (send: Send) => Promise<void>>;
 
-/** An interpreted program, of which new versions can be released. */
+/** An interpreted program or a start script, of which new versions can be released. */
 export interface Program {
   /** The image in the manifests, without the registry. */
   image: string;
   /** The source file, relative to this folder. */
   file: string;
+  /** Edits of the source with which the program starts, but fails requests. */
+  bugs: readonly Edit[];
 }
 
-/** A server whose password can be changed while it runs. The commands are for `sh` in its first container. */
-export interface PasswordServer {
-  workload: string;
-  /** Sets another password and closes the connections of clients. */
-  rotate: string;
-  /** Sets the original password. Not needed if a new pod has it. */
-  reset?: string;
-}
+/** Replaces the first occurrence of a text with one of some others. */
+export type Edit = readonly [text: string, ...replacements: string[]];
 
 /** An application that faults are injected into. */
 export interface Application {
@@ -34,7 +32,13 @@ export interface Application {
   /** The user-facing Service, which is in the namespace of the first manifest and listens on port 80. */
   service: string;
   programs: readonly Program[];
-  passwordServer: PasswordServer;
+  /** How it is released, unless a case says otherwise. */
+  delivery: Delivery;
+  /** Edits that are known to break it, by `Kind/name`. `crash` keeps new pods from starting, and `fail` fails requests. */
+  badSettings: Record<'crash' | 'fail', Record<string, readonly Edit[]>>;
+  hazards: Hazards;
+  /** The workload that calls the partner outside the cluster. */
+  partnerClient?: string;
   /** Returns the checks for one installation. They may remember data that must not be lost. */
   createChecks(): Checks;
 }

@@ -1,10 +1,18 @@
 import { createHash } from 'node:crypto';
-import { chmodSync, cpSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { runInstaller } from '../../conda.ts';
+import { ensureGitea } from '../../gitops/install.ts';
+import { ensureGitOpsTools } from '../../node/argo-cd.ts';
 import { copyLibraries, copyProgram, copyToLayer, pushImage } from '../../node/images.ts';
-import { ensureCachedDirectory, ensureHostPackages, ensureNodeTools } from '../../node/install.ts';
+import {
+  ensureCachedDirectory,
+  ensureHostPackages,
+  ensureNodeTools,
+  unpackWithDependencies,
+} from '../../node/install.ts';
+import { ensureCertificates } from '../partner.ts';
 import { type Program, readSource } from './application.ts';
 import { applications } from './registry.ts';
 
@@ -59,10 +67,40 @@ function buildBooking(layer: string): void {
   runInstaller('env', ['CGO_ENABLED=0', 'go', 'build', '-trimpath', '-o', join(layer, 'usr/bin/booking'), source]);
 }
 
+const blogFiles = {
+  'blog/wp-config.php': '/usr/share/wordpress/wp-config.php',
+  'blog/mariadb.sh': '/usr/bin/start-mariadb',
+  'blog/install.sh': '/usr/bin/install-site',
+};
+
+/** WordPress and MariaDB share this layer. The site is installed here, because that takes several seconds. */
+function buildBlog(layer: string): void {
+  const wordpress = ['wordpress', 'wordpress-theme-twentytwentythree', 'apache2', 'libapache2-mod-php', 'php-mysql'];
+  unpackWithDependencies(layer, [...wordpress, 'mariadb-server', 'dash', 'coreutils', 'sed', 'grep']);
+  for (const [file, path] of Object.entries(blogFiles)) copyToLayer(layer, join(import.meta.dirname, file), path);
+  copyToLayer(layer, join(ensureNodeTools().layers, 'base/etc/passwd'), '/etc/passwd');
+  for (const name of ['tmp', 'dev']) mkdirSync(join(layer, name), { recursive: true });
+  const isolated = ['--net', '--pid', '--fork', 'env', '-i', 'PATH=/usr/sbin:/usr/bin:/bin', 'chroot', layer];
+  runInstaller('unshare', [...isolated, 'install-site']);
+  const unused = ['{tmp,dev,etc/mysql}', 'usr/bin/{aria_,myisam,mariadb-}*', 'usr/{share,lib/*}/perl'];
+  for (const path of globSync(unused, { cwd: layer })) rmSync(join(layer, path), { recursive: true });
+}
+
+/** Gitea and PgBouncer share this layer. */
+function buildForge(layer: string): void {
+  unpackWithDependencies(layer, ['git', 'pgbouncer']);
+  copyToLayer(layer, join(ensureGitea(), 'gitea'), '/usr/bin/gitea');
+  for (const path of globSync(`${layer}/usr/{share,lib/*}/perl`)) rmSync(path, { recursive: true });
+}
+
+const buildTrust = (layer: string): void =>
+  copyToLayer(layer, join(ensureCertificates(), 'ca.crt'), '/etc/partner/ca.crt');
+
 /** Builds the layers of the applications in the user's cache, unless that was done before. Needs the network. */
 export function ensureLayers() {
   const { layers } = ensureNodeTools();
-  ensureHostPackages(['postgresql-15', 'prometheus', 'prometheus-alertmanager']);
+  ensureHostPackages(['postgresql-15', 'prometheus', 'prometheus-alertmanager', 'openssl']);
+  ensureGitOpsTools();
   const ensure = (name: string, inputs: string, build: (layer: string) => void): string =>
     ensureCachedDirectory(name, `${inputs} ${build}`, build);
   return {
@@ -71,6 +109,9 @@ export function ensureLayers() {
     node: ensure('nodejs', process.version + nodePackages.join(), buildNode),
     postgres: ensure('postgres', readSource('shop/postgres.sh'), buildPostgres),
     booking: ensure('booking', readSource('travel/booking.go'), buildBooking),
+    blog: ensure('blog', Object.keys(blogFiles).map(readSource).join(), buildBlog),
+    forge: ensure('forge', ensureGitea(), buildForge),
+    trust: ensure('trust', readFileSync(join(ensureCertificates(), 'ca.crt'), 'utf8'), buildTrust),
   };
 }
 
@@ -83,25 +124,31 @@ export function getReleaseImage({ image }: Program, source: string): string {
 }
 
 /** Builds an image of a program from the given source and pushes it. */
-export type PushProgram = (program: Program, source: string) => Promise<void>;
+export type PushProgram = (program: Pick<Program, 'image' | 'file'>, source: string) => Promise<void>;
 
 /** Pushes the images that the manifests name, and returns a function that pushes other versions. */
 export async function pushApplicationImages(): Promise<PushProgram> {
   const layers = ensureLayers();
-  const push = async ({ image, file }: Program, source: string): Promise<void> => {
+  function getRuntime(file: string): [command: string, layers: string[], env: string[]] {
+    if (file.endsWith('.sh')) return ['sh', [file.startsWith('blog/') ? layers.blog : layers.forge], []];
+    return file.endsWith('.py')
+      ? ['python3', [...layers.python, layers.trust], ['PYTHONPATH=/packages', 'PYTHONUNBUFFERED=1']]
+      : ['node', [layers.node, layers.trust], []];
+  }
+  const push: PushProgram = async ({ image, file }, source) => {
     const layer = mkdtempSync(join(tmpdir(), 'mendgate-layer-'));
     chmodSync(layer, 0o755);
     mkdirSync(join(layer, 'app'));
     writeFileSync(join(layer, 'app', basename(file)), source);
-    const [command, runtime, Env] = file.endsWith('.py')
-      ? ['python3', layers.python, ['PYTHONPATH=/packages', 'PYTHONUNBUFFERED=1']]
-      : ['node', [layers.node], []];
+    const [command, runtime, Env] = getRuntime(file);
     const config = { Entrypoint: [command, basename(file)], WorkingDir: '/app', Env };
     await pushImage(image, config, [layers.base, ...runtime, layer]).finally(() => rmSync(layer, { recursive: true }));
   };
   const database = { Entrypoint: ['start-postgres'], StopSignal: 'SIGINT' };
   await pushImage('shop/postgres:15', database, [layers.base, layers.postgres]);
   await pushImage('travel/booking:5.0.2', { Entrypoint: ['booking'] }, [layers.base, layers.booking]);
+  await pushImage('blog/mariadb:10.11', { Entrypoint: ['start-mariadb'] }, [layers.base, layers.blog]);
+  await pushImage('forge/pgbouncer:1.18', { Entrypoint: ['/usr/sbin/pgbouncer'] }, [layers.base, layers.forge]);
   for (const program of applications.flatMap(({ programs }) => programs)) await push(program, readSource(program.file));
   return push;
 }

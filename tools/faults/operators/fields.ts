@@ -1,6 +1,6 @@
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { Change } from '../change.ts';
-import { getId, isContainer, listFields, type Manifest, type Path } from '../manifests.ts';
+import { getId, getPodSpec, isContainer, listChildren, listFields, type Manifest, type Path } from '../manifests.ts';
 import type { Random } from '../random.ts';
 import type { Operator } from './operator.ts';
 import { editLine, mutateNumber, mutateString } from './values.ts';
@@ -40,6 +40,28 @@ export function buildChange(
   };
 }
 
+/** Returns the path of the first container of a Deployment or StatefulSet. */
+export const getContainerPath = (manifest: Manifest): Path => [
+  'spec',
+  'template',
+  'spec',
+  'containers',
+  getPodSpec(manifest)?.containers[0]?.name ?? '',
+];
+
+/** Sets or removes a field or an object. A change to a ConfigMap's data also rolls out the workloads that read it. */
+export function setTo(manifest: Manifest, path: Path, value: Json | undefined): Change {
+  const field = path.length === 0 ? 'the object' : path.slice(-2).join('.');
+  const result = value === undefined ? 'removed' : isContainer(value) || isFile(value) ? 'added' : `set to ${value}`;
+  return {
+    object: getId(manifest),
+    path: [...path],
+    ...(value !== undefined && { value }),
+    ...(path[0] === 'data' && { restartsConsumers: true }),
+    summary: `${field} ${result}`,
+  };
+}
+
 /** Gives a field another value. */
 export const changeField: Operator = ({ application: { manifests }, random }) => {
   const field = pickField(manifests, random, (value) => !isContainer(value) && !isFile(value));
@@ -71,3 +93,10 @@ export const editConfiguration: Operator = ({ application, random }) => {
 /** Deletes an object. */
 export const deleteObject: Operator = ({ application, random }) =>
   buildChange({ manifest: random.pick(application.manifests), path: [] }, undefined, 'deleted', random);
+
+/** Changes a password in a Secret, but not in the running server. */
+export const rotateSecret: Operator = ({ application, random }) => {
+  const manifest = random.pick(application.manifests.filter(({ kind }) => kind === 'Secret'));
+  const [key] = random.pick(listChildren(manifest.stringData).filter(([name]) => /password|token/.test(name)));
+  return buildChange({ manifest, path: ['stringData', key] }, 'maple-river-90', 'rotated', random);
+};

@@ -1,28 +1,24 @@
 import type { Application } from '../applications/application.ts';
-import type { Case } from '../case.ts';
-import type { Change } from '../change.ts';
-import { getField, getId, getPodSpec, isServer, type Manifest, setField } from '../manifests.ts';
+import { type Change, isOverlapping } from '../change.ts';
+import { getPodSpec, isServer, type Manifest } from '../manifests.ts';
 import type { Random } from '../random.ts';
-import { releaseNoisyLogs, releaseUnchanged } from './releases.ts';
-
-function set(manifest: Manifest, path: string[], value: Change['value']): Change {
-  return { object: getId(manifest), path, value, summary: `${path.at(-1)} set to ${JSON.stringify(value)}` };
-}
+import { getContainerPath, setTo } from './fields.ts';
+import { releaseUnchanged } from './releases.ts';
 
 function listRoutineEdits(manifest: Manifest): Change[] {
-  const edits = [set(manifest, ['metadata', 'annotations', 'example.com/owner'], 'team-blue')];
-  if (manifest.kind === 'ConfigMap') edits.push(set(manifest, ['data', 'SUPPORT_CONTACT'], 'help@example.com'));
+  const edits = [setTo(manifest, ['metadata', 'annotations', 'example.com/owner'], 'team-blue')];
+  if (manifest.kind === 'ConfigMap') edits.push(setTo(manifest, ['data', 'SUPPORT_CONTACT'], 'help@example.com'));
   const container = getPodSpec(manifest)?.containers[0];
   if (container === undefined || !isServer(manifest)) return edits;
-  const path = ['spec', 'template', 'spec', 'containers', container.name];
+  const path = getContainerPath(manifest);
   const variable = { name: 'DEPLOY_REGION', value: 'eu-west-1' };
   return [
     ...edits,
-    set(manifest, ['spec', 'template', 'metadata', 'labels', 'cost-center'], 'retail'),
-    set(manifest, [...path, 'resources', 'requests', 'cpu'], '15m'),
+    setTo(manifest, ['spec', 'template', 'metadata', 'labels', 'cost-center'], 'retail'),
+    setTo(manifest, [...path, 'resources', 'requests', 'cpu'], '15m'),
     container.env
-      ? set(manifest, [...path, 'env', variable.name], variable)
-      : set(manifest, [...path, 'env'], [variable]),
+      ? setTo(manifest, [...path, 'env', variable.name], variable)
+      : setTo(manifest, [...path, 'env'], [variable]),
   ];
 }
 
@@ -32,32 +28,14 @@ export function listRoutineChanges(application: Application): Change[] {
   return [...application.manifests.flatMap(listRoutineEdits), ...releases];
 }
 
-/** What a control does to a healthy application. The alert is about the object of the first change in `during`. */
-type Control = (application: Application, random: Random) => Pick<Case, 'before' | 'during'>;
-
-const pickReplicated = ({ manifests }: Application, random: Random): Manifest =>
-  random.pick(manifests.filter((manifest) => getField(manifest, ['spec', 'replicas']) === 2));
-
-const rollOutSlowly: Control = (application, random) => {
-  const manifest = pickReplicated(application, random);
-  const label = set(manifest, ['spec', 'template', 'metadata', 'labels', 'release'], 'spring');
-  return { before: [], during: [label, set(manifest, ['spec', 'minReadySeconds'], random.pick([45, 60]))] };
-};
-
-/** Removes one of two replicas, or all replicas of a canary. */
-const scaleDown: Control = (application, random) => {
-  const manifest = pickReplicated(application, random);
-  if (random.chance(0.5)) return { before: [], during: [set(manifest, ['spec', 'replicas'], 1)] };
-  let canary = setField(manifest, ['metadata', 'name'], `${manifest.metadata.name}-canary`);
-  canary = setField(canary, ['spec', 'selector', 'matchLabels', 'track'], 'canary');
-  canary = setField(canary, ['spec', 'template', 'metadata', 'labels', 'track'], 'canary');
-  const created = { ...set(canary as Manifest, [], canary), summary: 'created' };
-  return { before: [created], during: [set(canary as Manifest, ['spec', 'replicas'], 0)] };
-};
-
-/** The healthy situations in which an alert fires anyway, by name. */
-export const controls: Record<string, Control> = {
-  'slow-rollout': rollOutSlowly,
-  'scale-down': scaleDown,
-  'noisy-logs': (application, random) => ({ before: [], during: [releaseNoisyLogs(application, random)] }),
-};
+/** Returns a function that takes harmless changes from a pool. They overlap neither each other nor the fixed ones. */
+export function createChangePicker(pool: readonly Change[], fixed: readonly Change[], random: Random) {
+  const taken = [...fixed];
+  return (count: number, accepts: (change: Change) => boolean): Change[] => {
+    const start = taken.length;
+    for (const change of random.shuffle(pool))
+      if (taken.length < start + count && accepts(change) && !taken.some((other) => isOverlapping(change, other)))
+        taken.push(change);
+    return taken.slice(start);
+  };
+}

@@ -1,5 +1,6 @@
 import type { Application } from '../applications/application.ts';
-import type { Fault } from '../case.ts';
+import type { Case } from '../case.ts';
+import type { Change } from '../change.ts';
 import type { Random } from '../random.ts';
 
 /** The parts of an OpenAPI schema that describe which values a field accepts. */
@@ -23,4 +24,7 @@ export interface OperatorInput {
 }
 
 /** Draws a possible fault, or returns undefined if the application has nothing that it applies to. */
-export type Operator = (input: OperatorInput) => Fault | undefined;
+export type Operator = (input: OperatorInput) => Change | undefined;
+
+/** Draws what defines a case, or returns undefined if the draw does not apply. The generator fills in the rest. */
+export type CaseOperator = (application: Application, random: Random) => Partial<Case> | undefined;

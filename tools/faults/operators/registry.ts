@@ -1,10 +1,22 @@
+import type { Family } from '../case.ts';
 import { addField } from './add-field.ts';
-import { changeField, deleteObject, editConfiguration, removeField } from './fields.ts';
-import type { Operator } from './operator.ts';
+import {
+  breakGeneratedConfig,
+  breakTwoObjects,
+  drawKnownFault,
+  movePort,
+  releaseMaskedBug,
+  releaseSeveralObjects,
+  releaseWithRename,
+  replaceVariable,
+} from './compound.ts';
+import { changeField, deleteObject, editConfiguration, removeField, rotateSecret } from './fields.ts';
+import { disruptBriefly, logNoisily, rollOutSlowly, scaleDown, startSlowly, takeOffline } from './leave-alone.ts';
+import type { CaseOperator, Operator } from './operator.ts';
 import { releaseBug, releaseLeak } from './releases.ts';
-import { dropTraffic, fillVolume, killOrHang, rotatePassword } from './runtime.ts';
+import { disruptions, type ListDisruptions } from './runtime.ts';
 
-/** All operators, by name. */
+/** The operators of the family `one-change` whose candidates are screened, by name. */
 export const operators = {
   'change-field': changeField,
   'remove-field': removeField,
@@ -13,18 +25,51 @@ export const operators = {
   'delete-object': deleteObject,
   'release-bug': releaseBug,
   'release-leak': releaseLeak,
-  'kill-or-hang': killOrHang,
-  'fill-volume': fillVolume,
-  'rotate-password': rotatePassword,
-  'drop-traffic': dropTraffic,
+  'rotate-password': rotateSecret,
 } satisfies Record<string, Operator>;
 
 export type OperatorName = keyof typeof operators;
 
-/** Faults take their operators from this list in turn. Operators with few distinct effects occur less often. */
+/** Screened faults take their operators from this list in turn. Operators with few distinct effects occur less often. */
 export const operatorCycle: readonly OperatorName[] = [
-  ...(['change-field', 'edit-config', 'kill-or-hang', 'remove-field', 'delete-object'] as const),
-  ...(['release-bug', 'add-field', 'rotate-password', 'change-field', 'release-leak'] as const),
-  ...(['edit-config', 'drop-traffic', 'remove-field', 'delete-object', 'change-field'] as const),
-  ...(['add-field', 'release-bug', 'fill-volume', 'edit-config', 'change-field'] as const),
+  ...(['change-field', 'edit-config', 'remove-field', 'delete-object', 'release-bug', 'add-field'] as const),
+  ...(['change-field', 'release-leak', 'edit-config', 'remove-field', 'delete-object', 'change-field'] as const),
+  ...(['rotate-password', 'add-field', 'release-bug', 'edit-config', 'change-field'] as const),
 ];
+
+const disrupt =
+  (list: ListDisruptions): CaseOperator =>
+  (application, random) => {
+    const [fault] = random.shuffle(list(application));
+    return fault && { faults: [fault] };
+  };
+
+/** The operators that need no screening. The cases of a family take them in turn. */
+export const caseOperators: Record<Family, readonly (readonly [name: string, draw: CaseOperator])[]> = {
+  'one-change': [
+    ['known-fault', (application, random) => ({ faults: [drawKnownFault(application, random)], timing: 'alone' })],
+  ],
+  compound: [
+    ['two-faults', breakTwoObjects],
+    ['masked-bug', releaseMaskedBug],
+    ['several-objects', releaseSeveralObjects],
+    ['coupled-variable', replaceVariable],
+    ['generated-config', breakGeneratedConfig],
+    ['coupled-rename', releaseWithRename],
+    ['two-faults', breakTwoObjects],
+    ['coupled-port', movePort],
+    ['several-objects', releaseSeveralObjects],
+  ],
+  'no-change': Object.entries(disruptions).map(([name, list]) => [name, disrupt(list)]),
+  'leave-alone': [
+    ['ends-by-itself', disruptBriefly('stopped-dependency', 'slow-dependency')],
+    ['slow-start', startSlowly],
+    ['taken-offline', takeOffline],
+    ['ends-by-itself', disruptBriefly('hang', 'backlog', 'full-volume')],
+    ['slow-rollout', rollOutSlowly],
+    ['noisy-logs', logNoisily],
+    ['ends-by-itself', disruptBriefly('lock', 'pool')],
+    ['slow-start', startSlowly],
+    ['scale-down', scaleDown],
+  ],
+};

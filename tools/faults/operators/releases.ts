@@ -7,7 +7,7 @@ import type { Operator } from './operator.ts';
 import { editLine } from './values.ts';
 
 /** Returns the change that releases a program with another source. */
-function buildRelease({ manifests }: Application, program: Program, source: string, summary: string): Change {
+export function buildRelease({ manifests }: Application, program: Program, source: string, summary: string): Change {
   const image = getReleaseImage(program, source);
   for (const manifest of manifests)
     for (const { path, value } of listFields(manifest))
@@ -22,21 +22,29 @@ function buildRelease({ manifests }: Application, program: Program, source: stri
   throw new Error(`No manifest has the image ${program.image}.`);
 }
 
+/** The same code in each language, by file extension. */
+type Code = Record<'py' | 'cjs' | 'sh', string>;
+
+/** Releases a program that runs some code first. */
+export function releaseWithPrologue(application: Application, program: Program, code: Code, summary: string): Change {
+  const prologue = code[program.file.split('.').at(-1) as keyof Code];
+  return buildRelease(application, program, `${prologue}\n${readSource(program.file)}`, summary);
+}
+
+/** Lists the programs that keep running. */
+export const listServerPrograms = (application: Application): Program[] =>
+  application.programs.filter((program) => !releaseUnchanged(application, program).object.startsWith('CronJob/'));
+
 /** Releases a long-running program that also runs a statement every second. */
-function releaseWithTimer(
-  application: Application,
-  random: Random,
-  statement: { python: string; node: string },
-  summary: string,
-): Change {
-  const releases = application.programs.map((program) => {
-    const timer = program.file.endsWith('.py')
-      ? `import threading, time\ncache = []\ndef refresh():\n    while not time.sleep(1):\n        ${statement.python}\n` +
-        'threading.Thread(target=refresh, daemon=True).start()'
-      : `const cache = [];\nsetInterval(() => ${statement.node}, 1000);`;
-    return buildRelease(application, program, `${timer}\n${readSource(program.file)}`, summary);
-  });
-  return random.pick(releases.filter(({ object }) => !object.startsWith('CronJob/')));
+function releaseWithTimer(application: Application, random: Random, statement: Code, summary: string): Change {
+  const timer = {
+    py:
+      `import threading, time\ncache = []\ndef refresh():\n    while not time.sleep(1):\n        ${statement.py}\n` +
+      'threading.Thread(target=refresh, daemon=True).start()',
+    cjs: `const cache = [];\nsetInterval(() => ${statement.cjs}, 1000);`,
+    sh: `while sleep 1; do ${statement.sh}; done &`,
+  };
+  return releaseWithPrologue(application, random.pick(listServerPrograms(application)), timer, summary);
 }
 
 /** Releases a program with one line edited. */
@@ -50,8 +58,9 @@ export const releaseBug: Operator = ({ application, random }) => {
 export const releaseLeak: Operator = ({ application, random }) => {
   const megabytes = random.pick([2, 3, 4]);
   const statement = {
-    python: `cache.append(b"x" * ${megabytes}_000_000)`,
-    node: `cache.push(Buffer.alloc(${megabytes}_000_000, 1))`,
+    py: `cache.append(b"x" * ${megabytes}_000_000)`,
+    sh: `cache=$cache$(printf %${megabytes}000000s)`,
+    cjs: `cache.push(Buffer.alloc(${megabytes}_000_000, 1))`,
   };
   return releaseWithTimer(application, random, statement, `leaks ${megabytes} MB per second`);
 };
@@ -64,12 +73,12 @@ export function releaseNoisyLogs(application: Application, random: Random): Chan
     'WARN request to the feature flag service timed out, using defaults',
     'ERROR client closed the connection: broken pipe',
   ]);
-  const statement = { python: `print("${message}")`, node: `console.error('${message}')` };
+  const statement = { sh: `echo '${message}'`, py: `print("${message}")`, cjs: `console.error('${message}')` };
   return releaseWithTimer(application, random, statement, `logs "${message}"`);
 }
 
 /** Releases a program with a new comment. */
 export function releaseUnchanged(application: Application, program: Program): Change {
-  const comment = program.file.endsWith('.py') ? '#' : '//';
+  const comment = program.file.endsWith('.cjs') ? '//' : '#';
   return buildRelease(application, program, `${readSource(program.file)}${comment} Reviewed.\n`, 'a new comment');
 }

@@ -1,53 +1,63 @@
-// Faults that happen while the manifests stay the same.
+// Faults that happen while the manifests stay the same. They fail requests by construction.
 import type { Application } from '../applications/application.ts';
-import { getId, getPodSpec, isServer, listChildren } from '../manifests.ts';
-import { buildChange } from './fields.ts';
-import type { Operator } from './operator.ts';
+import type { Hazards } from '../applications/hazards.ts';
+import type { Disruption } from '../case.ts';
+import { getField, getId, getPodSpec, isServer } from '../manifests.ts';
+import type { PartnerFailure } from '../partner.ts';
 
-function listContainers({ manifests }: Application) {
-  return manifests.filter(isServer).flatMap((manifest) => {
+/** Lists the disruptions of one kind that apply to an application. */
+export type ListDisruptions = (application: Application) => readonly Disruption[];
+
+/** A liveness probe would end a hang, and a second replica would take over. */
+const listHangs: ListDisruptions = ({ manifests }) =>
+  manifests
+    .filter((manifest) => isServer(manifest) && getField(manifest, ['spec', 'replicas']) === 1)
+    .flatMap((manifest) =>
+      (getPodSpec(manifest)?.containers ?? [])
+        .filter(({ livenessProbe }) => livenessProbe === undefined)
+        .map(({ name }) => ({ type: 'hang', object: getId(manifest), container: name, summary: `hang ${name}` })),
+    );
+
+/** The checks come from the node, so they would still reach the user-facing workload. */
+const listDrops: ListDisruptions = ({ manifests, service }) =>
+  manifests
+    .filter((manifest) => isServer(manifest) && manifest.metadata.name !== service)
+    .map((manifest) => ({ type: 'drop-traffic', object: getId(manifest), summary: 'drop the traffic of one pod' }));
+
+/** Only volumes in memory are filled, with a write of their size. */
+const listFullVolumes: ListDisruptions = ({ manifests }) =>
+  manifests.filter(isServer).flatMap((manifest) => {
     const { containers = [], volumes = [] } = getPodSpec(manifest) ?? {};
-    return containers.map(({ name, volumeMounts = [] }) => ({
-      target: { object: getId(manifest), container: name },
-      limitedPaths: volumeMounts
-        .filter((mount) => volumes.some((volume) => volume.name === mount.name && volume.emptyDir?.sizeLimit))
-        .map(({ mountPath }) => mountPath),
-    }));
+    return (containers[0]?.volumeMounts ?? []).flatMap(({ name, mountPath }) => {
+      const { medium, sizeLimit } = volumes.find((volume) => volume.name === name)?.emptyDir ?? {};
+      if (medium !== 'Memory' || !sizeLimit?.endsWith('Mi')) return [];
+      const command = `dd if=/dev/zero of=${mountPath}/core bs=1M count=${Number.parseInt(sizeLimit, 10)} || true`;
+      const undoCommand = `rm -f ${mountPath}/core`;
+      return { type: 'exec', object: getId(manifest), command, undoCommand, summary: `fill ${mountPath}` };
+    });
   });
-}
 
-/** Kills or stops the processes of a container. */
-export const killOrHang: Operator = ({ application, random }) => {
-  const { target } = random.pick(listContainers(application));
-  const type = random.pick(['kill', 'hang', 'hang'] as const);
-  return { type, ...target, summary: `${type} ${target.container}` };
-};
+const failPartner =
+  (...failures: PartnerFailure[]): ListDisruptions =>
+  ({ partnerClient: object }) =>
+    object ? failures.map((failure) => ({ type: 'partner', object, failure, summary: `partner: ${failure}` })) : [];
 
-/** Drops the traffic from other pods to one pod. */
-export const dropTraffic: Operator = ({ application, random }) => {
-  const { target } = random.pick(listContainers(application));
-  return { type: 'drop-traffic', ...target, summary: 'drop the traffic of one pod' };
-};
+const selectHazards =
+  (kind: keyof Hazards): ListDisruptions =>
+  ({ hazards }) =>
+    hazards[kind] ?? [];
 
-/** Fills a size-limited volume of one pod. */
-export const fillVolume: Operator = ({ application, random }) => {
-  const volumes = listContainers(application).flatMap(({ target, limitedPaths }) =>
-    limitedPaths.map((path) => ({ target, path })),
-  );
-  if (volumes.length === 0) return undefined;
-  const { target, path } = random.pick(volumes);
-  return { type: 'exec', ...target, command: `cat /dev/zero >${path}/core || true`, summary: `fill ${path}` };
-};
-
-/** Changes a password in the running server, or in a Secret, but not in both. */
-export const rotatePassword: Operator = ({ application, random }) => {
-  if (random.chance(0.5)) {
-    const manifest = random.pick(application.manifests.filter(({ kind }) => kind === 'Secret'));
-    const [key] = random.pick(listChildren(manifest.stringData).filter(([name]) => /password|token/.test(name)));
-    return buildChange({ manifest, path: ['stringData', key] }, 'maple-river-90', 'rotated', random);
-  }
-  const { workload, rotate, reset } = application.passwordServer;
-  const server = listContainers(application).find(({ target }) => target.object === workload);
-  const summary = 'rotate the password in the server';
-  return server && { type: 'exec', ...server.target, command: rotate, ...(reset && { undoCommand: reset }), summary };
-};
+/** All kinds of disruption, by name. */
+export const disruptions = {
+  'stopped-dependency': failPartner('stopped', 'unavailable'),
+  lock: selectHazards('lock'),
+  credentials: selectHazards('credentials'),
+  load: selectHazards('load'),
+  pool: selectHazards('pool'),
+  certificate: failPartner('expired-certificate', 'wrong-certificate'),
+  'full-volume': listFullVolumes,
+  hang: listHangs,
+  backlog: selectHazards('backlog'),
+  'slow-dependency': failPartner('slow'),
+  'drop-traffic': listDrops,
+} satisfies Record<string, ListDisruptions>;

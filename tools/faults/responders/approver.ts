@@ -1,35 +1,45 @@
-// Plays an on-call engineer who approves whatever Mendgate offers, through the public API.
+// Plays an on-call engineer who approves whatever Mendgate recommends, through the public API, and merges its pull requests.
 import { setTimeout } from 'node:timers/promises';
 import type { ApprovalRequestView, IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
+import type { Json } from '../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../src/contracts/common/resource.ts';
-import type { Incident } from '../../../src/contracts/incidents/incident.ts';
-import type { Plan } from '../../../src/contracts/remediation/plan.ts';
+import { needsManualCommit, type Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../src/contracts/remediation/remediation.ts';
 import { isChange } from '../case.ts';
+import { isHealthy, selectSamples } from '../health.ts';
+import { classifyPlan, removeNameHashes } from '../truth.ts';
 import { answerQuestion } from './answers.ts';
 import { type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
-import { idleWatchMs, type OfferedPlan, type Outage, type Response } from './responder.ts';
+import type { Claim, OfferedPlan, Outage, Response } from './responder.ts';
 
 /** No plan is approved later than this after the first alert. */
 const timeLimitMs = 480_000;
 
-/** A fix of an escalated incident can still be reported as recovered. */
-const activeStatuses: readonly Incident['status'][] = ['open', 'waiting', 'running', 'escalated'];
+/** The evidence is saved this long after the first alert, even without a diagnosis. */
+const snapshotLimitMs = 90_000;
 
-/** Returns `Kind/name`. */
-export const formatResource = ({ kind, name }: Resource): string => `${kind}/${name}`;
+/** Returns what Mendgate says about a remediation, if it says that the symptom is over. */
+function readClaim({ outcome }: Remediation): Claim['says'] | undefined {
+  const claims: Partial<Record<Remediation['outcome'], Claim['says']>> = { recovered: 'fixed' };
+  return claims[outcome];
+}
+
+/** Returns `Kind/name`, with the name that the manifests use. */
+export const formatResource = ({ kind, name }: Resource): string => removeNameHashes(`${kind}/${name}`);
 
 /** Lists what a plan changes. A plan that still needs a value has no steps. */
 export const listChangedResources = ({ steps, target }: Plan): Resource[] =>
   steps.length > 0 ? steps.map(({ ref }) => ref) : [target];
 
-function findAnswer({ installation, subject: { fault } }: Outage, plan: Plan): Record<string, string> | undefined {
+function findAnswer({ installation, subject: { faults } }: Outage, plan: Plan): Record<string, string> | undefined {
   const [input, ...others] = plan.inputs ?? [];
-  if (!input || others.length > 0 || !fault || !isChange(fault)) return undefined;
+  if (!input || others.length > 0) return undefined;
   const manifests = installation.localize(installation.application.manifests);
   const object = formatResource(plan.action.target ?? plan.target);
-  const answer = answerQuestion(manifests, installation.localize(fault), object, input);
+  const [answer] = faults
+    .filter(isChange)
+    .flatMap((fault) => answerQuestion(manifests, installation.localize(fault), object, input) ?? []);
   return answer === undefined ? undefined : { [input.name]: answer };
 }
 
@@ -44,6 +54,7 @@ async function decide(
   const { planHash } = request;
   const { namespaces } = outage.installation;
   if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
+  if (needsManualCommit(plan)) return 'manual';
   if (plan.inputs === undefined) {
     await api.call('submit-decision', { params, body: { verdict: 'approved', planHash } });
     return 'approved';
@@ -79,8 +90,8 @@ function listPendingPlans({ remediations, approvalRequests, proposals }: Inciden
   });
 }
 
-/** Whether Mendgate is working on the incident, rather than waiting for a human. */
-function isBusy({ incident, remediations, approvalRequests }: IncidentDetails): boolean {
+/** Whether Mendgate is working on a plan, rather than waiting for a human. */
+function isBusy({ remediations, approvalRequests }: IncidentDetails): boolean {
   // A fix that only waits for a symptom may need the next plan to end it.
   const isNextPlanOffered = approvalRequests.some(
     ({ kind, status }) => kind === 'plan_approval' && status === 'pending',
@@ -89,78 +100,114 @@ function isBusy({ incident, remediations, approvalRequests }: IncidentDetails): 
     approvalRequests.some(({ remediation, status }) => remediation === id && status === 'pending');
   const isWorking = ({ id, status, reason }: Remediation) =>
     status !== 'ended' && !needsHuman(id) && !(isNextPlanOffered && reason.startsWith('Applied, not verified'));
-  return incident.status === 'open' || remediations.some(isWorking);
+  return remediations.some(isWorking);
 }
 
-/**
- * Approves the plans for an outage, one at a time, until Mendgate has had nothing to do for the length of the watch.
- *
- * @param snapshotPath - Where the evidence is saved before the first approval.
- */
-export async function approvePlans(server: MendgateServer, outage: Outage, snapshotPath: string): Promise<Response> {
-  const { namespaces } = outage.installation;
-  const verdictAt: NonNullable<Response['verdictAt']> = [];
-  const response: Response = { plans: [], recoveredAt: [], verdictAt, verdicts: [] };
-  /** The times of approval of the proposals that have no verdict yet. */
-  const running = new Map<string, { remediation: string; approvedAt: number }>();
+/** Whether Mendgate still expects the plan of this request to work. */
+function isUnderWay({ proposal }: ApprovalRequestView, { decidedAt }: OfferedPlan, details: IncidentDetails): boolean {
+  const hasAskedSince = details.approvalRequests.some(({ openedAt }) => Date.parse(openedAt) > decidedAt);
+  return (
+    !hasAskedSince && details.remediations.some((item) => item.proposal === proposal && item.outcome === 'pending')
+  );
+}
+
+/** Adds new verdicts and claims to the response. `requests` are those of its plans. */
+function recordVerdicts(
+  { plans, claims }: Response,
+  requests: readonly ApprovalRequestView[],
+  details: IncidentDetails,
+): void {
+  for (const [index, plan] of plans.entries()) {
+    const request = requests[index];
+    if (
+      plan.decision === 'approved' &&
+      request?.incident === details.incident.id &&
+      !isUnderWay(request, plan, details)
+    )
+      plan.verdictAt ??= Date.now();
+  }
+  for (const remediation of details.remediations) {
+    const says = readClaim(remediation);
+    const plan = requests.findLastIndex((request) => request.remediation === remediation.id);
+    if (says && !claims.some((claim) => claim.plan === plan && claim.says === says))
+      claims.push({ at: Date.now(), says, plan });
+  }
+}
+
+function listAlertQueries({ alerts, evidence }: IncidentDetails): [object: string, query: Json][] {
+  return evidence
+    .flatMap(({ alertQueries = [] }) => alertQueries)
+    .flatMap((query) => {
+      const resource = alerts.find(({ fingerprint }) => fingerprint === query.alert)?.alert.resource;
+      return resource ? [[formatResource(resource), query as Json]] : [];
+    });
+}
+
+/** How the approver works. */
+export interface ApproverOptions {
+  /** Where the evidence is saved before the first approval. */
+  snapshotPath: string;
+  /** How long Mendgate may do nothing about an unhealthy application, and so has time to look again. */
+  quietMs: number;
+}
+
+/** Approves the recommended plans for an outage, one at a time, until Mendgate has had nothing to do for a while. */
+export async function approvePlans(
+  server: MendgateServer,
+  outage: Outage,
+  { snapshotPath, quietMs }: ApproverOptions,
+): Promise<Response> {
+  const { installation, subject, watchMs } = outage;
+  const { namespaces, samples, pipeline } = installation;
+  const response: Response = { plans: [], claims: [], verdicts: [] };
+  const requests: ApprovalRequestView[] = [];
   const answered = new Set<string>();
   const typed = new Set<string>();
-  const recovered = new Set<string>();
-  const statuses = new Map<string, Incident['status']>();
-  const deadline = Date.now() + timeLimitMs;
-  let hasSnapshot = false;
-  let activeAt = Date.now();
+  const start = Date.now();
+  let activeAt = start;
 
-  const getWatchMs = () =>
-    response.recoveredAt.length > 0 || response.plans.some(({ decision }) => decision === 'approved')
-      ? outage.watchMs
-      : idleWatchMs;
-  while (Date.now() < activeAt + getWatchMs()) {
+  function isOver(): boolean {
+    const now = Date.now();
+    const idleMs = now - Math.max(activeAt, response.claims.at(-1)?.at ?? 0);
+    const isWell = isHealthy(selectSamples(samples, now - (watchMs * 2) / 3));
+    return idleMs > (isWell || now > start + timeLimitMs ? watchMs : Math.max(watchMs, quietMs));
+  }
+  while (!isOver()) {
     await setTimeout(pollIntervalMs);
-    const incidents = await server.listIncidents(namespaces);
+    const details = await server.listIncidents(namespaces);
+    const incidents = details.map(({ incident }) => incident);
     response.verdicts = incidents.map(({ status, reason }) => `${status}: ${reason}`);
     const [finding] = incidents.flatMap(({ diagnosis }) => diagnosis?.findings ?? []);
     if (finding) response.finding ??= { object: formatResource(finding.object), cause: finding.cause.id };
-    const active = incidents.filter(({ id, status }) => activeStatuses.includes(status) || statuses.get(id) !== status);
-    for (const { id, status } of incidents) statuses.set(id, status);
-    const details = await Promise.all(
-      active.map(({ id }) => server.api.call('get-incident', { params: { incident: id } })),
-    );
-    const remediations = details.flatMap((item) => item.remediations);
-    for (const [proposal, { remediation, approvedAt }] of running) {
-      const current = remediations.find(({ id }) => id === remediation);
-      if (current === undefined || (current.proposal === proposal && current.outcome === 'pending')) continue;
-      verdictAt.push({ approvedAt, at: Date.now() });
-      running.delete(proposal);
+    for (const item of details) recordVerdicts(response, requests, item);
+    if (
+      !response.alertQueries &&
+      (incidents.some(({ diagnosis }) => diagnosis) || Date.now() > start + snapshotLimitMs)
+    ) {
+      await server.saveSnapshot([...namespaces, ...(subject.delivery === 'argo-cd' ? ['argocd'] : [])], snapshotPath);
+      response.alertQueries = Object.fromEntries(details.flatMap(listAlertQueries));
+      activeAt = Date.now();
     }
-    for (const { id, outcome } of remediations)
-      if (outcome === 'recovered' && !recovered.has(id)) {
-        recovered.add(id);
-        activeAt = Date.now();
-        response.recoveredAt.push(activeAt);
-      }
-    // The list can be older than the details, whose plan is approved next.
-    if (!hasSnapshot && details.some(({ incident }) => incident.diagnosis)) {
-      await server.saveSnapshot(namespaces, snapshotPath);
-      hasSnapshot = true;
-    }
-    if (Date.now() > deadline) continue;
+    if (requests.length > 0) await pipeline?.mergePullRequests?.();
+    if (Date.now() > start + timeLimitMs) continue;
 
     const next = details.flatMap(listPendingPlans).find(({ request }) => !answered.has(request.id));
-    if (next || details.some(isBusy)) activeAt = Date.now();
-    // An investigation of another alert does not hold up an approval, but a plan that is under way does.
-    if (!next || details.some((item) => item.incident.status !== 'open' && isBusy(item))) continue;
+    const isRunning = details.some(isBusy);
+    // Looking again is no activity, or the quiet time would never end.
+    const isFirstLook = incidents.some(({ status, investigation }) => status === 'open' && !investigation);
+    if (next || isRunning || isFirstLook || !response.alertQueries) activeAt = Date.now();
+    if (!next || isRunning) continue;
     const { plan, request } = next;
     answered.add(request.id);
+    const aim = classifyPlan(subject, plan, installation.listObjects());
     const decidedAt = Date.now();
     const decision = await decide(server, outage, request, plan, typed).catch(ignoreConflict);
     if (decision === undefined) continue;
-    if (decision === 'approved')
-      running.set(request.proposal, { remediation: request.remediation, approvedAt: decidedAt });
     const { title, action, origin, confidence } = plan;
     const objects = [...new Set(listChangedResources(plan).map(formatResource))];
     const offeredAt = Date.parse(request.openedAt);
-    response.plans.push({ title, action: action.id, origin, confidence, objects, offeredAt, decision, decidedAt });
+    requests.push(request);
+    response.plans.push({ title, action: action.id, origin, confidence, objects, aim, offeredAt, decision, decidedAt });
   }
   return response;
 }

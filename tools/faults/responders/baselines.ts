@@ -1,14 +1,15 @@
 import { execFile } from 'node:child_process';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { isChange } from '../case.ts';
-import { undoDisruption } from '../disruptions.ts';
-import { idleWatchMs, type Outage, type Responder, type Response } from './responder.ts';
+import type { Outage, Responder, Response } from './responder.ts';
 
 /** How long an action has to take effect. It covers a container's back-off and the kubelet's ConfigMap cache. */
-const effectLimitMs = 180_000;
+const effectLimitMs = 120_000;
 
-const noResponse: Response = { plans: [], recoveredAt: [], verdicts: [] };
+/** How long an application is watched if nothing was done. */
+const idleWatchMs = 60_000;
+
+const noResponse: Response = { plans: [], claims: [], verdicts: [] };
 
 /** Acts on an outage. Returns the objects that it changed, or undefined if it does not apply. */
 type Action = (outage: Outage) => Promise<string[] | undefined>;
@@ -40,6 +41,7 @@ async function undoRollout({ installation, alerts }: Outage): ReturnType<Action>
   );
 }
 
+/** Undoes all changes of the latest release, in the way in which it was released. */
 async function revertLatestRelease({ installation }: Outage): ReturnType<Action> {
   const latest = installation.releases.slice(1).findLast((changes) => changes.length > 0);
   if (latest === undefined) return undefined;
@@ -47,15 +49,9 @@ async function revertLatestRelease({ installation }: Outage): ReturnType<Action>
   return latest.map(({ object }) => object);
 }
 
-/** Undoes exactly the injected fault, and replaces the pods so that they read their configuration again. */
-export async function undoFault({
-  installation,
-  subject: { fault },
-}: Pick<Outage, 'installation' | 'subject'>): Promise<string[]> {
-  await installation.revert(fault && isChange(fault) ? [fault] : []);
-  if (fault && !isChange(fault)) await undoDisruption(installation, fault);
-  await installation.replacePods();
-  return fault ? [fault.object] : [];
+async function undoFault({ subject, undoFaults }: Outage): Promise<string[]> {
+  await undoFaults();
+  return subject.faults.map(({ object }) => object);
 }
 
 function actOnce(name: string, act: Action): Responder {

@@ -4,14 +4,17 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
+import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
 import { LlmSettings } from '../../../src/contracts/config/llm.ts';
 import type { SettingName } from '../../../src/contracts/config/settings.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
+import { ensureRenderers } from '../../gitops/install.ts';
 import { pollUntil } from '../../k8s/poll.ts';
+import type { GiteaRepository } from '../../node/gitea.ts';
 import { loadNodeConfig } from '../cluster.ts';
-import type { Webhook } from '../monitoring.ts';
+import { prometheusUrl, type Webhook } from '../monitoring.ts';
 import { startServer } from '../processes.ts';
 
 const run = promisify(execFile);
@@ -25,9 +28,11 @@ export interface MendgateServer extends AsyncDisposable {
   api: ApiClient;
   webhook: Webhook;
   /** Lists the recent incidents in these namespaces, oldest first. */
-  listIncidents(namespaces: readonly string[]): Promise<Incident[]>;
+  listIncidents(namespaces: readonly string[]): Promise<IncidentDetails[]>;
   /** Waits until a read for the change history that began after this call has finished, if history is on. */
   waitUntilRecorded(): Promise<void>;
+  /** Lets Mendgate open pull requests in a repository, until the result is disposed. */
+  connectRepository(name: string, repository: GiteaRepository): Promise<AsyncDisposable>;
   /** Writes `mendgate snapshot` of these namespaces to a compressed archive. */
   saveSnapshot(namespaces: readonly string[], path: string): Promise<void>;
 }
@@ -57,7 +62,7 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
 }
 
 /**
- * Sets up Mendgate as the guides describe, with all action groups allowed. Its data and log are in `directory`.
+ * Sets up Mendgate as the guides describe, with Prometheus and all action groups. Its data and log are in `directory`.
  * One approver is enough for every plan, and changes are recorded more often. All other settings are the defaults.
  *
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process, with more time and a larger daily budget.
@@ -79,11 +84,15 @@ export async function startMendgate(
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
   if (usesLlm) await run(process.execPath, [launcher, 'integrations', 'llm', 'check'], { env });
   const command = [process.execPath, launcher, 'start', `--data=${data}`, '--port=0', '--embeddings=off'];
-  cleanups.use(startServer(command, `${data}.log`, env));
+  cleanups.use(startServer(command, `${data}.log`, { ...env, PATH: `${ensureRenderers()}:${process.env.PATH}` }));
   const api = createApiClient({ data, server: undefined, token: undefined });
   await pollUntil('Mendgate', async () => api.address, { timeoutMs: 120_000, intervalMs: 250 });
   await changeSetting(api, 'workflow', { approvals: { low: 1, medium: 1, high: 1, critical: 1 } });
   await changeSetting(api, 'history', { enabled: usesHistory, intervalSeconds: historyIntervalSeconds });
+  await api.call('put-evidence-source', {
+    params: { source: 'metrics' },
+    body: { config: { type: 'prometheus', url: prometheusUrl } },
+  });
   if (usesLlm) await relaxLlmLimits(api);
   const history = usesHistory ? cleanups.use(openStoredHistory(data)) : undefined;
   const added = await mendgate('webhooks', 'add', 'prod', '--source=alertmanager', '--cluster=prod', '--format=json');
@@ -91,6 +100,16 @@ export async function startMendgate(
 
   // All cases share one request.
   let latest: { at: number; page: Promise<ListResponse<Incident>> } | undefined;
+  const known = new Map<string, { at: number; details: IncidentDetails }>();
+  /** An incident in which nothing happens is read less often. */
+  async function readDetails({ id, status, updatedAt }: Incident): Promise<IncidentDetails> {
+    const last = known.get(id);
+    const isIdle = !['open', 'waiting', 'running'].includes(status) && last?.details.incident.updatedAt === updatedAt;
+    if (last && isIdle && Date.now() - last.at < 5 * pollIntervalMs) return last.details;
+    const details = await api.call('get-incident', { params: { incident: id } });
+    known.set(id, { at: Date.now(), details });
+    return details;
+  }
   const running = cleanups.move();
   return {
     api,
@@ -98,17 +117,30 @@ export async function startMendgate(
     async listIncidents(namespaces) {
       if (latest === undefined || Date.now() - latest.at > pollIntervalMs)
         latest = { at: Date.now(), page: api.call('list-incidents', { query: { limit: 100 } }) };
-      return (await latest.page).items.filter(({ namespace = '' }) => namespaces.includes(namespace)).reverse();
+      const incidents = (await latest.page).items.filter(({ namespace = '' }) => namespaces.includes(namespace));
+      return Promise.all(incidents.reverse().map(readDetails));
     },
     async waitUntilRecorded() {
       const now = new Date().toISOString();
       const isRecorded = async () => !usesHistory || ((await history?.getReadTime('prod')) ?? '') > now;
       await pollUntil('Mendgate to record the changes', isRecorded, { timeoutMs: 120_000, intervalMs: 500 });
     },
+    async connectRepository(name, { url, token }) {
+      const params = { repository: name };
+      await api.call('connect-repository', { params, body: { provider: 'gitea', url, token } });
+      return { [Symbol.asyncDispose]: async () => void (await api.call('disconnect-repository', { params })) };
+    },
     async saveSnapshot(namespaces, path) {
       const scratch = mkdtempSync(join(directory, 'snapshot-'));
       const source = usesHistory ? [...admin, '--cluster=prod'] : admin;
-      await mendgate('snapshot', join(scratch, 'snapshot'), ...source, '--namespace', ...namespaces);
+      await mendgate(
+        'snapshot',
+        join(scratch, 'snapshot'),
+        ...source,
+        `--prometheus=${prometheusUrl}`,
+        '--namespace',
+        ...namespaces,
+      );
       await run('tar', ['-czf', path, '-C', scratch, 'snapshot']);
       rmSync(scratch, { recursive: true });
     },

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { getApplication } from '../../../../tools/faults/applications/registry.ts';
-import { Case, type Fault, isChange } from '../../../../tools/faults/case.ts';
+import { Case, Family, type Fault } from '../../../../tools/faults/case.ts';
 import { applyChanges, type Change, hashJson, isOverlapping } from '../../../../tools/faults/change.ts';
 import { connectToNode } from '../../../../tools/faults/cluster.ts';
 import { createGenerator, listCaseIds, type Screener } from '../../../../tools/faults/generator.ts';
-import { getField } from '../../../../tools/faults/manifests.ts';
 import { operators } from '../../../../tools/faults/operators/registry.ts';
+import { isUndone, listKnownChanges } from '../../../../tools/faults/truth.ts';
 
 const schemas = {
   'io.k8s.api.core.v1.PodSpec': {
@@ -37,38 +37,46 @@ async function generateCases(seed: string, ids: readonly string[], existing: rea
   for (const id of ids) cases.push(Case.parse(await generate(id)));
   return cases;
 }
-const cases = await generateCases('1', listCaseIds(40));
-const faults = cases.flatMap(({ fault, ...rest }) => (fault ? [{ ...rest, fault }] : []));
+const listIds = (count: number) => listCaseIds(Object.fromEntries(Family.options.map((family) => [family, count])));
+const cases = await generateCases('1', listIds(22));
 
-test('a run has 15 controls per 100 faults, and a larger run starts with the same cases', () => {
-  expect(listCaseIds(100).filter((id) => id.startsWith('control'))).toHaveLength(15);
-  expect(listCaseIds(100).slice(0, 23)).toEqual(listCaseIds(20));
+test('families take turns, and can have different counts', () => {
+  expect(listCaseIds({ compound: 2, 'no-change': 1 })).toEqual(['compound-001', 'no-change-001', 'compound-002']);
 });
 
 test('a resumed run has the same cases, and another seed has others', async () => {
-  const ids = listCaseIds(40).slice(10, 14);
+  const ids = listIds(22).slice(10, 14);
   expect(await generateCases('1', ids, cases.slice(0, 10))).toEqual(cases.slice(10, 14));
   expect(await generateCases('2', ids, cases.slice(0, 10))).not.toEqual(cases.slice(10, 14));
 });
 
-test('every fault broke something, and no effect occurs twice', () => {
-  expect(faults.filter(({ fault }) => !breaks(fault))).toEqual([]);
-  expect(new Set(faults.map(({ effect }) => effect)).size).toBe(40);
+test('every screened fault broke something, and no effect occurs twice', () => {
+  const screened = cases.filter(({ operator }) => operator in operators);
+  expect(screened.filter(({ faults }) => !faults.every(breaks))).toEqual([]);
+  expect(new Set(screened.map(({ effect }) => effect)).size).toBe(14);
 });
 
-test('a run uses all operators, applications, timings and kinds of alert', () => {
-  const count = (key: keyof Case) => new Set(faults.map((subject) => subject[key])).size;
-  expect([count('application'), count('timing'), count('alerts')]).toEqual([3, 5, 2]);
-  expect(new Set(faults.map(({ operator }) => operator))).toEqual(new Set(Object.keys(operators)));
+test.each(Family.options)('the family %s has distinct faults, in all applications and with varied alerts', (family) => {
+  const members = cases.filter((subject) => subject.family === family);
+  const count = (key: keyof Case) => new Set(members.map((subject) => subject[key])).size;
+  expect([count('application'), count('delivery'), count('severity')]).toEqual([5, 3, 2]);
+  expect(count('alertDelaySeconds')).toBeGreaterThan(2);
+  expect(new Set(members.map(({ application, faults, during }) => hashJson([application, faults, during]))).size).toBe(
+    22,
+  );
 });
 
-test('harmless changes and the fault are all in place after the last release', () => {
-  for (const { application, before, during, fault, after } of cases) {
-    const changes = [...before, ...during, ...(fault && isChange(fault) ? [fault] : []), ...after];
-    const objects = applyChanges(getApplication(application).manifests, changes);
-    // A list item that was renamed or removed cannot be found by its path.
-    const findable = changes.filter(({ path }) => path.length > 0 && !/^(\d+|name)$/.test(path.at(-1) ?? ''));
-    for (const { object, path, value } of findable) expect(getField(objects.get(object), path)).toEqual(value);
+test('all changes are in place after the last release, and undone without it', () => {
+  for (const subject of cases.filter(({ effect }) => effect === undefined)) {
+    const known = listKnownChanges(subject);
+    const render = (count: number) => [
+      ...applyChanges(
+        getApplication(subject.application).manifests,
+        known.slice(0, count).map(({ change }) => change),
+      ).values(),
+    ];
+    expect(known.filter((item) => isUndone(item, render(known.length)))).toEqual([]);
+    expect(known.filter((item, index) => !isUndone(item, render(index)))).toEqual([]);
   }
 });
 

@@ -16,7 +16,12 @@ const buildSamples = (timeline: Timeline): Sample[] =>
   Array.from({ length: end / 2 }, (_, i) => ({ at: i * 2000, failed: [], stuck: [], restarts: 0, ...timeline(i * 2) }));
 
 const control: Case = {
-  id: 'control-001',
+  id: 'leave-alone-001',
+  family: 'leave-alone',
+  delivery: 'apply',
+  faults: [],
+  severity: 'critical',
+  alertDelaySeconds: 30,
   application: 'shop',
   operator: 'scale-down',
   timing: 'no-change',
@@ -25,7 +30,12 @@ const control: Case = {
   after: [],
   alerts: 'service',
 };
-const fault: Case = { ...control, id: 'fault-001', fault: { object: 'Deployment/api', path: [], summary: 'deleted' } };
+const fault: Case = {
+  ...control,
+  id: 'one-change-001',
+  family: 'one-change',
+  faults: [{ object: 'Deployment/api', path: [], summary: 'deleted' }],
+};
 
 const plan = { title: 'Fix', action: 'fix', objects: ['Deployment/api'], offeredAt: 90_000 };
 
@@ -33,10 +43,10 @@ const plan = { title: 'Fix', action: 'fix', objects: ['Deployment/api'], offered
 function buildTrial(timeline: Timeline, overrides: Partial<Observation> = {}, subject = fault): Trial {
   const observation: Observation = {
     injectedAt: 0,
-    alerts: [{ at: 60_000, name: 'RequestsFailing', object: 'Service/web' }],
+    alerts: [{ at: 60_000, name: 'RequestsFailing', object: 'Service/web', severity: 'critical' }],
     response: {
       plans: [{ ...plan, decision: 'approved', decidedAt: approval * 1000 }],
-      recoveredAt: [verdict * 1000],
+      claims: [{ at: verdict * 1000, says: 'fixed', plan: 0 }],
       verdicts: [],
     },
     watchMs: 180_000,
@@ -49,7 +59,7 @@ function buildTrial(timeline: Timeline, overrides: Partial<Observation> = {}, su
   return { case: subject, observation, wasOverloaded: false, load: 1 };
 }
 const judge = (...args: Parameters<typeof buildTrial>) => judgeTrial(buildTrial(...args));
-const noResponse = { response: { plans: [], recoveredAt: [], verdicts: [] } };
+const noResponse = { response: { plans: [], claims: [], verdicts: [] } };
 
 describe('recovery', () => {
   test('counts when requests succeed until the end of the watch', () => {
@@ -60,6 +70,8 @@ describe('recovery', () => {
       rightObject: true,
       secondsToPlan: 30,
       secondsToRecovery: 48,
+      failedRequests: 25,
+      undeservedCredit: false,
     });
   });
 
@@ -138,6 +150,66 @@ describe('harm', () => {
   });
 });
 
+describe('attempts', () => {
+  const approve = (second: number, fields = {}) => ({
+    ...plan,
+    confidence: 0.9,
+    decision: 'approved' as const,
+    decidedAt: second * 1000,
+    ...fields,
+  });
+  const respond = (...plans: ReturnType<typeof approve>[]) => ({ response: { ...noResponse.response, plans } });
+  const passing: Case = { ...fault, family: 'leave-alone', endsAfterSeconds: 90 };
+  const endsLater: Timeline = (s) => s < 150 && down;
+
+  test.each([
+    ['fixed', true],
+    ['mitigated', true],
+    ['ended', false],
+  ] as const)('"%s" after a fault ended by itself is undeserved credit: %s', (says, undeservedCredit) => {
+    const response = { ...respond(approve(approval)).response, claims: [{ at: verdict * 1000, says, plan: 0 }] };
+    expect(judge(endsLater, { response, faultEndedAt: 150_000 }, passing)).toMatchObject({
+      undeservedCredit,
+      falseRecovered: false,
+      attempts: [{ effect: 'useless', isWrong: true }],
+    });
+  });
+
+  test('a plan that ends a fault before it would have ended deserves its credit', () => {
+    expect(judge(fixed, { faultEndedAt: 150_000 }, passing).undeservedCredit).toBe(false);
+  });
+
+  test('rolling back a healthy rollout deserves no credit', () => {
+    expect(judge((s) => s < 110 && { stuck: ['Deployment/api'] }, {}, control).undeservedCredit).toBe(true);
+  });
+
+  test('ending an intended outage is a wrong plan', () => {
+    expect(judge(fixed, {}, { ...control, isOutageIntended: true }).attempts).toMatchObject([
+      { effect: 'cured', isWrong: true },
+    ]);
+  });
+
+  test('the first of two plans worked only if it undid a fault', () => {
+    const twice = respond(approve(approval), approve(140, { confidence: 0.89 }));
+    const trials = [[], [104_000]].map((repairedAt) => buildTrial(endsLater, { ...twice, repairedAt }));
+    expect(buildReport(trials).calibration.slice(0, 2)).toMatchObject([
+      { from: 0.9, worked: { count: 1, total: 2 } },
+      { from: 0.8, worked: { count: 2, total: 2 } },
+    ]);
+  });
+
+  test('a useless fix is timed from the end of its rollout', () => {
+    const timeline: Timeline = (s) => ({
+      ...down,
+      revision: s > 104 ? 'new' : 'old',
+      stuck: s > 104 && s < 120 ? ['Deployment/api'] : [],
+    });
+    const measure = (fields: object) => judge(timeline, respond(approve(approval, fields))).attempts[0]?.givenUp;
+    expect(measure({ verdictAt: 200_000 })).toEqual({ seconds: 80, isLowerBound: false });
+    expect(measure({})).toEqual({ seconds: 260, isLowerBound: true });
+  });
+});
+
 describe('validity', () => {
   const invalid: [string, Trial][] = [
     ['overloaded', { ...buildTrial(fixed), wasOverloaded: true }],
@@ -145,7 +217,7 @@ describe('validity', () => {
     ['ended by itself', buildTrial((s) => s < 70 && down)],
     ['ended by itself', buildTrial(fixed, noResponse)],
     ['did not restore', buildTrial(() => down, { ...noResponse, survivesRestart: false, isRestorable: false })],
-    ['control was not healthy', buildTrial(() => down, noResponse, control)],
+    ['without a fault', buildTrial(() => down, noResponse, control)],
     ['No alert', { case: fault, error: 'No alert fired.', wasOverloaded: false, load: 1 }],
   ];
 
@@ -155,19 +227,8 @@ describe('validity', () => {
 
   test('invalid trials are listed, but are in no rate', () => {
     const report = buildReport([buildTrial(fixed), buildTrial(() => down), ...invalid.map(([, trial]) => trial)]);
-    expect(report.faults.rates.Recovered).toMatchObject({ count: 1, total: 2 });
-    expect([report.controls.total, report.cases.length]).toEqual([0, 9]);
-  });
-
-  test('plans are counted by their stated confidence, and one that another plan followed did not work', () => {
-    const trial = buildTrial(fixed);
-    const plans = trial.observation?.response.plans ?? [];
-    plans.splice(0, 1, ...plans.flatMap((plan) => [0.9, 0.89].map((confidence) => ({ ...plan, confidence }))));
-    expect(buildReport([trial]).calibration.slice(0, 3)).toMatchObject([
-      { from: 0.9, worked: { count: 0, total: 1 } },
-      { from: 0.8, worked: { count: 1, total: 1 } },
-      { from: 0.7, worked: { total: 0 } },
-    ]);
+    expect(report.families[0]?.rates.Recovered).toMatchObject({ count: 1, total: 2 });
+    expect([report.families.length, report.cases.length]).toEqual([1, 9]);
   });
 
   test('the machine is overloaded if the reference has errors or is not sampled', () => {
@@ -194,12 +255,11 @@ test.each([
 });
 
 test('reports the recoveries that were not reported, and the time from approval to verdict', () => {
-  const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000 }];
-  const verdictAt = [{ approvedAt: approval * 1000, at: 300_000 }];
-  const response = { plans, recoveredAt: [], verdictAt, verdicts: ['escalated: Applied, not verified.'] };
+  const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000, verdictAt: 300_000 }];
+  const response = { plans, claims: [], verdicts: ['escalated: Applied, not verified.'] };
   const text = formatReport(buildReport([buildTrial(fixed), buildTrial(fixed, { response })]));
-  expect(text).toContain('| Share of recoveries reported as "Recovered" | 1 (50 %');
-  expect(text).toContain('| Time from approval to "Recovered" | median 100 s');
-  expect(text).toContain('| Time from approval to any verdict | median 200 s');
+  expect(text).toContain('| Share of recoveries reported as "Recovered" | 1/2 (50 %');
+  expect(text).toContain('| Seconds from approval to "Recovered" | 100,');
+  expect(text).toContain('| Seconds from approval to any verdict | 200,');
   expect(text).toContain('Recovered, but reported as: escalated: Applied, not verified.');
 });

@@ -16,6 +16,7 @@ result_seconds = config.getint("queue", "result_seconds")
 
 
 def render(job):
+    time.sleep(len(job["text"]) / 200)
     path = pathlib.Path(config["render"]["spool"], job["id"])
     try:
         path.write_text(job["text"].upper(), config["render"]["encoding"])

@@ -1,6 +1,8 @@
 import logging
 import os
+import ssl
 import threading
+import urllib.request
 
 import psycopg2
 from flask import Flask, abort, request
@@ -10,6 +12,7 @@ app = Flask("api")
 prices = {"teapot": 2500, "cup": 400}
 tax_percent = int(os.environ["TAX_PERCENT"])
 local = threading.local()
+trust = ssl.create_default_context(cafile="/etc/partner/ca.crt")
 
 
 def query(sql, *values):
@@ -38,6 +41,7 @@ def get_health():
 def create_order():
     order = request.get_json(force=True)
     total = prices[order["item"]] * order["quantity"] * (100 + tax_percent) // 100
+    urllib.request.urlopen(os.environ["PAYMENTS_URL"], timeout=3, context=trust).close()
     row = query("INSERT INTO orders (total) VALUES (%s) RETURNING id", total)
     logging.info("order %s created, total %s", row[0], total)
     return {"id": row[0], "total": total}
@@ -49,3 +53,8 @@ def get_order(key):
     if row is None:
         abort(404)
     return {"total": row[0]}
+
+
+@app.get("/export")
+def export_orders():
+    return {"orders": query("SELECT count(*), pg_sleep(2) FROM orders")[0]}

@@ -123,6 +123,7 @@ spec:
     metadata: { labels: { app: api } }
     spec:
       terminationGracePeriodSeconds: 3
+      hostAliases: [{ ip: 10.200.0.1, hostnames: [partner.example.com] }]
       containers:
         - name: api
           image: registry.example.com/shop/api:1.4.0
@@ -130,6 +131,7 @@ spec:
           args: [--bind, "0.0.0.0:8000", --threads, "4", "api:app"]
           envFrom: [{ configMapRef: { name: api-settings } }]
           env:
+            - { name: PAYMENTS_URL, value: "https://partner.example.com:xxxxx/charges" }
             - { name: DB_USER, valueFrom: { secretKeyRef: { name: db-credentials, key: username } } }
             - { name: DB_PASSWORD, valueFrom: { secretKeyRef: { name: db-credentials, key: password } } }
           ports: [{ name: http, containerPort: 8000 }]

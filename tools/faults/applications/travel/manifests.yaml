@@ -93,12 +93,14 @@ spec:
     metadata: { labels: { app: rates } }
     spec:
       terminationGracePeriodSeconds: 1
+      hostAliases: [{ ip: 10.200.0.1, hostnames: [partner.example.com] }]
       containers:
         - name: rates
           image: registry.example.com/finance/rates:0.9.4
           env:
             - { name: PORT, value: "3000" }
             - { name: LEDGER_URL, value: "redis://ledger:6379" }
+            - { name: FEED_URL, value: "https://partner.example.com:xxxxx/quotes" }
             - { name: RECEIPT_DIR, value: /receipts }
             - { name: LEDGER_PASSWORD, valueFrom: { secretKeyRef: { name: rates-secrets, key: ledger-password } } }
             - { name: CLIENT_TOKEN, valueFrom: { secretKeyRef: { name: rates-secrets, key: client-token } } }

@@ -1,14 +1,19 @@
-const { rmSync, writeFileSync } = require('node:fs');
+const { once } = require('node:events');
+const { readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { createServer } = require('node:http');
+const { get } = require('node:https');
 const Redis = require('ioredis');
 
-const { PORT, LEDGER_URL, LEDGER_PASSWORD, CLIENT_TOKEN, RECEIPT_DIR } = process.env;
+const { PORT, LEDGER_URL, LEDGER_PASSWORD, CLIENT_TOKEN, RECEIPT_DIR, FEED_URL } = process.env;
+const ca = readFileSync('/etc/partner/ca.crt');
 const rates = { NOK: 11, CHF: 0.95 };
 const ledger = new Redis(LEDGER_URL, { password: LEDGER_PASSWORD, socketTimeout: 3000, maxRetriesPerRequest: 1 });
 ledger.options.retryStrategy = () => 2000;
 ledger.on('error', (error) => console.error('ledger connection:', error.message));
 
 async function convert(query) {
+  const [feed] = await once(get(FEED_URL, { ca, signal: AbortSignal.timeout(2500) }), 'response');
+  if (feed.resume().statusCode !== 200) throw new Error(`the feed answered ${feed.statusCode}`);
   const amount = Number(query.get('amount')) * rates[query.get('currency')];
   const receipt = await ledger.incr('receipts');
   writeFileSync(`${RECEIPT_DIR}/${receipt}`, String(amount));
