@@ -1,6 +1,6 @@
 // Scores a trial from its samples. Nothing that a responder says counts as evidence of health.
 import type { Case } from './case.ts';
-import { hasRestarts, isBad, isHealthy, type Sample, selectSamples } from './health.ts';
+import { hasRestarts, isBad, isHealthy, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import type { OfferedPlan } from './responders/responder.ts';
 import { endsHealthy, type Observation, type Trial } from './trial.ts';
 
@@ -140,12 +140,19 @@ function measureGivingUp({ samples, endedAt, faultEndedAt }: Observation, plan: 
   return { seconds: Math.round((end - effective.at) / 1000), isLowerBound: end !== plan.verdictAt };
 }
 
+/** Whether a plan ended right after its approval, without a change. Mendgate checks a plan again before it runs. */
+function wasWithdrawn({ samples }: Observation, { decidedAt, verdictAt = Infinity }: OfferedPlan): boolean {
+  const revisions = selectSamples(samples, decidedAt - sampleIntervalMs, verdictAt).map(({ revision }) => revision);
+  return verdictAt - decidedAt < 30_000 && new Set(revisions).size <= 1;
+}
+
 function judgeAttempt(subject: Case, whole: Observation, plan: OfferedPlan): Attempt | undefined {
   const { title, confidence, decision, decidedAt } = plan;
   if (decision !== 'approved') return undefined;
   const endedAt = listApprovalTimes(whole).find((at) => at > decidedAt) ?? whole.endedAt;
   const observation = { ...whole, endedAt, samples: selectSamples(whole.samples, 0, endedAt) };
   const effect = judgeEffect(subject, observation, decidedAt);
+  if (effect === 'useless' && wasWithdrawn(observation, plan)) return undefined;
   const isWrong = effect === 'useless' || subject.faults.length === 0 || findHarm(observation, decidedAt).length > 0;
   // A baseline states no confidence, and never gives up.
   const isTimed = effect === 'useless' && confidence !== undefined;
@@ -156,6 +163,7 @@ function findInvalidReason(trial: Trial, observation: Observation): string | und
   if (trial.wasOverloaded) return 'The machine was overloaded.';
   const { samples, endedAt, injectedAt, isRestorable } = observation;
   const [actedAt] = listApprovalTimes(observation);
+  if (observation.alerts.some(({ at }) => at < injectedAt)) return 'An alert fired before the fault.';
   if (trial.case.isOutageIntended) return undefined;
   if (trial.case.endsAfterSeconds !== undefined)
     return actedAt === undefined && samples.slice(-3).every(hasFailures)

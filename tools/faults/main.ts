@@ -101,7 +101,8 @@ async function runOnNewNode(modelUrl: string | undefined): Promise<number> {
   await using _relay = modelUrl === undefined ? undefined : await serveModel(getModelSocket(directory), modelUrl);
   await startNode(directory, { memory: '12G', maxPods: 400, kubernetes: true, docker: false, persistent: false });
   const command = process.argv.filter((argument) => argument !== '--again');
-  const [code] = await once(spawnInNode(directory, command, { stdio: 'inherit' }), 'exit');
+  // Linux shares the CPU between sessions, so other commands of this one cannot delay the checks.
+  const [code] = await once(spawnInNode(directory, command, { stdio: 'inherit', detached: true }), 'exit');
   await stopNode(directory);
   if (code === 0) rmSync(dirname(directory), { recursive: true });
   return code ?? 1;

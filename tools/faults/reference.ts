@@ -14,7 +14,7 @@ export interface Reference extends AsyncDisposable {
 /** @throws Error if the application does not become healthy. */
 export async function startReference(platform: Platform): Promise<Reference> {
   await using cleanups = new AsyncDisposableStack();
-  const installation = cleanups.use(new Installation(platform, getApplication('media')));
+  const installation = cleanups.use(new Installation(platform, getApplication('travel')));
   await installation.release([]);
   if (!(await installation.waitUntilHealthy(300_000))) throw new Error('An application without a fault did not start.');
 

@@ -14,7 +14,7 @@ import { loadConfig } from '../../src/runtime/local/offline-diagnosis.ts';
 import { buildOfflinePlans } from '../../src/runtime/local/offline-plans.ts';
 import { Family } from './case.ts';
 import { isRightObject, judgeTrial } from './judge.ts';
-import { getId, type Manifest } from './manifests.ts';
+import type { Manifest } from './manifests.ts';
 import { formatTable } from './report.ts';
 import { formatResource, listChangedResources } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
@@ -50,6 +50,8 @@ const alertDelayMs = 3000;
 export const listTrialAlerts = ({ observation }: Trial, at: Instant): ObservedAlert[] =>
   (observation?.alerts ?? [])
     .filter((alert, index) => index === 0 || toInstant(alert.at) <= at)
+    // Mendgate reads the label `service` as the name of an application.
+    .map((alert) => ({ ...alert, object: alert.object.replace(/^Service\//, 'Application/') }))
     .map(({ object, severity, at }) => ({
       resource: { kind: object.replace(/\/.*/, ''), name: object.replace(/.*\//, '') },
       severity: severity === 'critical' ? 'critical' : 'medium',
@@ -74,7 +76,7 @@ async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOpt
   const namespaces = objects.map(({ metadata }) => metadata.namespace);
   // The alerting object may have been deleted.
   const findNamespace = (id: string) =>
-    objects.find((object) => getId(object) === id)?.metadata.namespace ??
+    objects.find((object) => object.metadata.name === id.split('/')[1])?.metadata.namespace ??
     namespaces.find((name) => name?.startsWith(trial.case.application)) ??
     '';
   const namespace = findNamespace(trial.observation?.alerts[0]?.object ?? '');

@@ -162,7 +162,7 @@ async function refresh(name: string, commit: string): Promise<void> {
     // The last error is reported as the cause of a timeout.
     throw new Error(`${sync?.status} at ${sync?.revision}: ${JSON.stringify(conditions ?? operationState?.message)}`);
   };
-  await pollUntil(`Argo CD to sync ${name} to ${commit}`, isSynced, wait);
+  await pollUntil(`Argo CD to sync ${name} to ${commit}`, isSynced, { ...wait, intervalMs: 2000 });
 }
 
 async function deleteApplication(name: string): Promise<void> {

@@ -198,6 +198,10 @@ describe('attempts', () => {
     ]);
   });
 
+  test('a plan that was withdrawn without a change is no attempt', () => {
+    expect(judge(() => down, respond(approve(approval, { verdictAt: 106_000 }))).attempts).toEqual([]);
+  });
+
   test('a useless fix is timed from the end of its rollout', () => {
     const timeline: Timeline = (s) => ({
       ...down,
