@@ -28,6 +28,9 @@ export type ReleasePart = z.infer<typeof ReleasePart>;
 export const listOtherParts = ({ id, params }: { id: string; params: Record<string, unknown> }): ReleasePart[] =>
   (isRevertAction(id) && z.array(ReleasePart).safeParse(params.others).data) || [];
 
+/** The annotation in which an author says why an object was changed. */
+export const changeCause = 'kubernetes.io/change-cause';
+
 /** The change that a plan reverses. All of its text is untrusted. */
 export const ReversedChange = z.strictObject({
   by: z.string().optional(),

@@ -20,6 +20,8 @@ export const Suspect = z.strictObject({
   omitted: z.array(z.string()).min(1).optional(),
   /** Set if it worked for a while before the failure began. */
   hasServed: z.literal(true).optional(),
+  /** Set if it only stopped a workload, and its author said why. It is then undone only on request. */
+  stopReason: z.string().optional(),
   /** Set if this is only the part of an earlier suspect that the errors name. */
   isPartial: z.literal(true).optional(),
 });
@@ -34,6 +36,6 @@ export const listParts = ({ object, fields, manifest, others = [] }: Suspect): R
   ...others,
 ];
 
-/** Lists the suspects of a finding that are more than context. */
+/** Lists the suspects of a finding that should be undone. */
 export const listBlamed = ({ suspects = [] }: { suspects?: Suspect[] | undefined }): Suspect[] =>
-  suspects.filter(({ confidence }) => confidence >= likelySuspect);
+  suspects.filter(({ confidence, stopReason }) => confidence >= likelySuspect && stopReason === undefined);

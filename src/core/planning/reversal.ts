@@ -1,5 +1,6 @@
 // How a plan relates to the changes that preceded the failure.
 
+import { changeCause } from '../../contracts/changes/revert.ts';
 import { join } from 'shlex';
 import type { ReleasePart } from '../../contracts/changes/revert.ts';
 import { type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
@@ -37,9 +38,7 @@ export function describeReversal(
   const undone = findSuspect(analysis, call);
   const suspect = undone ?? analysis.suspects?.find((item) => listParts(item).some((part) => overwrites(writes, part)));
   const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
-  const reasons = new Set(
-    objects.flatMap(({ metadata }) => metadata.annotations?.['kubernetes.io/change-cause'] || []),
-  );
+  const reasons = new Set(objects.flatMap(({ metadata }) => metadata.annotations?.[changeCause] || []));
   // Without a history, only the annotation shows that someone meant to stop or release a workload.
   const mayReverse = call.source === 'history' || call.id === 'workload.scale' || call.id === 'rollout.resume';
   if (suspect === undefined && !(mayReverse && reasons.size > 0)) return undefined;

@@ -1,3 +1,4 @@
+import { hasServed } from '../diagnosis/causes/changes/suspect-change.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -115,7 +116,12 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
 }
 
 function listManualAdvice(context: FindingContext): SuggestedAction[] {
-  const { object, analyzer, recommendations = [] } = context.analysis;
+  const { object, analyzer, recommendations = [], suspects: [suspect] = [] } = context.analysis;
+  if (suspect?.stopReason !== undefined) {
+    const refusal = `${suspect.object.name} was stopped on purpose: "${suspect.stopReason}"`;
+    const message = `Ask its owner before you start it, because ${refusal}`;
+    return [{ id: 'escalate', params: {}, risk: 'low', message, refusal, executable: false }];
+  }
   const manager = findTargetManager(context.cluster, object);
   // Escalation is the last resort.
   const defaults: typeof recommendations = (getCause(analyzer)?.recommendations ?? [])
@@ -145,6 +151,7 @@ function listManualAdvice(context: FindingContext): SuggestedAction[] {
 /** Returns the evidence against the advice to roll back, if there is any. */
 function checkRollbackAdvice({ analysis, cluster }: FindingContext): string | undefined {
   const { object: target, cause } = analysis;
+  if (hasServed(analysis, target)) return 'the latest release worked until the failure began';
   const workload = findWorkload({ cluster, target });
   if ('refused' in workload) return undefined;
   const { current, earlier } = getRevisions(cluster, workload);

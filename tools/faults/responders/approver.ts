@@ -20,10 +20,8 @@ const timeLimitMs = 480_000;
 const snapshotLimitMs = 90_000;
 
 /** Returns what Mendgate says about a remediation, if it says that the symptom is over. */
-function readClaim({ outcome }: Remediation): Claim['says'] | undefined {
-  const claims: Partial<Record<Remediation['outcome'], Claim['says']>> = { recovered: 'fixed' };
-  return claims[outcome];
-}
+const readClaim = ({ outcome, recovery = 'fixed' }: Remediation): Claim['says'] | undefined =>
+  outcome === 'recovered' ? (recovery === 'unrelated' ? 'ended' : recovery) : undefined;
 
 /** Returns `Kind/name`, with the name that the manifests use. */
 export const formatResource = ({ kind, name }: Resource): string => removeNameHashes(`${kind}/${name}`);

@@ -1,3 +1,4 @@
+import { hasServed } from './changes/suspect-change.ts';
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
@@ -74,7 +75,7 @@ type Call = FixValues & { id: string };
 /** Lists the calls that undo the changes that are only context. They are planned if a user asks. */
 export const listOptionalCalls = ({ suspects = [] }: AnalysisResult): SourcedCall[] =>
   suspects
-    .filter(({ confidence }) => confidence < likelySuspect)
+    .filter((suspect) => !listBlamed({ suspects }).includes(suspect))
     .flatMap((suspect) => toUndoCall(suspect) ?? [])
     .map(toSourcedCall);
 
@@ -87,7 +88,8 @@ function toSourcedCall({ isLastResort: _, source = 'state', ...call }: Call): So
 
 /**
  * The state before a blamed release has worked, and the result of a rule's fix has not, so the undo comes first. A fix
- * with the same result takes its place, because it can earn autonomy. One that undoes a release that served is dropped.
+ * with the same result takes its place, because it can earn autonomy. One that undoes a release that served, or a
+ * deliberate stop, is dropped.
  */
 function weighAgainstUndo(fixes: readonly Call[], context: FindingContext): Call[] {
   const { suspects = [] } = context.analysis;
@@ -101,8 +103,10 @@ function weighAgainstUndo(fixes: readonly Call[], context: FindingContext): Call
     ];
   };
   const blamed = listBlamed({ suspects }).flatMap(listUndoCalls);
-  const cleared = suspects.filter(({ hasServed }) => hasServed).flatMap(listUndoCalls);
-  return [...blamed, ...fixes.filter((fix) => !cleared.includes(fix))];
+  const cleared = suspects.filter((item) => item.hasServed || item.stopReason).flatMap(listUndoCalls);
+  const isNeedless = ({ id, target = context.analysis.object }: Call) =>
+    id === 'workload.roll-back' && hasServed({ suspects }, target);
+  return [...blamed, ...fixes.filter((fix) => !cleared.includes(fix) && !isNeedless(fix))];
 }
 
 /** Returns what a call would write, without the restarts that load it. Undefined if the call is incomplete or refused. */

@@ -1,3 +1,5 @@
+import { hasServed } from '../causes/changes/suspect-change.ts';
+import { releaseDegraded } from '../causes/metrics/release-regression.ts';
 import { describeFieldDiff } from '../../../contracts/changes/change.ts';
 import { likelySuspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
@@ -108,7 +110,12 @@ interface Assignment extends Blame {
 }
 
 function assignBlame(blame: Blame): Assignment {
-  const effects = isLikely(blame) ? blame.hypotheses.filter(({ analysis }) => yieldsToChange(analysis)) : [];
+  // A rule that goes only by the time of a rollout is wrong if that rollout has served.
+  const isRefuted = ({ analyzer, object }: AnalysisResult) =>
+    analyzer === releaseDegraded.id && hasServed(blame.change.analysis, object);
+  const effects = blame.hypotheses.filter(
+    ({ analysis }) => (isLikely(blame) && yieldsToChange(analysis)) || isRefuted(analysis),
+  );
   return { ...blame, effects, cause: blame.hypotheses.find((item) => !effects.includes(item)) };
 }
 
@@ -181,7 +188,7 @@ const isAboutDependency = (analysis: AnalysisResult): boolean => 'dependency' in
 
 /** Says whether a result names a cause, and whether a release can bring it. */
 function classifyCause(analysis: AnalysisResult): Clues['knownCause'] {
-  if (isSymptom(analysis)) return undefined;
+  if (isSymptom(analysis) || (yieldsToChange(analysis) && !hasFixes(analysis))) return undefined;
   const canComeFromRelease =
     getCause(analysis.analyzer)?.canComeFromRelease?.(analysis) ??
     listDerivableActions(analysis.analyzer).includes('workload.roll-back');
@@ -264,7 +271,7 @@ const maxFields = 4;
 
 function describeChanges(cluster: ClusterState, { changes }: Explanation): CitedLine[] {
   return changes.map((change) => {
-    const { difference, mention, onset, confidence, reason, hasServed } = change;
+    const { difference, mention, onset, confidence, reason } = change;
     const fields = change.fields.flatMap((field) => [...compareReplacedConfigMap(cluster, difference, field), field]);
     const [suspect] = toSuspects(cluster, change);
     const others = suspect?.others?.map(({ object }) => `${object.kind} ${object.name}`);
@@ -281,7 +288,8 @@ function describeChanges(cluster: ClusterState, { changes }: Explanation): Cited
       describeDelay(notBefore ?? at, onset),
       mention && `errors mention "${mention}"`,
       reason === 'dangling' && type === 'updated' && 'no Service has the new address',
-      hasServed && 'it worked until the failure began',
+      suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,
+      change.hasServed && 'it worked until the failure began',
       others && `released with ${others.join(', ')}`,
       suspect === undefined && 'too large for a plan, so undo it manually',
     ];

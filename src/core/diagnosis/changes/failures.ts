@@ -1,3 +1,6 @@
+import { findLastNormalTime } from '../../evidence/metrics/changes.ts';
+import { isLatencyNoise } from '../../evidence/metrics/degradation.ts';
+import { getDegradation } from '../../evidence/metrics/degradation.ts';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
@@ -29,7 +32,7 @@ export const runningStages: readonly Stage[] = ['crash', 'not-ready', 'requests'
 export interface Failure {
   view: WorkloadView;
   stages: ReadonlySet<Stage>;
-  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new. */
+  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new or serve worse than usual. */
   shows: 'pods' | 'errors' | 'nothing';
   /** The containers that fail. Empty if that is not known. */
   containers: ReadonlySet<string>;
@@ -67,6 +70,8 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     ...problems.map(({ pod, symptom }) => (symptom === 'pending' && !pod.spec.nodeName ? 'scheduling' : symptom)),
   ];
   const novel = findNovelLogs(cluster, view).filter(({ isOngoing }) => isOngoing);
+  const { symptoms } = getDegradation(cluster, view);
+  const degraded = isLatencyNoise(cluster, view.namespace, symptoms) ? [] : symptoms;
   const text = [
     view.shortfall,
     ...[...problems.slice(0, maxPods), ...rejections].map(({ message }) => message),
@@ -86,7 +91,7 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   return {
     view,
     stages: new Set(stages.length > 0 ? stages : ['requests']),
-    shows: stages.length > 0 ? 'pods' : novel.length > 0 ? 'errors' : 'nothing',
+    shows: stages.length > 0 ? 'pods' : novel.length + degraded.length > 0 ? 'errors' : 'nothing',
     containers: new Set(started.filter(isSuspectContainer).map(({ spec }) => spec.name)),
     text: text.join('\n').toLowerCase(),
     evidence: [
@@ -95,7 +100,10 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     ],
     since: times.flatMap((time) => parseInstant(time) ?? []).sort()[0],
     seenAt: novel.flatMap(({ seenAt }) => seenAt ?? []).sort()[0],
-    workedUntil: stages.length > 0 ? findLossOfReadiness(problems) : findFirst(novel.map(({ since }) => since)),
+    workedUntil:
+      stages.length > 0
+        ? findLossOfReadiness(problems)
+        : (findFirst(novel.map(({ since }) => since)) ?? findFirst(degraded.map(findLastNormalTime))),
   };
 });
 

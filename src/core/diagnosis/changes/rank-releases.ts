@@ -56,6 +56,8 @@ export interface RankedRelease extends Omit<Fit, 'weight'> {
 
 /** The weight of "no change is to blame". A plausible edit of a failing workload, just before it failed, has 1. */
 const noChangeWeight = { unknown: 0.06, release: 0.1, elsewhere: 1.2 };
+/** The signs of one failure appear within this time of each other. */
+const spreadSeconds = 30;
 const minWeight = 0.06;
 const minFieldWeight = 0.02;
 const mentionFactor = { value: 6, name: 3 };
@@ -140,14 +142,17 @@ function createContext(
   const findFirst = (times: (Instant | undefined)[]) => times.filter((time) => time && time > fixedAt).sort()[0];
   const onset = findFirst([clues.since, ...shown.map(({ since }) => since)]);
   const workedUntil = findFirst(shown.map((failure) => failure.workedUntil));
+  // An error that appeared well after an alert began is not the start of the failure.
+  const isFirstFailure =
+    (clues.since ?? cluster.at) > fixedAt &&
+    secondsBetween(onset ?? cluster.at, workedUntil ?? cluster.at) <= spreadSeconds;
   return {
     ...clues,
     cluster,
     failures,
     errors: [clues.text.toLowerCase(), ...shown.map(({ text }) => text)].join('\n'),
     onset,
-    // An error that appeared after an alert began is not the start of the failure.
-    workedUntil: workedUntil === onset && (clues.since ?? cluster.at) > fixedAt ? workedUntil : undefined,
+    workedUntil: workedUntil && isFirstFailure ? findFirst([workedUntil, onset]) : undefined,
     seenAt: findFirst(shown.map(({ seenAt }) => seenAt)),
     accused: hops.filter((hop) => hop.callers.some((caller) => blames(caller, hop, { failures }))),
   };

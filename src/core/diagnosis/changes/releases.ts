@@ -70,8 +70,9 @@ const isSameImageEdit = (a: FieldDiff, b: FieldDiff): boolean =>
 const findManager = ({ manifest, object = manifest }: Difference) => object && findResourceManager(object)?.name;
 
 /** Whether a change gave a workload new pods, and it used a changed ConfigMap before or after that. */
-export const refersTo = (workload: Difference, { target }: Difference): boolean =>
+export const refersTo = (workload: Difference, { target, type, fields }: Difference): boolean =>
   target.kind === 'ConfigMap' &&
+  (type !== 'updated' || fields.some(({ path }) => path[0] !== 'metadata')) &&
   workload.fields.some(({ path }) => path.includes('template')) &&
   listVersions(workload).some(({ spec }) => listReferences(spec, target.name).length > 0);
 

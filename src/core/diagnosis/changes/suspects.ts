@@ -1,4 +1,7 @@
 // What it takes to undo a release.
+import { changeCause } from '../../../contracts/changes/revert.ts';
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
+import { listDifferences } from './differences.ts';
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
@@ -29,7 +32,9 @@ const maxOmittedNames = 5;
 export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspect[] {
   const { difference, confidence, hasServed } = ranked;
   const { target, at, notBefore = at, by, revision, commit } = difference;
+  const stopReason = findStopReason(cluster, difference);
   const origin = {
+    ...(stopReason !== undefined && { stopReason }),
     confidence,
     ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
     ...(by !== undefined && { by }),
@@ -53,6 +58,20 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
   return [whole, ...(isNarrower && canUndoPart(cluster, ranked) ? [partial] : [])].filter(
     (suspect) => JSON.stringify(suspect).length <= maxSuspectLength,
   );
+}
+
+/** `kubectl scale` and `kubectl annotate` are two commands, and the history may notice them at different reads. */
+const annotationSeconds = 120;
+
+/** Returns the reason that was given for scaling a workload to zero. One that came with a release is about that release. */
+function findStopReason(cluster: ClusterState, { target, at, fields }: Difference): string | undefined {
+  if (!fields.some(({ path, after }) => formatFieldPath(path) === 'spec.replicas' && after === 0)) return undefined;
+  const nearby = listDifferences(cluster, target.namespace)
+    .filter((other) => toTargetKey(other.target) === toTargetKey(target))
+    .filter((other) => Math.abs(secondsBetween(other.at, at)) <= annotationSeconds)
+    .filter((other) => !other.fields.some(({ path }) => formatFieldPath(path).startsWith('spec.template.spec')));
+  const reason = nearby.flatMap((other) => other.fields).findLast(({ path }) => path.at(-1) === changeCause)?.after;
+  return typeof reason === 'string' ? reason.slice(0, 300) : undefined;
 }
 
 /** Part of a release is a new state, so it must not replace pods that serve. */

@@ -1,3 +1,5 @@
+import { toInstant } from '../../../contracts/common/time.ts';
+import { type Instant } from '../../../contracts/common/time.ts';
 import { type MetricName, metricDefinitions } from './definitions.ts';
 import type { Metric } from './metric.ts';
 
@@ -25,6 +27,16 @@ export function detectMetricChange(metric: Metric): MetricChange | undefined {
   const [larger, smaller] = direction === 'up' ? [current, baseline.median] : [baseline.median, current];
   const factor = smaller <= 0 ? maxFactor : Math.min(maxFactor, larger / smaller);
   return factor < minFactor ? undefined : { metric, direction, factor };
+}
+
+/** A rate over several minutes has moved by this share of its change within seconds. */
+const onsetShare = 0.03;
+
+/** Returns the time of the last sample that does not show a change yet, if there is one. */
+export function findLastNormalTime({ metric: { samples, baseline, current = 0 } }: MetricChange): Instant | undefined {
+  const usual = baseline?.median ?? 0;
+  const [seconds] = samples.findLast(([, value]) => (value - usual) / (current - usual) < onsetShare) ?? [];
+  return seconds === undefined ? undefined : toInstant(seconds * 1000);
 }
 
 /** Finds significant changes of the named metrics in one direction, largest first. */

@@ -508,6 +508,20 @@ it('scales a stopped workload to the count that the history has', () => {
   expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
 });
 
+it('starts a workload that was stopped for a stated reason only on request', () => {
+  const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  const prices = find(stopped, 'Deployment', 'prices');
+  prices.metadata.annotations = { ...prices.metadata.annotations, 'kubernetes.io/change-cause': 'compromised' };
+  const changes = [
+    updated(prices, 320, ({ spec }) => Object.assign(spec, { replicas: 6 })),
+    updated(prices, 290, ({ metadata }) => delete metadata.annotations['kubernetes.io/change-cause']),
+  ];
+  const { finding, plan, optional } = investigate({ objects: [...callers, ...stopped], changes });
+  expect(plan).toBeUndefined();
+  expect(finding?.actions[0]?.message).toContain('stopped on purpose: "compromised"');
+  expect(optional).toEqual(['Revert spec.replicas of Deployment prices']);
+});
+
 it('undoes a new image before it estimates a larger memory limit', () => {
   const objects = crashingApp('front', '').objects.map((item) =>
     item.kind === 'Pod'

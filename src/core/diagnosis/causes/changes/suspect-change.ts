@@ -1,3 +1,4 @@
+import { listParts } from '../../../../contracts/changes/suspect.ts';
 import * as z from 'zod';
 import { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { isRevertAction, revertActionIds } from '../../../../contracts/changes/revert.ts';
@@ -31,6 +32,14 @@ export function toUndoCall(suspect: Suspect): (FixValues & { id: string }) | und
         ? 'Of the recent changes, this one fits the failure best.'
         : 'The evidence does not show that this change is the cause.',
   };
+}
+
+/** Whether the suspected releases of a workload all worked for a while before the failure began. */
+export function hasServed({ suspects = [] }: Pick<AnalysisResult, 'suspects'>, workload: Target): boolean {
+  const own = suspects.filter((item) =>
+    listParts(item).some(({ object }) => toTargetKey(object) === toTargetKey(workload)),
+  );
+  return own.length > 0 && own.every((item) => item.hasServed);
 }
 
 /** Returns the suspect that a call of a revert action undoes. */
