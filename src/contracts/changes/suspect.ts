@@ -15,6 +15,8 @@ export const Suspect = z.strictObject({
   by: z.string().optional(),
   /** The Helm, Argo CD or Flux revision, for display. */
   revision: z.string().optional(),
+  /** Set if the same tool has made a later release in the namespace. */
+  hasSuccessor: z.literal(true).optional(),
   commit: z.string().optional(),
   /** A clause for each part of the release that undoing it leaves in place. */
   omitted: z.array(z.string()).min(1).optional(),

@@ -64,14 +64,27 @@ const warnOfSecrets = (objects: readonly KubeObject[]): string[] =>
     : [];
 
 /** An edit by hand has no revision, and the source does not have it. */
-function formatSourceCommand({ revision, commit }: Suspect, [object]: readonly KubeObject[]): string | undefined {
+function formatSourceCommand(
+  { revision, commit, hasSuccessor }: Suspect,
+  [object]: readonly KubeObject[],
+): string | undefined {
   if (commit !== undefined) return join(['git', 'revert', commit]);
   if (revision === undefined || object === undefined || findResourceManager(object)?.reverts) return undefined;
   const { annotations, namespace = 'default' } = object.metadata;
   const name = annotations?.['meta.helm.sh/release-name'];
   // Helm keeps the numbers of its revisions in Secrets. Without one, it returns to the previous revision.
   return (
-    name && quote(join(['helm', 'rollback', name, '-n', annotations?.['meta.helm.sh/release-namespace'] ?? namespace]))
+    name &&
+    quote(
+      join([
+        'helm',
+        'rollback',
+        name,
+        ...(hasSuccessor ? ['LAST_GOOD_REVISION'] : []),
+        '-n',
+        annotations?.['meta.helm.sh/release-namespace'] ?? namespace,
+      ]),
+    )
   );
 }
 

@@ -50,7 +50,9 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
   );
   const revised = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
     compareRevisions(cluster, object).map((item) => {
-      const [same] = item.fields.flatMap((field) => latest.get(toKey(item, field)) ?? []);
+      const [same] = item.fields
+        .flatMap((field) => latest.get(toKey(item, field)) ?? [])
+        .sort((a, b) => compareStrings(a.at, b.at));
       const { at = item.at, by, revision, commit, wasHealthy } = same ?? {};
       // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped.
       const isMisdated = at < item.at || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;

@@ -1,3 +1,4 @@
+import { repeatsError } from './failures.ts';
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
@@ -177,11 +178,11 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
   const hasServed =
     compare(context.workedUntil) === 'served' && !fields.some((field) => failure && canActLate(field, failure));
   const isNewVersion = fields.length > 0 && fields.every(({ path }) => path.at(-1) === 'image');
+  const isSilent = failure?.shows === 'nothing' && !(place.isAccused && repeatsError(cluster, failure.view));
   // New code is at fault only if it fails itself. Addresses and credentials are settings, so it does not explain a refused
   // call either, unless the old code still works.
   const isBystander =
-    isNewVersion &&
-    (failure?.shows === 'nothing' || (context.isAboutDependency && !failure?.view.olderPods.some(isReady)));
+    isNewVersion && (isSilent || (context.isAboutDependency && !failure?.view.olderPods.some(isReady)));
   const onsets = [context.workedUntil, context.seenAt, context.isSevere ? context.onset : undefined];
   const reason = findReason({
     isDangling: top.isDangling,

@@ -17,7 +17,7 @@ import { listVersions } from './exposure.ts';
 export type Release = readonly Difference[];
 
 /** The longest pause between two writes of one release. */
-const maxGapSeconds = {
+export const maxGapSeconds = {
   /** One command, such as `kubectl apply`. Kubernetes rounds times down to a second. */
   apply: 2,
   /** One run of Helm, or a script that edits a ConfigMap and then its consumer. */
@@ -61,7 +61,7 @@ function belongTogether(a: Difference, b: Difference): boolean {
   // A deletion has no author, and neither has a field that was removed.
   if (a.by === undefined || b.by === undefined)
     return isSameObject ? gap <= maxGapSeconds.apply : (a.revision ?? b.revision) !== undefined;
-  return a.by === b.by && (gap <= maxGapSeconds.apply || a.revision !== undefined);
+  return a.by === b.by && (gap <= maxGapSeconds.apply || (a.revision !== undefined && a.revision === b.revision));
 }
 
 const isSameImageEdit = (a: FieldDiff, b: FieldDiff): boolean =>

@@ -1,4 +1,5 @@
 // What it takes to undo a release.
+import { maxGapSeconds } from './releases.ts';
 import { changeCause } from '../../../contracts/changes/revert.ts';
 import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { listDifferences } from './differences.ts';
@@ -33,7 +34,11 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
   const { difference, confidence, hasServed } = ranked;
   const { target, at, notBefore = at, by, revision, commit } = difference;
   const stopReason = findStopReason(cluster, difference);
+  const hasSuccessor = listDifferences(cluster, target.namespace).some(
+    (other) => other.revision && other.by === by && secondsBetween(at, other.lastAt ?? other.at) > maxGapSeconds.apply,
+  );
   const origin = {
+    ...(hasSuccessor && { hasSuccessor }),
     ...(stopReason !== undefined && { stopReason }),
     confidence,
     ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
