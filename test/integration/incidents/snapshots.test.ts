@@ -31,6 +31,12 @@ const answers: Record<string, Answer | 'healthy' | { gap: string }> = {
   },
   'one-restart-just-after-boot': 'healthy',
   'slow-caller': { object: 'Deployment flight-plans', only: true, affected: ['weather', 'runways'] },
+  'retransmissions-on-the-callers-node': {
+    object: 'Node alder',
+    only: true,
+    evidence: [/beech/],
+    forbidden: /node\.drain/,
+  },
   'undated-errors-in-an-old-pod': 'healthy',
   'canary-of-a-rollout-crashes': {
     object: 'Rollout checkout',

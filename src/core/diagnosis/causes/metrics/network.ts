@@ -3,6 +3,8 @@ import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding, toTarget } from '../../../evidence/finding.ts';
+import { listCallees } from '../../../evidence/metrics/call-graph.ts';
+import { hasSlowEgress } from '../../../evidence/metrics/caller-impact.ts';
 import { formatMetricChange } from '../../../evidence/metrics/changes.ts';
 import { getDegradation } from '../../../evidence/metrics/degradation.ts';
 import {
@@ -106,9 +108,11 @@ export const nodeNetworkDegraded = defineCause({
     )
       return { is: 'healthy' };
     const localized = findLocalizedPacketLoss(cluster, name, degradation);
+    const observers = degradation.network.length === 0 ? listObservers(cluster, name) : [];
     if (
       isClusterWide(cluster, degradation) ||
-      (degradation.network.length === 0 && localized.length < minColocatedWorkloads)
+      listSlowCalleesElsewhere(cluster, name).length > 0 ||
+      (!hasOwnPacketLoss(cluster, name) && observers.length === 0)
     )
       return { is: 'healthy' };
     const from = citeObject(candidate);
@@ -127,6 +131,10 @@ export const nodeNetworkDegraded = defineCause({
               ? 'its workloads have no request metrics'
               : `degraded workloads on this node: ${names.slice(0, 4).join(', ')}${names.length > 4 ? ` and ${names.length - 4} more` : ''}`,
         },
+        ...observers.slice(0, 2).map((observer) => ({
+          from: citeSignals('metrics', { name: observer }),
+          message: `their callers run on ${observer}, which retransmits packets`,
+        })),
         ...(localized.length > 0 ? [{ from, message: 'workloads on other nodes are healthy' }] : []),
       ],
       facts: {},
@@ -140,8 +148,48 @@ export const nodeNetworkDegraded = defineCause({
       ],
     });
   }),
-  fixes: vacateNode,
+  fixes: vacateNode.map((fix): typeof fix => ({
+    ...fix,
+    derive: (context) =>
+      hasOwnPacketLoss(context.cluster, context.analysis.object.name) ? fix.derive(context) : undefined,
+  })),
 });
+
+/** Whether the loss was measured on the node or its workloads. What only another node observes justifies no drain. */
+function hasOwnPacketLoss(cluster: ClusterState, node: string): boolean {
+  const degradation = findDegradedNodes(cluster).get(node);
+  if (degradation === undefined) return false;
+  return (
+    degradation.network.length > 0 ||
+    findLocalizedPacketLoss(cluster, node, degradation).length >= minColocatedWorkloads
+  );
+}
+
+/**
+ * Lists the slow workloads on other nodes that explain why a node retransmits, which either end of a connection can
+ * cause. Empty if the node has packet errors, or a degraded workload that calls none of them, even indirectly.
+ */
+function listSlowCalleesElsewhere(cluster: ClusterState, node: string): WorkloadView[] {
+  const degradation = findDegradedNodes(cluster).get(node);
+  if (degradation === undefined || degradation.network.length === 0 || hasPacketErrors(degradation)) return [];
+  const callees = degradation.degradedWorkloads.map((view) => {
+    const slow = new Set([view]);
+    for (const caller of slow)
+      for (const callee of hasSlowEgress(cluster, caller) ? [] : listCallees(cluster, caller))
+        if ('view' in callee && getDegradation(cluster, callee.view).symptoms.length > 0) slow.add(callee.view);
+    return [...slow].filter((callee) => !isOnNode(callee, node));
+  });
+  return callees.every((views) => views.length > 0) ? [...new Set(callees.flat())] : [];
+}
+
+/** Lists the nodes that retransmit while calling several slow workloads, all of which run on this node. */
+const listObservers = (cluster: ClusterState, node: string): string[] =>
+  [...findDegradedNodes(cluster).keys()].filter((other) => {
+    const callees = listSlowCalleesElsewhere(cluster, other);
+    return callees.length > 1 && callees.every((callee) => isOnNode(callee, node));
+  });
+
+const isOnNode = ({ pods }: WorkloadView, node: string): boolean => pods.some(({ spec }) => spec.nodeName === node);
 
 /** Excludes retransmissions, because retransmitted packets still arrive. */
 const hasPacketErrors = ({ network }: NodeDegradation): boolean =>
