@@ -1,4 +1,4 @@
-import type { Instant } from '../../../../contracts/common/time.ts';
+import { type Instant, parseInstant } from '../../../../contracts/common/time.ts';
 import { citeObject, citeSignals } from '../../../../contracts/diagnosis/provenance.ts';
 import { ageSeconds, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import { findRecurringOomKill, type RecurringOomKill } from '../../../evidence/cluster/pods/resources.ts';
@@ -32,7 +32,11 @@ export const memoryLeak = defineCause({
     const metrics = cluster.signals('metrics', view.namespace);
     if (metrics.is === 'unknown') return metrics;
     const limit = getPodMemoryLimit(view);
-    const memory = getWorkloadMetrics(cluster, view).flatMap((metric) => toByteSamples(metric, limit));
+    // Each revision has its own level of usage, and a step between two levels looks like growth.
+    const since = getRevisionStart(view);
+    const memory = getWorkloadMetrics(cluster, view)
+      .flatMap((metric) => toByteSamples(metric, limit))
+      .map((samples) => samples.filter(([at]) => at >= since));
     const growth = memory.flatMap((samples) => detectGrowth(samples) ?? []).sort((a, b) => b.slope - a.slope)[0];
     // Growth is not a leak if memory is released without a restart, or if traffic grew too.
     if (growth !== undefined && growth.resets > 0 && !hasRestartedDuring(view, memory)) return { is: 'healthy' };
@@ -55,6 +59,16 @@ export const memoryLeak = defineCause({
     });
   }),
 });
+
+/** Returns when the current revision replaced another, in epoch seconds, or 0. */
+function getRevisionStart({ current, earlier, pods }: WorkloadView): number {
+  const createdAt = current?.createdAt;
+  if (createdAt === undefined || earlier.length === 0) return 0;
+  // A rollback reuses an old ReplicaSet, so only its pods show when it returned.
+  const isReused = earlier.some((revision) => (revision.createdAt ?? '') > createdAt);
+  const [oldestPod] = pods.flatMap(({ metadata }) => parseInstant(metadata.creationTimestamp) ?? []).sort();
+  return Date.parse((isReused && oldestPod) || createdAt) / 1000;
+}
 
 /** Heaps and caches normally grow for a while after startup. */
 const warmupSeconds = 3600;

@@ -2,7 +2,16 @@ import { describe, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../../../src/contracts/kubernetes/core.ts';
 import { memoryLeak, memoryNearLimit } from '../../../../../../src/core/diagnosis/causes/metrics/memory.ts';
-import { ago, running, terminatedState } from '../../../../../support/builders/objects.ts';
+import {
+  ago,
+  container,
+  deployment,
+  pod,
+  replicaSetName,
+  running,
+  template,
+  terminatedState,
+} from '../../../../../support/builders/objects.ts';
 import { analyzeFixture, verdictEvidence } from '../../../../../support/builders/verdicts.ts';
 import {
   buildApps,
@@ -36,6 +45,21 @@ test('ignores heap growth after startup', () => {
   expect(analyzeFixture(memoryLeak, stateWithTelemetry(cart({}, 2400), { metrics: [linearGrowth(3)] }))).toEqual({
     is: 'healthy',
   });
+});
+
+test.each([
+  ['an old release', 90_000, 86_400, 'finding'],
+  ['a recent release', 90_000, 900, 'healthy'],
+  ['a recent rollback', 86_400, 90_000, 'healthy'],
+])('fits a trend only to the current revision, after %s', (_, firstAge, secondAge, is) => {
+  const objects = [
+    ...deployment('cart', [
+      { number: 1, template: template('cart', [container({ image: 'cart:1' })]), age: firstAge },
+      { number: 2, template: template('cart'), available: 1, age: secondAge },
+    ]),
+    pod('cart-a', { set: replicaSetName('cart', 2), ready: true, statuses: [running('app')] }),
+  ];
+  expect(analyzeFixture(memoryLeak, stateWithTelemetry(objects, { metrics: [sawtooth] })).is).toBe(is);
 });
 
 test.each([
