@@ -116,7 +116,7 @@ async function watchRecovery(
   const { baseline } = (await requireItem(store, schemas.verification, key, 'verification')).value;
   const checks = createCheckContext(ports, proposal.value, now, recoveredAt);
   // A cluster that cannot be read now may be readable at the next check.
-  if (!(await hasProblemAgain(checks, needsAllLogs(baseline)).catch(() => false))) return next;
+  if (!(await hasProblemAgain(checks, needsAllLogs(baseline), recoveredAt).catch(() => false))) return next;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
     if (stored.value.status !== 'recovered' || !isCurrent(stored.value, input.remediation)) return { output: done };

@@ -1,10 +1,12 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
-import type { Plan } from '../../../contracts/remediation/plan.ts';
+import type { Plan, Target } from '../../../contracts/remediation/plan.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { failsAgain } from '../../diagnosis/changes/revalidate-change.ts';
-import { revalidatePrecondition } from '../../diagnosis/revalidate.ts';
+import { findSubject, revalidatePrecondition } from '../../diagnosis/revalidate.ts';
+import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import type { ClusterState } from '../../evidence/types.ts';
 import { loadPlanScope } from './kubernetes/plan-scope.ts';
 import type { CheckContext } from './verifier.ts';
 
@@ -30,12 +32,26 @@ export function getWatchInterval(
   return Math.ceil(Math.min(Math.max(intervalSeconds.min, elapsed), intervalSeconds.max, watchSeconds - elapsed));
 }
 
-/** Whether a fixed object has its cause again, or failing pods. A rollout, a scale-down or missing evidence is neither. */
-export const hasProblemAgain = async (context: CheckContext, withAllLogs = false): Promise<boolean> =>
+/**
+ * Whether a fixed object has its cause again, or the pods that the fix left are failing. A rollout, a scale-down, missing
+ * evidence or another fault in a later release is neither.
+ */
+export const hasProblemAgain = async (
+  context: CheckContext,
+  withAllLogs = false,
+  recoveredAt = context.now,
+): Promise<boolean> =>
   context.cluster.evaluate({ ...(await loadPlanScope(context)), withAllLogs }, (cluster) =>
     listWatched(context.proposal.plan).some((precondition) => {
       if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, cluster);
       const result = revalidatePrecondition(precondition, cluster, { skipOtherCauses: true });
-      return result.is === 'valid' || (result.is === 'changed' && result.signal !== 'gone');
+      if (result.is !== 'changed') return result.is === 'valid';
+      return result.signal ? result.signal === 'present' : !hasReleaseAfter(cluster, precondition.object, recoveredAt);
     }),
   );
+
+function hasReleaseAfter(cluster: ClusterState, target: Target, at: Instant): boolean {
+  const subject = findSubject(cluster, target);
+  const result = subject.is === 'found' ? getWorkloadView(cluster, subject.object) : undefined;
+  return result?.is === 'found' && (result.view.current?.createdAt ?? at) > at;
+}

@@ -243,6 +243,20 @@ describe('a recurrence', () => {
     expect(remediations.map((item) => item.outcome)).toContain(outcome);
   });
 
+  test('is not assumed when a later release fails in another way', async () => {
+    const server = await start({
+      config: (defaults) => ({ ...defaults, recovery: { ...config(defaults).recovery, watchSeconds: 1800 } }),
+    });
+    await server.breakCart('100Mi');
+    await server.fire(cart);
+    await server.decideAll('approved');
+    await server.resolve(cart);
+    await server.pass(900);
+    server.demo.seed('demo-revision');
+    await server.pass(300);
+    expect((await server.incident()).status).toBe('recovered');
+  });
+
   test('of a fix that was not verified counts against it, and leads to another', async () => {
     const server = await start({
       config: (defaults) => ({ ...defaults, recovery: { ...config(defaults).recovery, alertResolveSeconds: 120 } }),
