@@ -218,6 +218,9 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     knownCause: strong.flatMap(({ analysis }) => classifyCause(analysis) ?? [])[0],
   });
   if (found === undefined) return [];
+  // A rollout in progress can fire an alert, so the alert alone is no reason to blame a change.
+  const isProgressing = objects.some((object) => describeFailure(cluster, object)?.view.isProgressing);
+  if (isProgressing && found.failing.every(({ object }) => object === undefined)) return [];
   const analysis = toFinding(cluster, found);
   // A fault in what the objects run on is a better lead than an unlikely change.
   if (analysis.confidence < likelySuspect && linked.some(isCircumstantial)) return [];

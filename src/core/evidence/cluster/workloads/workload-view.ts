@@ -10,6 +10,7 @@ import { ageSeconds, findCondition, isReady, isStable, listContainers, type PodC
 import { isSpareReplicaOnSingleNode } from '../scheduling/expected-pending.ts';
 import { normalizeWorkload } from './normalize.ts';
 import type { Revision } from './revisions.ts';
+import { isRolloutProgressing } from './rollout-progress.ts';
 import { resolveWorkloadPods, type WorkloadPods } from './workload-pods.ts';
 
 /** A workload with its pods, revisions and pod problems. The main input of most analyzers. */
@@ -32,6 +33,8 @@ export interface WorkloadView {
   /** Failed pods that still exist, such as evicted pods. */
   failedPods: readonly Pod[];
   problems: readonly PodProblem[];
+  /** Set while a rollout is given its time. Its unready pods then have no problems. */
+  isProgressing?: true;
   /** Set if ReplicaSets could not be read. Analyzers that need revisions should return it. */
   unknownRevisions: UnknownResult | undefined;
   /** Describes the missing replicas if there are fewer pods than desired. */
@@ -63,11 +66,15 @@ export function getWorkloadView(cluster: ClusterState, candidate: KubeObject): V
   // Repeat unknown lookups so that the cluster state records the evidence gap.
   if (result === undefined || result.is === 'unknown') {
     const shared = getSharedView(cluster, candidate);
-    result = shared.is === 'found' ? { is: 'found', view: { ...shared.view } } : shared;
+    result = shared.is === 'found' ? { is: 'found', view: withRolloutProgress(cluster, shared.view) } : shared;
     cache.set(candidate, result);
   }
   return result;
 }
+
+/** Progress depends on logs, so it is not part of the shared view. */
+const withRolloutProgress = (cluster: ClusterState, view: WorkloadView): WorkloadView =>
+  isRolloutProgressing(cluster, view) ? { ...view, problems: [], isProgressing: true } : { ...view };
 
 function getSharedView(cluster: ClusterState, candidate: KubeObject): ViewResult {
   const cache = viewsByLists.get(cluster.listCacheKey) ?? new Map<KubeObject, ViewResult>();
