@@ -1,3 +1,4 @@
+import { checkDiagnosis } from '../src/core/steps/check-diagnosis.ts';
 import { collectEvidence } from '../src/core/steps/collect-evidence.ts';
 import { planAnswer } from '../src/core/steps/plan-answer.ts';
 import { planRemediation } from '../src/core/steps/plan-remediation.ts';
@@ -24,6 +25,7 @@ import { checkCluster } from '../src/runtime/aws/self-test/cluster.ts';
 const handleEvent = createStepHandler(
   [
     collectEvidence,
+    checkDiagnosis,
     planRunbook,
     planRemediation,
     planAnswer,

@@ -54,6 +54,17 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           <span className="mg-secondary">
             opened <Time at={incident.openedAt} />
             {incident.flapping && ', flapping'}
+            {details.checks && (
+              <>
+                {' '}
+                · Checked <Time at={details.checks.lastAt} />
+              </>
+            )}
+            {details.checks?.nextAt && details.checks.nextAt > now && (
+              <>
+                , next <Time at={details.checks.nextAt} />
+              </>
+            )}
             {incident.assignee && <InlineText text={` · Assigned to ${incident.assignee}`} />}
             {incident.acknowledged && <InlineText text={` · Acknowledged by ${incident.acknowledged.by}`} />}
           </span>

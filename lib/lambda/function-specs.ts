@@ -170,6 +170,7 @@ const specs = {
   'cluster-reader': {
     steps: [
       'collect-evidence',
+      'check-diagnosis',
       'plan-runbook',
       'plan-remediation',
       'plan-answer',

@@ -58,11 +58,12 @@ export function formatOverview({ incident, overview }: IncidentDetails, commandP
 
 /** Formats an incident's overview, followed by its alerts, findings and plans. */
 export function formatIncident(details: IncidentDetails, commandPrefix: string): string {
-  const { incident, overview, alerts, changes, reasoning } = details;
+  const { incident, overview, alerts, changes, reasoning, checks } = details;
   const { diagnosis } = incident;
   const options = getFormatOptions();
   const section = (label: string, ...texts: string[]) => formatSection(label, texts.map(sanitizeLine), options);
   const guess = alerts.find(({ alert }) => alert.guess)?.alert.guess;
+  const nextCheck = checks?.nextAt ? `next at about ${formatTimestamp(checks.nextAt)}` : 'no further checks';
   const context = [
     ...(incident.assignee
       ? section('Assignee', `${incident.assignee}${incident.acknowledged ? ' (acknowledged)' : ''}`)
@@ -72,6 +73,7 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
       summarizeAlerts(alerts, incident.alerts),
       ...(guess ? [explainGuess(guess, incident.webhook)] : []),
     ),
+    ...(checks ? section('Checked', `${formatTimestamp(checks.lastAt)}, ${nextCheck}`) : []),
     ...(changes && incident.status !== 'escalated' ? section('Changes', ...summarizeChanges(changes)) : []),
     ...section('Commits', ...(changes?.commits ?? []).flatMap(formatCommitRange)),
     ...(details.scanUsage ? section('Log cost', describeScanUsage(details.scanUsage)) : []),

@@ -6,6 +6,7 @@ import { AuditEntry } from '../incidents/audit-log.ts';
 import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
 import { IncidentOverview } from '../incidents/overview.ts';
+import { CheckTimes } from '../incidents/rediagnosis.ts';
 import { ScanUsage } from '../incidents/scan-usage.ts';
 import { IncidentState } from '../incidents/state.ts';
 import { Episode } from '../learning/episode.ts';
@@ -94,6 +95,8 @@ export const IncidentDetails = z.strictObject({
   draft: DraftResult.optional(),
   /** Absent if no log search was charged for. */
   scanUsage: ScanUsage.optional(),
+  /** When the diagnosis was and will be checked. Set while the incident waits for a user. */
+  checks: CheckTimes.optional(),
 });
 export type IncidentDetails = z.infer<typeof IncidentDetails>;
 nameSchema({ IncidentDetails }, 'An incident with all related records.');

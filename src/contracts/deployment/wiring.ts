@@ -101,24 +101,27 @@ const outboxPorts = [
   'llmJobs',
 ] as const;
 
+const collectionPorts = [
+  'inventory',
+  'prober',
+  'clock',
+  'timer',
+  'store',
+  'objects',
+  'clusters',
+  'aws',
+  'evidence',
+  'settings',
+  'secrets',
+  'git',
+] as const;
+
 /** The ports that each step uses. */
 export const stepWiring = {
   'open-incident': ['parser', 'inventory', 'store', 'objects', 'settings'],
   'triage-incident': ['store', 'settings'],
-  'collect-evidence': [
-    'inventory',
-    'prober',
-    'clock',
-    'timer',
-    'store',
-    'objects',
-    'clusters',
-    'aws',
-    'evidence',
-    'settings',
-    'secrets',
-    'git',
-  ],
+  'collect-evidence': collectionPorts,
+  'check-diagnosis': collectionPorts,
   'diagnose-incident': ['store', 'objects', 'settings'],
   'retrieve-knowledge': ['store', 'settings', 'knowledge', 'embedder', 'reranker'],
   'triage-with-llm': ['clock', 'store', 'settings', 'llm'],

@@ -38,8 +38,12 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     }),
   );
   const counts = new Map(repeats);
+  const isChecked = ['waiting', 'escalated'].includes(incident.status);
+  const key = keys.rediagnosis(incident.tenant, incident.id);
+  const checks = isChecked ? (await loadItem(store, schemas.rediagnosis, key))?.value : undefined;
   return {
     ...records,
+    ...(checks && { checks: { lastAt: checks.lastAt, nextAt: checks.nextAt } }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     overview: await summarize(store, records, true),
   };

@@ -1,7 +1,7 @@
 import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
-import type { AlertRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
@@ -63,6 +63,25 @@ export async function reconcileIncident(
     if (verdict === 'later') return { output: verdict };
     return { output: verdict, ...combine({ writes: [deleteItem(row)] }, await apply(store, stored, verdict, state)) };
   });
+}
+
+/**
+ * Whether an alert fires while the incident is escalated or only waits for approval. False while a fix is incomplete or
+ * is still being checked, because another investigation would hide that.
+ */
+export async function isWaitingForUser(
+  ports: Pick<Ports, 'store' | 'settings' | 'clock'>,
+  incident: Incident,
+): Promise<boolean> {
+  if (!['escalated', 'waiting'].includes(incident.status) || incident.review !== undefined) return false;
+  const state = await loadState(ports, incident);
+  return (
+    decide(state) === 'none' &&
+    state.alerts.some((alert) => getAlertState(alert) === 'firing') &&
+    state.remediations.every(({ status }) => status === 'waiting' || status === 'ended') &&
+    !state.hasUnfinishedFix &&
+    !state.verifications.some((item) => isRechecked(item, state.now))
+  );
 }
 
 async function loadState(

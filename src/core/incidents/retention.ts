@@ -6,7 +6,7 @@ import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, indexes, keys, llmPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems, parseList } from '../platform/store/read.ts';
-import { deleteItem, parseItem, schemas, upsertItem } from '../platform/store/schemas.ts';
+import { deleteItem, parseItem, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 
 type RetentionPorts = Pick<Ports, 'clock' | 'store' | 'settings' | 'objects'>;
 
@@ -121,6 +121,11 @@ async function pruneOrDefer(
 
 async function deleteEvidence({ store, objects }: RetentionPorts, { tenant, id }: Incident): Promise<void> {
   if (objects.remove === undefined) return;
+  const checks = await loadItem(store, schemas.rediagnosis, keys.rediagnosis(tenant, id));
+  for (const sha256 of checks?.value.evidence ?? []) objects.remove(sha256);
+  // Nothing would delete the evidence of later checks.
+  if (checks)
+    await store.write([updateItem(schemas.rediagnosis, checks, { ...checks.value, evidence: [], nextAt: undefined })]);
   for (const { value } of await loadItems(store, schemas.log, incidentPartition(tenant, id), prefixes.log)) {
     const field = objectFields[value.event];
     const sha256 = field && value.detail[field];

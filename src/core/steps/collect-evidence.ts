@@ -1,18 +1,14 @@
 import * as z from 'zod';
-import type { AlertQuery } from '../../contracts/alerts/query.ts';
 import { NotSentError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { EvidenceRecord, Incident } from '../../contracts/incidents/incident.ts';
-import { collectAlertQueries, openQueryContext } from '../diagnosis/alert-query/collect.ts';
-import { addIncidentEvidence } from '../incidents/collect/incident-evidence.ts';
-import { readSharedState } from '../incidents/collect/shared-read.ts';
+import { readEvidence } from '../incidents/collect/examine.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
-import { loadItems } from '../platform/store/read.ts';
+import { keys } from '../platform/store/keys.ts';
 import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
@@ -31,22 +27,12 @@ export const collectEvidence = defineStep({
     const { tenant, incident, now } = input;
     const { store } = ports;
     const before = await requireInvestigatedIncident(store, input);
-    let queries: Promise<AlertQuery[]> | undefined;
-    const startQueries = () => {
-      queries ??= runAlertQueries(ports, before.value);
-      // It is not awaited if the read of the target fails.
-      queries.catch(() => undefined);
-      return queries;
-    };
-    const state = await readSharedState(ports, before.value, startQueries).catch((error: unknown) => {
-      if (error instanceof NotSentError) return error;
-      throw error;
-    });
-    if (state instanceof NotSentError) return waitForCluster(ports, before, state);
-    if (state === 'busy') return { clusterState: null };
-    if (state === 'stalled') return { clusterState: null, isStalled: true };
-    const { sha256, at, bytes, reads, evidenceGaps } = await addIncidentEvidence(ports, before.value, state);
-    const alertQueries = await startQueries();
+    const read = await readEvidence(ports, before.value);
+    if (read instanceof NotSentError) return waitForCluster(ports, before, read);
+    if (read === 'busy') return { clusterState: null };
+    if (read === 'stalled') return { clusterState: null, isStalled: true };
+    const { state, alertQueries } = read;
+    const { sha256, at, bytes, reads, evidenceGaps } = state;
     return commit<{ clusterState: string }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('collect-evidence', input) },
@@ -77,20 +63,6 @@ export const collectEvidence = defineStep({
     );
   },
 });
-
-async function runAlertQueries(ports: StepPorts<'collect-evidence'>, incident: Incident): Promise<AlertQuery[]> {
-  const context = await openQueryContext(ports, incident, ports.clock.now());
-  const alerts = await loadItems(
-    ports.store,
-    schemas.alert,
-    incidentPartition(incident.tenant, incident.id),
-    prefixes.alert,
-  );
-  return collectAlertQueries(
-    context,
-    alerts.map(({ value }) => value),
-  );
-}
 
 /** Shows on the incident why it waits. Throws the refusal once it has waited long enough. */
 async function waitForCluster(

@@ -6,33 +6,29 @@ import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';
 import { locateIncident } from '../diagnosis/aws/to-cluster.ts';
 import { loadSharedState } from '../diagnosis/collect/load.ts';
-import { diagnose } from '../diagnosis/diagnose.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
-import { type AnalyzedFinding, type DiagnosisResult, toDiagnosis } from '../diagnosis/result.ts';
+import { type AnalyzedFinding, toDiagnosis } from '../diagnosis/result.ts';
 import { getClusterState } from '../evidence/state/cluster-state.ts';
 import { buildChangeReportWrites } from '../incidents/changes.ts';
+import { diagnoseAlerts } from '../incidents/collect/examine.ts';
 import { storeDiagnosisInput } from '../incidents/evidence-viewer/snapshot.ts';
+import { toAnswer } from '../incidents/rediagnosis/answer.ts';
+import { scheduleChecks } from '../incidents/rediagnosis/schedule.ts';
 import { findRootCauseOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
-import { suggestFixes, toFindingRecord } from '../planning/suggestions.ts';
+import { toFindingRecord } from '../planning/suggestions.ts';
 import type { Write } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
-import { loadItems } from '../platform/store/read.ts';
+import { keys } from '../platform/store/keys.ts';
 import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string() });
 type Input = z.infer<typeof Input>;
-
-// These limits keep an incident within the size limit of an item.
-const maxFindings = 25;
-const maxAffected = 200;
-const maxGaps = 50;
 
 /**
  * `stale` means that new alerts joined and evidence must be collected again. `unexplained` means no findings while an
@@ -65,18 +61,15 @@ async function prepareDiagnosis(
   if (hasStaleEvidence(stored.value, now)) return { output: { verdict: 'stale', owner: null } };
 
   const evidence = await loadSharedState(objects, input.clusterState);
-  const guardrails = (await settings.read(tenant, 'guardrails')).value;
-  const records = await loadItems(store, schemas.alert, incidentPartition(tenant, incident), prefixes.alert);
-  const alerts = records.map(({ value }) => value.alert);
   const queries = await loadAlertQueries(store, stored.value);
-  const observed = records.map(({ value: { alert, fingerprint, resolvedAt } }) => ({
-    ...alert,
-    query: queries.find((query) => query.alert === fingerprint),
-    isResolved: resolvedAt !== undefined,
-  }));
-  const found = diagnose(evidence, { alerts: observed });
+  const { records, observed, guardrails, suggested, omitted } = await diagnoseAlerts(
+    { store, settings },
+    stored.value,
+    evidence,
+    queries,
+  );
+  const alerts = records.map(({ value }) => value.alert);
   const located = locateIncident(stored.value, evidence);
-  const suggested = suggestFixes(truncate(found), evidence, guardrails);
   const exhaustedFixes = await loadExhaustedFixes({ store, settings }, located, suggested.findings, now);
   const result = withdrawFixes(suggested, exhaustedFixes);
   const isFiring = records.some(({ value }) => getAlertState(value) === 'firing');
@@ -94,6 +87,7 @@ async function prepareDiagnosis(
     writes: [
       updateItem(schemas.incident, stored, next),
       ...writes,
+      ...(await scheduleChecks(store, next, toAnswer(suggested, evidence), evidence.at)),
       ...buildFindingWrites(input, result.findings, evidence),
       ...(await buildChangeReportWrites(store, next, evidence)),
     ],
@@ -104,27 +98,20 @@ async function prepareDiagnosis(
         input: await storeDiagnosisInput(objects, { incident, alerts: observed, guardrails, exhaustedFixes }),
         causes: diagnosis.findings.map(({ cause, object }) => `${cause.id} ${object.kind}/${object.name}`),
         evidenceGaps: diagnosis.evidenceGaps.length,
-        more: found.findings.length - result.findings.length,
+        more: omitted,
       }),
     ],
   };
 }
 
-const truncate = (result: DiagnosisResult): DiagnosisResult => ({
-  ...result,
-  findings: result.findings
-    .slice(0, maxFindings)
-    .map((finding) => ({ ...finding, affected: finding.affected.slice(0, maxAffected) })),
-  evidenceGaps: result.evidenceGaps.slice(0, maxGaps),
-});
-
 function applyDiagnosis(incident: Incident, diagnosis: Diagnosis, isFiring: boolean, now: string) {
-  const health: HealthStatus = diagnosis.findings.length > 0 ? 'unhealthy' : diagnosis.healthy ? 'healthy' : 'unknown';
+  const starting = diagnosis.starting?.find(({ unavailable }) => unavailable || isFiring);
+  const health: HealthStatus =
+    diagnosis.findings.length > 0 ? 'unhealthy' : diagnosis.healthy && !starting ? 'healthy' : 'unknown';
   // A gap with observations is about a resource that was examined.
   const [gap] = diagnosis.evidenceGaps;
   const prefix = incident.notExamined ? 'nothing was examined' : 'could not collect evidence';
   const gapReason = gap?.observations ? gap.reason : `${prefix}: ${gap?.reason ?? 'unknown'}`;
-  const starting = diagnosis.starting?.find(({ unavailable }) => unavailable);
   const alertState = isFiring ? 'the alert is still firing, but ' : 'the alert has no data, and ';
   const reason = {
     unhealthy: diagnosis.findings[0]?.cause.title ?? 'a problem was found',

@@ -131,6 +131,7 @@ async function draftProposals(
     return draft !== undefined && !isComplete(draft);
   };
   const common = { incident, guardrails, now, demo: reader.demo, attempt: state.followUp?.attempt ?? 1 };
+  const { maxAttempts } = (await ports.settings.read(tenant, 'workflow')).value;
   for (;;) {
     const findings = selectFindingsToPlan(selectRelevantFindings(incident), isRefused);
     // Escalate once instead of flooding approvers with requests.
@@ -143,6 +144,8 @@ async function draftProposals(
     const drafted = await pMap(pending, async (finding) => {
       // An unchanged finding can have the record of an earlier investigation.
       const remediation = deriveId(incident.id, input.execution, 'remediation', finding.id);
+      if (common.attempt > maxAttempts)
+        return { finding, remediation, draft: { refused: `reached the limit of ${maxAttempts} plans` } };
       const options = { ...common, remediation, finding, cluster, isFollowUp: state.followUp !== undefined };
       return { finding, remediation, draft: await draftFindingProposal(ports, options) };
     });

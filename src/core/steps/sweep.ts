@@ -4,6 +4,7 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { pruneHistory } from '../evidence/history/retention.ts';
 import { escalateIfAbandoned } from '../incidents/abandoned.ts';
+import { queueDueChecks } from '../incidents/rediagnosis/schedule.ts';
 import { pruneEndedIncidents } from '../incidents/retention.ts';
 import { sweepSuppressedAlerts } from '../incidents/suppressed-alerts.ts';
 import { reportOverdueWaits } from '../incidents/waits.ts';
@@ -25,7 +26,7 @@ const transientEmailErrors: ReadonlySet<string> = new Set(['Unavailable', 'Throt
 /**
  * Runs periodic maintenance: redelivers leftover outbox rows, escalates incidents with no running workflow, deletes
  * expired tickets and idempotency keys, checks suppressed alerts, anchors audit logs daily and applies retention.
- * It also reports overdue waits for a human, and queues the service probes that are due.
+ * It also reports overdue waits for a human, and queues the service probes and checks of diagnoses that are due.
  * A caller that sets `skipEmails` calls `retryEmails` itself.
  */
 export const sweep = defineStep({
@@ -74,6 +75,7 @@ export const sweep = defineStep({
         return escalateIfAbandoned(ports, { tenant, incident, now, reason, by: 'sweep' });
       });
     }
+    await attempt(() => queueDueChecks(ports, { tenant, now }, (error) => errors.push(error)).then(() => true));
     await attempt(() => sweepSuppressedAlerts(ports, tenant, now).then(() => true));
     for (const list of [indexes.tickets(tenant), indexes.idempotency(tenant)])
       await attempt(() => deleteExpired(store, list, now));

@@ -54,6 +54,8 @@ export interface SimulationOptions {
   decision: 'approved' | 'rejected' | 'none' | 'team';
   /** The workload is fixed manually and the alert resolves while approval is pending. */
   fixedExternally?: boolean;
+  /** Another fault replaces this one while approval is pending. The approver waits for the plan for the new one. */
+  firstFault?: 'demo-revision';
   /** Runs a plan of four steps. Crashes then start only after its approval. */
   lastStep?: LastStep;
   crashes: number;
@@ -105,7 +107,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const trueClock = { now: () => now };
   const database = openDatabase(':memory:');
   const demo = openDemoCluster({ path: ':memory:', clock: trueClock });
-  demo.seed(config.scenario);
+  demo.seed(config.firstFault ?? config.scenario);
   now = addSeconds(now, 60);
   const alertBody = new TextEncoder().encode(JSON.stringify(demo.buildAlert(config.scenario, now)));
   const alertCount = (JSON.parse(new TextDecoder().decode(alertBody)) as { alerts: object[] }).alerts.length;
@@ -244,6 +246,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const submitDecision = async () => {
     const [approvalRequest] = await listPendingApprovals(store, defaultTenant);
     if (approvalRequest === undefined || config.decision === 'none') return;
+    if (config.firstFault && (await getCurrentIncident())?.investigation === undefined) return;
     if (pager && !pager.isOverdue(approvalRequest.kind)) return;
     // Asked whether the last step took effect, the approver checks the cluster.
     const isMissing =
@@ -310,10 +313,15 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       demo.seed(config.scenario);
       relapses = false;
     }
+    if (config.firstFault && !isRequested && incident?.status === 'waiting') demo.seed(config.scenario);
     isRequested ||= incident?.status === 'waiting';
     if (isRequested && !(incident && isEnded(incident))) await disturbances?.disturb();
     if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
-    if ((hasUserActed || (config.lastStep === undefined && !isTeam)) && crashes < config.crashes && random.chance(0.12))
+    if (
+      (hasUserActed || (config.firstFault ? isRequested : config.lastStep === undefined && !isTeam)) &&
+      crashes < config.crashes &&
+      random.chance(0.12)
+    )
       injector.crashAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');
     const options: (() => Promise<unknown>)[] = server.worker.due().map((unit) => unit.run);
     // A sender retries until it gets a 202. Stop once the incident has ended, because another alert would open a new
@@ -495,6 +503,11 @@ async function checkAtEnd(
   const maxClosed = Math.min(new Set(closed).size, 1 + listSubjects('investigation_restarted').length);
   if ((closed.length < 1 && !config.paging) || closed.length > maxClosed)
     violations.add(`remediations were closed ${closed.length} times`);
+  const restarts = log.filter(
+    ({ event, actor }) => event === 'investigation_restarted' && actor.id === 'check-diagnosis',
+  );
+  if (config.firstFault && restarts.length !== 1)
+    violations.add(`one new answer started ${restarts.length} investigations`);
   if (listSubjects('remediation_opened').some((id) => !closed.includes(id)))
     violations.add('a remediation was never closed');
   if (config.disturbances || config.paging) return;

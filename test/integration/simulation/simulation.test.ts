@@ -17,6 +17,12 @@ const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
     lastStep: 'non-idempotent',
     crashes: 8,
   },
+  'a diagnosis that changes while approval is pending': {
+    scenario: 'demo-memory',
+    firstFault: 'demo-revision',
+    decision: 'approved',
+    crashes: 8,
+  },
   'a rejection': { scenario: 'demo-memory', decision: 'rejected', crashes: 4 },
   'a manual fix while approval is pending': {
     scenario: 'demo-memory',

@@ -93,6 +93,17 @@ export async function listChanges(store: Store, query: ChangeQuery): Promise<Cha
   };
 }
 
+/** Returns the newest recorded change in a namespace, or of a cluster-scoped object for `''`. */
+export async function findLatestChange(
+  store: Store,
+  { tenant, cluster }: HistoryRef,
+  namespace: string,
+): Promise<Change | undefined> {
+  const [pk, prefix] = [historyPartition(tenant, cluster), prefixes.change(namespace)];
+  const { items } = await store.query({ pk, prefix, newestFirst: true, limit: 1 });
+  return parseList(schemas.change, items)[0]?.value.change;
+}
+
 async function* iterateChanges(store: Store, query: ChangeQuery, namespace: string | undefined): AsyncGenerator<Item> {
   const { tenant, cluster, from, to } = query;
   if (from > to) return;

@@ -37,6 +37,7 @@ const stalledSeconds = 3;
  * takes a lease in the store, and the others use its result. Other targets are read for their own incident only.
  *
  * @param onRead - Called when this call starts to read the target, so that other reads can run at the same time.
+ * @param sharedBy - How many incidents are known to need this read, including those that are not being investigated.
  * @returns `busy` while another investigation is reading this scope or too many are reading the cluster, or `stalled` if
  * none of those has finished lately. Call it again later.
  * @throws NotSentError if the cluster's circuit is open.
@@ -45,6 +46,7 @@ export async function readSharedState(
   ports: ReadPorts,
   incident: Incident,
   onRead?: () => void,
+  sharedBy = 1,
 ): Promise<StoredState | 'busy' | 'stalled'> {
   const { store, clock } = ports;
   const at = clock.now();
@@ -93,7 +95,7 @@ export async function readSharedState(
   let result = latest;
   try {
     onRead?.();
-    const record = await readCluster(ports, incident, scope, now);
+    const record = await readCluster(ports, incident, scope, now, sharedBy);
     const state = await storeState(ports.objects, record);
     // Another incident may be about a workload that was skipped.
     if (record.skippedWorkloads === undefined) result = { state, until: addSeconds(clock.now(), maxAgeSeconds) };
@@ -167,7 +169,7 @@ const createUnexaminedState = (source: string, at: Instant, notExamined: string)
   notExamined,
 });
 
-async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, at: Instant) {
+async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, at: Instant, sharedBy = 1) {
   let target: TargetReader;
   try {
     const { tenant, openedAt, lastAlertAt = openedAt, investigation } = incident;
@@ -191,10 +193,12 @@ async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, a
   const others = active.items
     .map((item) => parseItem(schemas.active, item).value.incident)
     .filter((id) => id !== incident.id);
-  const alerting = (await isReadShared(ports.store, incident, others))
-    ? []
-    : await listAlertingResources(ports.store, incident);
-  return target.collect(scope, { budgets: Math.max(1, active.items.length), rules, alerting });
+  const alerting =
+    sharedBy > 1 || (await isReadShared(ports.store, incident, others))
+      ? []
+      : await listAlertingResources(ports.store, incident);
+  const budgets = Math.max(Math.min(sharedBy, maxPooledBudgets), active.items.length);
+  return target.collect(scope, { budgets, rules, alerting });
 }
 
 /** Whether one of the other incidents is about to need the same read, as in a storm. A wrong answer only costs requests. */

@@ -27,6 +27,7 @@ import { Repository } from '../../../contracts/gitops/repository.ts';
 import { SuggestedEdits } from '../../../contracts/gitops/suggestion.ts';
 import { AuditEntry } from '../../../contracts/incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { Rediagnosis } from '../../../contracts/incidents/rediagnosis.ts';
 import { ScanUsage } from '../../../contracts/incidents/scan-usage.ts';
 import {
   ContentHashRecord,
@@ -116,6 +117,9 @@ export const schemas = {
     list: indexes.active(value.tenant),
     order: value.incident,
   })),
+  rediagnosis: defineSchema('REDIAGNOSIS', Rediagnosis, ({ tenant, incident, nextAt }) =>
+    nextAt === undefined ? undefined : { list: indexes.rediagnoses(tenant), order: incident },
+  ),
   alert: defineSchema('ALERT', AlertRecord, undefined, 7),
   tenants: defineSchema('TENANTS', Tenants),
   projects: defineSchema('PROJECTS', Projects),

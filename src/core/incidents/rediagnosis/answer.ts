@@ -1,0 +1,41 @@
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
+import { isFailedRead, isSourceFailure } from '../../../contracts/diagnosis/gaps.ts';
+import type { Answer } from '../../../contracts/incidents/rediagnosis.ts';
+import type { DiagnosisResult } from '../../diagnosis/result.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { isUncollected } from '../../evidence/state/uncollected.ts';
+import { filterPlannable } from '../../planning/suggestions.ts';
+import { deriveId } from '../../platform/store/hash.ts';
+
+/** Identifies a finding in an answer. A fix's values are left out, because many are calculated from current usage. */
+export function hashFinding({ cause, object, actions }: Finding): string {
+  const [fix] = filterPlannable(actions);
+  return deriveId(cause.id, toTargetKey(object), fix?.id ?? '', toTargetKey(fix?.target ?? object));
+}
+
+/** Reduces a diagnosis with its suggested fixes to what later checks compare. */
+export function toAnswer({ findings, starting, evidenceGaps }: DiagnosisResult, evidence: ClusterStateRecord): Answer {
+  const unread = [
+    ...evidence.reads.flatMap(({ query, result }) =>
+      result.is === 'unknown' && isFailedRead(result.reason) ? ('kind' in query ? query.kind : query.verb) : [],
+    ),
+    ...(evidence.aws?.gaps ?? []).map(({ source }) => source),
+    ...(evidence.notExamined === undefined ? [] : ['target']),
+    ...(evidenceGaps.some(({ reason }) => isSourceFailure(reason)) ? ['source'] : []),
+    ...(evidenceGaps.some(({ reason }) => isUncollected(reason)) ? ['uncollected'] : []),
+  ];
+  return {
+    findings: [...new Set(findings.map(hashFinding))].sort(),
+    isTooEarly: findings.length === 0 && starting !== undefined,
+    unread: [...new Set(unread)],
+  };
+}
+
+/** Compares two answers. The result is `unknown` if the later one is based on less evidence. */
+export function compareAnswers(before: Answer, after: Answer): 'same' | 'different' | 'unknown' {
+  if (after.unread.some((kind) => !before.unread.includes(kind))) return 'unknown';
+  // Pods that are starting neither confirm nor refute a finding.
+  if (after.isTooEarly) return 'same';
+  return before.isTooEarly || before.findings.join() !== after.findings.join() ? 'different' : 'same';
+}
