@@ -68,9 +68,16 @@ export const isReference = (value: string): boolean =>
 const plainWord =
   /^(?:(?:(?:OOM)?[A-Z]?[a-z]{1,15}(?:[A-Z][a-z]{1,14}){0,6}|[A-Z]{1,14})(?:\d|32|64|256|512)?|\d{0,5}[A-Za-z]{0,2}|k8s|x509)$/;
 
+/** Abbreviations in the names of options, as in `ClientIP`. Any other run of capitals suggests a generated value. */
+const abbreviation =
+  /(?<![A-Z])(?:IP|ID|DNS|TCP|UDP|TLS|SSL|HTTPS?|URL|API|JWT|OIDC|LDAP|SAML|IAM|AWS|KMS)(?=[A-Z][a-z]{2}|$)/g;
+const toWord = (capitals: string): string => capitals.charAt(0) + capitals.slice(1).toLowerCase();
+
 /** Whether a value consists of words and small numbers, like `orders.created` or `auth-v2:8080`. */
 export const isPlain = (value: string): boolean =>
-  value.split(/[\s_./:,;=()[\]-]/).every((word) => plainWord.test(word));
+  value
+    .split(/[\s_./:,;=()[\]-]/)
+    .every((word) => plainWord.test(word) || plainWord.test(word.replace(abbreviation, toWord)));
 
 /** Whether a value mixes letters with digits or symbols in a way that names, versions and quantities do not. */
 export const isPasswordLike = (value: string): boolean =>

@@ -194,3 +194,12 @@ test('redactStep hides a variable value that is patched without its name', () =>
 test('redactJson is fast on a very long field name', () => {
   expect(Object.values(redactJson({ [`${'/'.repeat(900_000)}token`]: 'hunter2' }))).toEqual(['secret:redacted']);
 });
+
+test('keeps the name of an option that has an abbreviation, unless it is a password', () => {
+  const options = { sessionAffinity: 'ClientIP', authScheme: 'MutualTLS', sessionSource: 'HTTPCookie' };
+  expect(redactJson(options)).toEqual(options);
+  expect(Object.values(redactJson({ password: 'ClientIP', session: 'xkQZWpIP' }))).toEqual([
+    'secret:redacted',
+    'secret:redacted',
+  ]);
+});
