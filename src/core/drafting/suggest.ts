@@ -7,12 +7,14 @@ import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { maxRunbookLength } from '../../contracts/runbooks/definition.ts';
 import type { DraftingSettings, DraftJob, DraftSuggestion } from '../../contracts/runbooks/drafting.ts';
 import type { Runbook, RunbookOrigin } from '../../contracts/runbooks/runbook.ts';
 import { getIncidentScope, isInScope } from '../../contracts/tenancy/project.ts';
 import { findAction } from '../actions/registry.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
+import { toTargetKey } from '../evidence/format.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { findIncidentPage, listCitations, toCitation } from '../incidents/proposals/citations.ts';
 import type { SearchPorts } from '../knowledge/retrieval/search.ts';
@@ -246,8 +248,20 @@ async function suggestFromEarlierFix(store: Store, context: Context): Promise<Su
   )
     return undefined;
   const earlier = await loadItem(store, schemas.incident, keys.incident(details.incident.tenant, use.incident));
-  const draft = earlier && draftFromPlan(await loadIncidentDetails(store, earlier.value), cause?.id);
+  if (earlier === undefined) return undefined;
+  const fixed = await loadIncidentDetails(store, earlier.value);
+  const proposals = fixed.proposals.filter((proposal) => appliesTo(proposal, details.incident));
+  const draft = draftFromPlan({ ...fixed, proposals }, cause?.id);
   return draft && toSuggestion(draft, context);
+}
+
+/** A revision, an image or a reference belongs to one resource. Only amounts and defaults suit another of its kind. */
+function appliesTo({ plan, cluster }: Proposal, incident: Incident): boolean {
+  const fixed = plan.preconditions[0]?.object ?? plan.target;
+  const object = incident.diagnosis?.findings.find(({ cause }) => cause.id === plan.pattern)?.object;
+  if (object?.kind !== fixed.kind) return false;
+  if (cluster === incident.cluster && toTargetKey(object) === toTargetKey(fixed)) return true;
+  return Object.values(plan.sources).every((source) => ['calculation', 'estimate', 'default'].includes(source));
 }
 
 function findByBasis(basis: string, { visible, request }: Context): Suggestion | undefined {

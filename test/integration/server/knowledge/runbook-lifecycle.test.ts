@@ -1,13 +1,14 @@
 // @module-tag slow
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { IncidentDraft, RunbookDetails, RunbookList } from '../../../../src/contracts/api/runbooks.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
-import { incidentPartition, prefixes } from '../../../../src/core/platform/store/keys.ts';
-import { loadItems } from '../../../../src/core/platform/store/read.ts';
-import { schemas } from '../../../../src/core/platform/store/schemas.ts';
+import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
+import { loadItems, requireItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { createTempDir, mendgate } from '../../../support/process/run-cli.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
 import {
@@ -283,6 +284,29 @@ test('a successful fix becomes a template that plans the fix in another cluster'
     runbook: { name: version.name },
     diff: expect.stringContaining('112Mi'),
   });
+});
+
+test("an earlier fix with values from its workload's history is not drafted for another", async () => {
+  const server = await startTestServer();
+  const { store, settings } = server.ports;
+  const first = await server.openApprovalRequest();
+  await finishIncident(server);
+  const stored = await requireItem(
+    store,
+    schemas.proposal,
+    keys.proposal(first.tenant, first.incident, first.proposal),
+    'proposal',
+  );
+  const { plan } = stored.value;
+  await store.write([
+    updateItem(schemas.proposal, stored, { ...stored.value, plan: { ...plan, sources: { memoryLimit: 'history' } } }),
+  ]);
+  const body = { ...(await settings.read(first.tenant, 'guardrails')).value, disabledActions: [plan.action.id] };
+  await server.send('PUT', '/api/v1/settings/guardrails', { as: 'owner', body, headers: { 'if-match': '"0"' } });
+  server.demo.seed('demo-leak');
+  server.advance(60);
+  const { incident } = (await submitAlert(server, { workload: 'search' })).body;
+  expect(await waitForDraft(server, incident)).toMatchObject({ status: 'skipped' });
 });
 
 test('an earlier fix is drafted for another workload, and the template plans it there', async () => {
