@@ -1,6 +1,7 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
 import { listRules, type Write } from '../actions/action.ts';
 import { actions, findAction } from '../actions/registry.ts';
 
@@ -90,13 +91,26 @@ export function explainDenial(
   namespace: string | undefined,
   kindOf = { target: '', step: '' },
 ): string {
-  const action = findAction(actionId);
-  const group =
-    action && (listRules(action, kindOf.target).find(({ kind }) => kind === kindOf.step)?.group ?? action.group);
-  if (group === undefined || !rbacDenial.test(message)) return message;
-  const request = namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group;
+  const grant = findGrant(actionId, namespace, kindOf);
+  if (grant === undefined || !rbacDenial.test(message)) return message;
+  const { group, request } = grant;
   const fix = /"system:serviceaccount:[^:]+:mendgate-/.test(message)
     ? `Repeat "mendgate clusters connect" with ${request} added to --allow, or add it to cluster.allow in the Helm values,`
     : `Run "mendgate clusters manifests --allow ${request} | kubectl apply -f -"`;
   return `the action group "${group}" is not granted. ${fix} and plan again. The API server replied: ${message}`;
+}
+
+function findGrant(actionId: string, namespace: string | undefined, kindOf: { target: string; step: string }) {
+  const action = findAction(actionId);
+  if (action === undefined) return undefined;
+  const group = listRules(action, kindOf.target).find(({ kind }) => kind === kindOf.step)?.group ?? action.group;
+  return { group, request: namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group };
+}
+
+/** Lists the values of `--allow` that a plan's Kubernetes steps need. */
+export function listNeededGrants({ action, target, steps }: Plan): string[] {
+  const grants = steps
+    .filter(({ type }) => type.startsWith('kubernetes.'))
+    .flatMap(({ ref }) => findGrant(action.id, ref.namespace, { target: target.kind, step: ref.kind })?.request ?? []);
+  return [...new Set(grants)];
 }

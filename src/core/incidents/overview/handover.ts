@@ -13,9 +13,15 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { Kind } from '../../../contracts/kubernetes/core.ts';
+import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
+import { isAccessDenial, listNeededGrants } from '../../planning/permissions.ts';
+import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
 
 const maxGaps = 3;
+/** A longer command could be cut off where the text is shown. */
+const maxCommandLength = 400;
 
 /** Appends untrusted arguments to a command. */
 export const formatCommand = (command: string, ...words: string[]): string =>
@@ -67,6 +73,7 @@ function listAdvice(facts: OverviewFacts): string[] {
   const manual = (actions.findLast(({ id, refusal }) => id === 'escalate' && refusal) ?? actions[0])?.message;
   const hasExpired = listCurrentPlans(facts).some(({ remediation }) => remediation.outcome === 'expired');
   const advice = [
+    ...listCurrentPlans(facts).map(({ proposal }) => describeDeniedPlan(proposal, canQuote)),
     hasExpired && 'Investigate again to get a new plan.',
     manual && toSentence(manual),
     page && `Read the matching page "${page.title}" (${page.path}).`,
@@ -82,6 +89,19 @@ function listAdvice(facts: OverviewFacts): string[] {
       'Otherwise, investigate it manually or run a runbook for it.',
     ];
   return ['Investigate it manually, or run a runbook for it.'];
+}
+
+/** A plan that failed only for lack of access is still the fix, so a user can make the change or grant the access. */
+function describeDeniedPlan(proposal: Proposal, canQuote: boolean): string | undefined {
+  if (!isAccessDenial(getDryRunRefusal(proposal) ?? '')) return undefined;
+  const { title, preview } = proposal.plan;
+  const grants = listNeededGrants(proposal.plan).join(' ');
+  const isShown = canQuote && /^.+$/.test(preview) && preview.length <= maxCommandLength && !hasPlaceholder(preview);
+  return [
+    `Mendgate has no permission to run "${title}".`,
+    isShown ? `To make the change yourself, run \`${preview}\`.` : 'To make the change yourself, see the plan.',
+    `Or ${grants ? `connect the cluster with \`--allow ${grants}\`` : 'grant the access'}, and investigate again.`,
+  ].join(' ');
 }
 
 /** Summarizes what the investigation has and has not established. */
