@@ -3,6 +3,7 @@ import { Alert } from '../alerts/alert.ts';
 import { ChangeReport } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { AuditEntry } from '../incidents/audit-log.ts';
+import { Control } from '../incidents/control.ts';
 import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
 import { IncidentOverview } from '../incidents/overview.ts';
@@ -75,6 +76,8 @@ nameSchema({ ApprovalSummary }, 'The approval status of an incident.');
 export const IncidentDetails = z.strictObject({
   incident: Incident,
   overview: IncidentOverview,
+  /** What an approver can ask for, besides deciding approval requests. */
+  controls: z.array(Control).optional(),
   /** At most 1,000, preferring those that are firing. `incident.alerts` is the total. */
   alerts: z.array(AlertView),
   evidence: z.array(EvidenceRecord),
@@ -102,7 +105,7 @@ export type IncidentDetails = z.infer<typeof IncidentDetails>;
 nameSchema({ IncidentDetails }, 'An incident with all related records.');
 
 /** The records that the overview is derived from. */
-export type IncidentRecords = Omit<IncidentDetails, 'overview' | 'alerts'> & { alerts: AlertRecord[] };
+export type IncidentRecords = Omit<IncidentDetails, 'overview' | 'controls' | 'alerts'> & { alerts: AlertRecord[] };
 
 /** Lists the approved requests whose plans have not started and can still be canceled. */
 export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDetails): ApprovalRequestView[] =>

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Alert, Severity } from '../alerts/alert.ts';
 import { AlertMatcher, Silence, SuppressedAlert } from '../alerts/suppression.ts';
 import { nameSchema } from '../common/schema-names.ts';
+import { StopVerificationRequest } from '../incidents/control.ts';
 import { Incident, IncidentStatus, TriageCorrection } from '../incidents/incident.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -76,6 +77,18 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
     body: IncidentCommand,
     idempotency: 'response',
     response: Incident,
+    errors: ['NotFound', 'Conflict'],
+  },
+  'stop-verification': {
+    endpoint: 'POST /api/v1/incidents/:incident/stop-verification',
+    summary: 'Roll back or keep a plan that is being verified',
+    description:
+      'Records the request. The workflow acts on it when it next wakes up. A kept plan ends as `unverified`.',
+    access: { role: 'approver', projectMembers: true },
+    body: StopVerificationRequest,
+    idempotency: 'response',
+    response: Incident,
+    statuses: [202],
     errors: ['NotFound', 'Conflict'],
   },
   'submit-triage-feedback': {

@@ -1,5 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import { PlanRequest } from '../incidents/control.ts';
+import { Incident } from '../incidents/incident.ts';
 import { Risk } from '../remediation/plan.ts';
 import { RemediationOutcome } from '../remediation/remediation.ts';
 import { ProposedAction } from '../remediation/submission.ts';
@@ -53,7 +55,7 @@ export const SubmissionStatus = z.strictObject({
 export type SubmissionStatus = z.infer<typeof SubmissionStatus>;
 nameSchema({ SubmissionStatus }, "The progress of an incident's plans.");
 
-/** The route for submitting plans. */
+/** The routes that build a plan while the caller waits. */
 export const submissionRoutes = defineRoutes(
   'submissions',
   ['clock', 'inventory', 'ids', 'store', 'settings', 'clusters', 'aws', 'evidence', 'secrets', 'git', 'renderer'],
@@ -69,6 +71,18 @@ export const submissionRoutes = defineRoutes(
       response: SubmissionStatus,
       statuses: [202],
       errors: ['NotFound', 'Unprocessable'],
+    },
+    'request-plan': {
+      endpoint: 'POST /api/v1/incidents/:incident/plans',
+      summary: 'Ask for a plan that undoes a fix or runs a suggested action',
+      description:
+        'The plan replaces any that wait for approval, and reopens an ended incident. It passes the dry run and policy, and needs approval. If it cannot be built, nothing is stored.',
+      access: { role: 'approver', projectMembers: true },
+      body: PlanRequest,
+      idempotency: 'response',
+      response: Incident,
+      statuses: [202],
+      errors: ['NotFound', 'Conflict', 'Unprocessable'],
     },
   },
 );

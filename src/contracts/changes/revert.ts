@@ -7,11 +7,15 @@ import { FieldDiff } from './change.ts';
 /** The ids of the actions that undo a recorded change. */
 export const revertActionIds = { revert: 'change.revert', recreate: 'change.recreate' } as const;
 
+/** The action of a plan that undoes one of Mendgate's own. It is not in the catalog. */
+export const undoActionId = 'fix.undo';
+
 /**
  * Whether an action undoes a recorded change. Its parameters can write any field, so only an analyzer may supply them.
  * The change may have been deliberate, so its plan always needs approval.
  */
-export const isRevertAction = (id: string): boolean => id === revertActionIds.revert || id === revertActionIds.recreate;
+export const isRevertAction = (id: string): boolean =>
+  id === revertActionIds.revert || id === revertActionIds.recreate || id === undoActionId;
 
 /** Whether an action returns objects to a state that they have had. */
 export const restoresHistory = (id: string): boolean => id === 'workload.roll-back' || isRevertAction(id);

@@ -140,6 +140,7 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
     ['warning', 'The dry run warns', dryRun?.warnings.join('; ')],
     ['warning', 'Cannot be rolled back', irreversible.join('; ')],
     ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
+    ['warning', 'Undoes a fix', plan.verification.type === 'none' && plan.solution],
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
     ['info', 'Single-approver mode', singleApprover && `${singleApprover} approves alone, without a second review.`],
   ];

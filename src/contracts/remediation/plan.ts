@@ -143,6 +143,8 @@ export const VerificationSpec = z.discriminatedUnion('type', [
   AwsVerification,
   ProbeVerification,
   RunbookVerification,
+  // The plan is not meant to end a symptom.
+  VerificationBase.extend({ type: z.literal('none') }),
 ]);
 export type VerificationSpec = z.infer<typeof VerificationSpec>;
 

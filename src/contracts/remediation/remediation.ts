@@ -46,6 +46,7 @@ export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('submission') }),
   // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
+  z.strictObject({ type: z.literal('undo'), proposal: z.string().describe('The proposal whose changes are undone') }),
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;
 
@@ -139,6 +140,18 @@ export const PlanEdit = z.strictObject({
 });
 export type PlanEdit = z.infer<typeof PlanEdit>;
 
+/** An approver's request to end the verification of a plan. It stops counting in the same cases as a `Decision`. */
+export const StopRequest = z.strictObject({
+  type: z.enum(['roll_back', 'keep']),
+  by: z.string(),
+  reason: z.string().optional(),
+  at: Instant,
+  credentialId: z.string().optional(),
+  revocations: z.int(),
+  stops: z.int(),
+});
+export type StopRequest = z.infer<typeof StopRequest>;
+
 /** One remediation attempt: the plan, its dry run and the policy decision. */
 export const Proposal = z.strictObject({
   id: z.string(),
@@ -199,6 +212,9 @@ export const Proposal = z.strictObject({
   previousLapse: z.string().optional(),
   /** How often the running plan had to ask, because the kill switch was used or its approval stopped counting. */
   interruptions: z.int().optional(),
+  stopRequest: StopRequest.optional(),
+  /** Set once its checks have passed and it only waits for an alert to resolve. A rollback takes the locks again. */
+  hasReleasedLocks: z.literal(true).optional(),
 });
 export type Proposal = z.infer<typeof Proposal>;
 nameSchema({ Proposal }, 'One attempt to fix a finding.');
@@ -354,6 +370,8 @@ export const Verification = z.strictObject({
   firstCheckAt: Instant.optional(),
   /** When the next check is due. */
   nextCheckAt: Instant.optional(),
+  /** Whether the end of the alerts brings that check forward. */
+  awaitsAlert: z.boolean().optional(),
   /** The highest progress so far, and when it last rose. */
   progress: z.number().optional(),
   progressAt: Instant.optional(),
@@ -376,7 +394,7 @@ export const Verification = z.strictObject({
   /** From the latest check, if it passed. */
   usage: UsageChange.optional(),
   /** `unverified`: the target is healthy, but a symptom is not known to have ended. `unverifiable`: no check can tell. */
-  verdict: z.enum(['verifying', 'recovered', 'not_recovered', 'timed_out', 'unverified', 'unverifiable']),
+  verdict: z.enum(['verifying', 'recovered', 'not_recovered', 'timed_out', 'unverified', 'unverifiable', 'stopped']),
   message: z.string(),
 });
 export type Verification = z.infer<typeof Verification>;

@@ -51,7 +51,13 @@ export const CreateStep = StepBase.extend({
 export type CreateStep = z.infer<typeof CreateStep>;
 
 /** Deletes the object with this UID and waits until it is gone. */
-export const DeleteStep = StepBase.extend({ type: z.literal('kubernetes.delete'), ref: ObjectRef, uid: z.string() });
+export const DeleteStep = StepBase.extend({
+  type: z.literal('kubernetes.delete'),
+  ref: ObjectRef,
+  uid: z.string(),
+  /** If set, an object whose content has another hash is kept. */
+  contentHash: z.string().optional(),
+});
 export type DeleteStep = z.infer<typeof DeleteStep>;
 
 /** Evicts pods, respecting PodDisruptionBudgets, and waits until they are gone. `ref` is their node or workload. */

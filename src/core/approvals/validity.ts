@@ -1,6 +1,6 @@
 import { isRevoked, type User } from '../../contracts/auth/user.ts';
 import { isLinkedTo } from '../../contracts/channels/slack.ts';
-import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
+import type { ApprovalRequest, Decision, Proposal, StopRequest } from '../../contracts/remediation/remediation.ts';
 import { coversPlan } from '../platform/access/tenancy/plans.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -64,7 +64,23 @@ async function findVoterLapse(
   return lapses.includes(undefined) ? undefined : lapses[0];
 }
 
-async function findDecisionLapse(store: Store, user: User, decision: Decision): Promise<string | undefined> {
+/** Returns why an approver's request to roll back a plan no longer counts, if it does not. */
+export async function findStopRequestLapse(
+  store: Store,
+  { tenant, incident, id }: Proposal,
+  request: StopRequest,
+): Promise<string | undefined> {
+  const user = (await loadItem(store, schemas.user, keys.user(tenant, request.by)))?.value;
+  if (user === undefined || !canApprove(user) || !(await coversPlan(store, user, { tenant, incident, proposal: id })))
+    return `${request.by} is no longer an approver of this plan`;
+  return findDecisionLapse(store, user, request);
+}
+
+async function findDecisionLapse(
+  store: Store,
+  user: User,
+  decision: Pick<Decision, 'credentialId' | 'isFromSlack' | 'stops' | 'revocations'>,
+): Promise<string | undefined> {
   const { credentialId, isFromSlack, stops = 0 } = decision;
   if (stops !== (await readKillSwitch(store, user.tenant)).stops) return stopLapse;
   if (isRevoked(user, decision)) return `the credentials of ${user.id} were revoked`;

@@ -7,7 +7,7 @@ import {
 } from '../../contracts/remediation/remediation.ts';
 import { getIncidentScope } from '../../contracts/tenancy/project.ts';
 import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
-import { countVotes, stopLapse } from '../approvals/validity.ts';
+import { countVotes, findStopRequestLapse, stopLapse } from '../approvals/validity.ts';
 import { loadActiveVersion } from '../planning/runbooks/store.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -15,6 +15,7 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
+import { findLostLock } from './locks.ts';
 
 export type LapsePorts = Pick<Ports, 'store' | 'settings'>;
 
@@ -83,11 +84,18 @@ export async function findRunbookLapse(store: Store, proposal: Proposal): Promis
  */
 export async function findRollbackLapse(ports: LapsePorts, proposal: Proposal): Promise<Lapse | undefined> {
   const { store } = ports;
-  const { tenant, confirmation } = proposal;
+  const { tenant, confirmation, stopRequest } = proposal;
   const request = confirmation && (await loadRequest(store, proposal, confirmation.topic));
-  if (!(confirmation && request) || getAnswer(confirmation, request).next !== 'roll_back')
+  if ((await readKillSwitch(store, tenant)).stopped) return switchedOn;
+  if (confirmation && request && getAnswer(confirmation, request).next === 'roll_back')
+    return findVoteLapse(store, request);
+  // The other plan may depend on this one, or be the reason that its checks failed.
+  const lost = await findLostLock(store, proposal);
+  if (lost !== undefined) return { message: `another plan has since run on ${lost.kind} ${lost.name}` };
+  if (stopRequest?.type !== 'roll_back')
     return (await findApprovalLapse(ports, proposal)) ?? findRunbookLapse(store, proposal);
-  return (await readKillSwitch(store, tenant)).stopped ? switchedOn : findVoteLapse(store, request);
+  const message = await findStopRequestLapse(store, proposal, stopRequest);
+  return message === undefined ? findRunbookLapse(store, proposal) : { message };
 }
 
 /** Asks whether a plan that was stopped before a step continues. `index` is the step's position, from 0. */

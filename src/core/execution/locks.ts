@@ -1,10 +1,11 @@
 import { isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Proposal, ResourceLock } from '../../contracts/remediation/remediation.ts';
 import type { Key, Store, Write } from '../platform/ports/storage.ts';
+import { commit } from '../platform/store/commit.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
-import { loadItem } from '../platform/store/read.ts';
-import { schemas, upsertItem } from '../platform/store/schemas.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 
 /**
  * Prepares to lock every resource that a plan changes.
@@ -18,17 +19,40 @@ export async function prepareLocks(
   store: Store,
   proposal: Proposal,
 ): Promise<{ writes: Write[] } | { blocked: string }> {
-  const { tenant, incident, remediation, id } = proposal;
+  const { incident, remediation, id } = proposal;
   const writes = new Map<string, Write>();
   for (const { ref, effect } of proposal.plan.steps) {
     if (effect === 'read_only') continue;
     const key = getLockKey(proposal, ref);
     const lock = await loadItem(store, schemas.lock, key);
-    if (lock !== undefined && lock.value.remediation !== remediation && (await isHeld(store, tenant, lock.value)))
+    if (lock !== undefined && lock.value.remediation !== remediation && (await isHeld(store, proposal, lock.value)))
       return { blocked: `a plan of incident ${lock.value.incident} is changing ${ref.kind} ${ref.name}` };
     writes.set(key.pk, upsertItem(schemas.lock, key, lock, { incident, remediation, proposal: id }));
   }
   return { writes: [...writes.values()] };
+}
+
+/** Returns a resource that another plan has locked since this one released it. */
+export async function findLostLock(store: Store, proposal: Proposal): Promise<Resource | undefined> {
+  if (!proposal.hasReleasedLocks) return undefined;
+  for (const { ref } of proposal.plan.steps.filter(({ effect }) => effect !== 'read_only'))
+    if ((await loadItem(store, schemas.lock, getLockKey(proposal, ref)))?.value.proposal !== proposal.id) return ref;
+  return undefined;
+}
+
+/** Takes the locks that a plan has released, before its rollback. Returns false while another plan holds one. */
+export async function retakeLocks(
+  store: Store,
+  { tenant, incident, id, hasReleasedLocks }: Proposal,
+): Promise<boolean> {
+  if (!hasReleasedLocks) return true;
+  return commit<boolean>(store, { tenant, incident }, async () => {
+    const stored = await requireItem(store, schemas.proposal, keys.proposal(tenant, incident, id), `proposal ${id}`);
+    const locks = await prepareLocks(store, stored.value);
+    if ('blocked' in locks) return { output: false };
+    const update = updateItem(schemas.proposal, stored, { ...stored.value, hasReleasedLocks: undefined });
+    return { output: true, writes: [...locks.writes, update] };
+  });
 }
 
 function getLockKey({ tenant, cluster }: Proposal, ref: Resource): Key {
@@ -39,9 +63,12 @@ function getLockKey({ tenant, cluster }: Proposal, ref: Resource): Key {
 
 async function isHeld(
   store: Store,
-  tenant: string,
+  { tenant, incident: waiting }: Proposal,
   { incident, remediation, proposal }: ResourceLock,
 ): Promise<boolean> {
   const holder = (await loadItem(store, schemas.remediation, keys.remediation(tenant, incident, remediation)))?.value;
-  return holder?.proposal === proposal && (holder.status === 'running' || holder.status === 'verifying');
+  if (holder?.proposal !== proposal || (holder.status !== 'running' && holder.status !== 'verifying')) return false;
+  // Two plans for the same alert would both get the credit. A blocked one ends the holder's wait instead.
+  if (incident === waiting) return true;
+  return !(await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value.hasReleasedLocks;
 }

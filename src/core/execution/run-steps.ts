@@ -19,6 +19,7 @@ import { schemas } from '../platform/store/schemas.ts';
 import { askToContinue, findRollbackLapse, type Lapse } from './authorization.ts';
 import { type DryRunContext, type ExecutorPorts, isResultUnknown } from './executors/executor.ts';
 import { getExecutor } from './executors/registry.ts';
+import { retakeLocks } from './locks.ts';
 import {
   cancelOperation,
   executeOperation,
@@ -144,6 +145,8 @@ export async function rollBackNextStep(
     if (record?.completedAt === undefined) {
       const lapse = await findRollbackLapse(ports, proposal);
       if (lapse !== undefined) return { verdict: 'interrupted', lapse };
+      if (!(await retakeLocks(ports.store, proposal)))
+        return { verdict: 'continue', waitSeconds: getPollDelay(proposal.stopRequest?.at ?? forward.startedAt, now) };
       return continueAfter(await executeOperation(ports, operation, now), now);
     }
     if (!hasSucceeded(record)) return { ...end, problem: `rollback failed: ${record.message}` };

@@ -10,7 +10,7 @@ import { commit } from '../platform/store/commit.ts';
 import { checkUnchanged, schemas, updateItem } from '../platform/store/schemas.ts';
 import { buildOutcome } from './outcome.ts';
 import { loadRemediationContext } from './remediation.ts';
-import { buildEntry, combine } from './transitions.ts';
+import { buildEntry, combine, stopPlanHint } from './transitions.ts';
 
 /**
  * Cancels an approved plan that has not started, with the effect of a rejection. Starting the plan writes the same
@@ -38,11 +38,7 @@ export async function cancelExecution(
         'Only an approved plan can be canceled. Reject a pending one.',
       );
     if (status !== 'waiting' || proposal !== request.value.proposal)
-      throw new MendgateError(
-        'Conflict',
-        'this plan has already started or ended',
-        'To stop a running plan, run `mendgate kill-switch on`.',
-      );
+      throw new MendgateError('Conflict', 'this plan has already started or ended', stopPlanHint);
     const reason = `${user.id} canceled the approved plan${note ? `: ${redactText(sanitizeLine(note))}` : ''}`;
     const ended: Remediation = {
       ...context.remediation.value,

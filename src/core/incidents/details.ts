@@ -12,6 +12,7 @@ import { listItems, loadItem, skipUnreadable } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { loadIncidentChanges } from './changes.ts';
+import { listControls } from './controls/list.ts';
 import { buildOverview } from './overview/overview.ts';
 import { listRelatedIncidents } from './related.ts';
 
@@ -46,6 +47,7 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     ...(checks && { checks: { lastAt: checks.lastAt, nextAt: checks.nextAt } }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     overview: await summarize(store, records, true),
+    controls: listControls(records),
   };
 }
 

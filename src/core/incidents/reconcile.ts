@@ -118,6 +118,8 @@ function decide(state: State): NextStep {
   const { incident, alerts, now } = state;
   // The end of a remediation queues another reconciliation.
   if (alerts.length === 0 || state.remediations.some(isExecuting)) return 'none';
+  // An undo is wanted whether or not the alerts have resolved.
+  if (state.remediations.some(({ source, status }) => source.type === 'undo' && status !== 'ended')) return 'none';
   if (alerts.every(({ resolvedAt }) => resolvedAt !== undefined)) return decideResolved(state);
   if (incident.status === 'waiting' && incident.review?.expiresAt !== undefined)
     return incident.review.expiresAt > now ? 'later' : 'expire_review';

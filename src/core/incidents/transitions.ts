@@ -79,6 +79,10 @@ export async function requireInvestigatedIncident(store: Store, input: StepInput
 /** Whether a remediation is changing its target or verifying the change. */
 export const isExecuting = ({ status }: Remediation): boolean => status === 'running' || status === 'verifying';
 
+/** Tells a user how to end a plan that has started. */
+export const stopPlanHint =
+  'During verification, choose "Roll back now" (`mendgate incidents rollback`) or "Keep and stop verifying" (`mendgate incidents keep`). Afterwards, choose "Undo this fix" (`mendgate incidents undo`). Only `mendgate kill-switch on` stops running steps.';
+
 /**
  * Withdraws the plans that have not started. Starting a plan writes the same remediation, so only one of the two commits.
  *
@@ -97,7 +101,7 @@ export async function buildCancellation(
     throw new MendgateError(
       'Conflict',
       `a fix for incident ${incident.id} is being executed or verified`,
-      'Wait for the result, or stop all execution with `mendgate kill-switch on`.',
+      stopPlanHint,
     );
   const { writes, log } = combine();
   // Withdrawn plans teach nothing, but the other plans of this investigation may have run.

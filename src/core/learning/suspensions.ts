@@ -1,3 +1,4 @@
+import { undoActionId } from '../../contracts/changes/revert.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Key, Store, Write } from '../platform/ports/storage.ts';
 import { hashJson } from '../platform/store/hash.ts';
@@ -18,7 +19,7 @@ function getKey(proposal: Proposal): Key {
 export async function buildSuspension(store: Store, proposal: Proposal): Promise<Write[]> {
   const { id, incident, remediation, submission } = proposal;
   const key = getKey(proposal);
-  if (submission || (await store.get(key))) return [];
+  if (submission || proposal.plan.action.id === undoActionId || (await store.get(key))) return [];
   return [createItem(schemas.lock, key, { incident, remediation, proposal: id })];
 }
 

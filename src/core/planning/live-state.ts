@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import {
   type EvidenceQuery,
@@ -63,12 +63,31 @@ export function fetchPlanningState(
  * @throws MendgateError if a read fails in a way that a retry could fix.
  */
 export async function checkLivePlan(
-  { clusters }: Pick<Ports, 'clusters'>,
+  ports: Pick<Ports, 'clusters'>,
   proposal: Pick<Proposal, 'plan' | 'cluster' | 'hasSuppliedInputs'>,
   incident: Incident,
   at: Instant,
 ): Promise<SafetyResult> {
   const { plan, hasSuppliedInputs } = proposal;
+  const cluster = await fetchStepState(ports, proposal, incident, at);
+  if (cluster === undefined) return { refusals: [], warnings: [] };
+  return checkSafety({
+    plan,
+    cluster,
+    findings: incident.diagnosis?.findings,
+    isHumanChoice:
+      hasSuppliedInputs || plan.action.id === undoActionId || (plan.runbook !== undefined && plan.origin !== 'llm'),
+  });
+}
+
+/** Reads what a plan's steps change, and what their safety check needs. Returns undefined if none is in a cluster. */
+export async function fetchStepState(
+  { clusters }: Pick<Ports, 'clusters'>,
+  proposal: Pick<Proposal, 'plan' | 'cluster'>,
+  incident: Incident,
+  at: Instant,
+): Promise<ClusterState | undefined> {
+  const { plan } = proposal;
   const subjects = plan.steps
     .filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change')
     .map(({ type, ref }) => ({
@@ -76,14 +95,8 @@ export async function checkLivePlan(
       reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind),
       isRevert: isRevertAction(plan.action.id),
     }));
-  if (subjects.length === 0) return { refusals: [], warnings: [] };
-  const reader = await clusters.open(requireCluster(proposal), 'reader', { session: incident.id });
-  return checkSafety({
-    plan,
-    cluster: await fetchState(reader, subjects, at),
-    findings: incident.diagnosis?.findings,
-    isHumanChoice: hasSuppliedInputs || (plan.runbook !== undefined && plan.origin !== 'llm'),
-  });
+  if (subjects.length === 0) return undefined;
+  return fetchState(await clusters.open(requireCluster(proposal), 'reader', { session: incident.id }), subjects, at);
 }
 
 /** An object to change, and the other kinds to list in its namespace. */

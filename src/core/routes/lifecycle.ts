@@ -5,6 +5,7 @@ import { containsWords } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';
 import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';
+import { buildStopRequest } from '../incidents/controls/stop-verification.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
 import { splitIncident } from '../incidents/split.ts';
 import { type Origin, requireIncident, type Transition } from '../incidents/transitions.ts';
@@ -36,6 +37,12 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
     else await splitIncident(store, move, command.alerts);
     return ok((await requireIncident(store, { tenant, incident: target })).value);
   },
+  'stop-verification': async (ports, request) => ({
+    status: 202,
+    body: await changeIncident(ports, request, ({ value }, origin) =>
+      buildStopRequest(ports.store, value, request.user, request.body, origin),
+    ),
+  }),
   'submit-triage-feedback': async (ports, request) => ok(await reviewTriage(ports, request, request.body)),
   'list-silences': async ({ store, clock }, { user }) =>
     ok({ items: await listSilences(store, user.tenant, clock.now()), cursor: null }),

@@ -22,6 +22,7 @@ export const observeOutcome = defineStep({
       const context = await loadRemediationContext(store, input);
       // A submitter must not be able to change the record of Mendgate's own strategies.
       if (context.proposal.value.submission) return { output: { verdict: 'none' } };
+      if (context.remediation.value.source.type === 'undo') return { output: { verdict: 'none' } };
       const key = keys.episode(tenant, incident, context.proposal.value.id);
       if (await store.get(key)) return { output: { verdict: 'observed' } };
       const episode = observeAttempt(await loadAttempt(store, context, now));

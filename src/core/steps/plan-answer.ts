@@ -4,20 +4,19 @@ import type { FindingRecord, Incident } from '../../contracts/incidents/incident
 import type { QuestionOrigin, QuestionPlan } from '../../contracts/llm/question.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { openResource } from '../incidents/collect/readers.ts';
-import { queueRemediation } from '../incidents/planned-incident.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { openRemediation } from '../incidents/proposals/open-remediation.ts';
+import { buildRequestedStart, findRequestObstacle } from '../incidents/proposals/requested.ts';
 import { draftFindingProposal } from '../incidents/proposals/sources/finding.ts';
 import { listQuestionAuthors, loadAsker } from '../incidents/questions/asker.ts';
 import { isFixOverdue, listOrigins, loadQuestion, queueQuestion } from '../incidents/questions/store.ts';
 import {
-  buildCancellation,
   combine,
   fromStep,
-  loadRemediations,
   type Origin,
   requireIncident,
   type Transition,
+  withChanges,
 } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadSubject } from '../llm/investigation/reads/open.ts';
@@ -29,8 +28,7 @@ import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
-import { loadItem } from '../platform/store/read.ts';
-import { createItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
+import { createItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
 const Input = z.strictObject({ ...StepInput.shape, question: z.string() });
@@ -65,7 +63,8 @@ export const planAnswer = defineStep({
         ],
       });
       if ('refused' in draft) return refuse(draft.refused);
-      const obstacle = await findObstacle(store, stored.value, asked);
+      if (hasEnded(stored.value.status)) return refuse('the incident has ended. Reopen it, then ask again.');
+      const obstacle = await findRequestObstacle(store, stored.value, asked.replacePlan === true);
       if (obstacle !== undefined) return refuse(obstacle);
       const { remediation, plan } = draft.proposal;
       const message = `Proposed for approval: ${plan.title}`;
@@ -132,27 +131,6 @@ async function draftPlan(
     : { refused: `${foreign} belongs to another project.` };
 }
 
-/** Returns why the incident cannot take another plan now. A question never displaces a plan that was approved. */
-async function findObstacle(
-  store: Store,
-  incident: Incident,
-  { replacePlan }: QuestionOrigin,
-): Promise<string | undefined> {
-  const { tenant, id, status, review } = incident;
-  if (hasEnded(status)) return 'the incident has ended. Reopen it, then ask again.';
-  if (status === 'open') return 'the incident is being investigated. Wait for the result, then ask again.';
-  if (review !== undefined) return 'the triage is waiting for a review. Review it, then ask again.';
-  const unfinished = (await loadRemediations(store, incident)).filter(({ value }) => value.status !== 'ended');
-  for (const { value } of unfinished) {
-    const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, id, value.proposal));
-    if (value.status !== 'waiting' || proposal?.value.status !== 'waiting')
-      return 'another plan is in progress. Wait for its result, then ask again.';
-  }
-  if (unfinished.length === 0 || replacePlan) return undefined;
-  return 'another plan is waiting for approval. Reject it, or ask again and choose to replace it.';
-}
-
-/** Makes the plan the incident's only one. It counts as an investigation, so that earlier ones can change nothing more. */
 async function buildOpening(
   store: Store,
   stored: Stored<Incident>,
@@ -162,27 +140,12 @@ async function buildOpening(
 ): Promise<Transition> {
   const origin: Origin = fromStep('plan-answer', now);
   const askedBy = [...new Set([...(stored.value.askedBy ?? []), ...(proposal.askedBy ?? [])])];
-  const incident: Incident = {
-    ...stored.value,
-    status: 'open',
-    reason: `${by} asked for a fix: ${finding.analysis.cause.title}`,
-    investigation: { number: (stored.value.investigation?.number ?? 1) + 1, execution, startedAt: now },
-    remediations: [proposal.remediation],
-    askedBy,
-    updatedAt: now,
-  };
-  const activeKey = keys.active(tenant, id);
-  const active = await loadItem(store, schemas.active, activeKey);
-  const writes = [
-    updateItem(schemas.incident, stored, incident),
-    upsertItem(schemas.active, activeKey, active, { tenant, incident: id, since: now }),
-    createItem(schemas.finding, keys.finding(tenant, id, finding.id), finding),
-    queueRemediation(incident, proposal.remediation, now, { llm: {} }),
-  ];
+  const reason = `${by} asked for a fix: ${finding.analysis.cause.title}`;
+  const request = { remediation: proposal.remediation, execution, by, reason, input: { llm: {} } };
   const description = { problem: finding.analysis, detail: { question, askedBy } };
   return combine(
-    await buildCancellation(store, stored.value, `replaced by the fix that ${by} asked for`, origin),
-    { writes },
+    await buildRequestedStart(store, withChanges(stored, { askedBy }), request, origin),
+    { writes: [createItem(schemas.finding, keys.finding(tenant, id, finding.id), finding)] },
     openRemediation(origin, { type: 'finding', finding: finding.id }, { ...proposal, askedBy }, description),
   );
 }

@@ -3,7 +3,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { openResource } from '../incidents/collect/readers.ts';
-import { requireIncident } from '../incidents/transitions.ts';
+import { loadRemediations, requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { findManualChanges, toManualEpisode } from '../learning/manual-fix.ts';
 import { buildLearning, loadEpisodes } from '../learning/memory.ts';
@@ -49,6 +49,9 @@ async function findManualFixes(ports: StepPorts<typeof id>, incident: Incident, 
   const evidence = (await loadItems(ports.store, schemas.evidence, pk, prefixes.evidence)).map(({ value }) => value);
   // Probed services have no cluster objects to compare.
   if (findings.length === 0 || incident.source === 'probe') return [];
+  // The evidence from before an undo would make it look like a user's fix.
+  const remediations = await loadRemediations(ports.store, incident);
+  if (remediations.some(({ value }) => value.source.type === 'undo' && value.outcome === 'unverified')) return [];
   const reader = await openResource(ports, incident, { session: incident.id, at: now });
   const fixed = await reader.collect(incident.namespace === undefined ? {} : { namespace: incident.namespace });
   for (const { sha256 } of evidence.sort((a, b) => compareByTime(b, a)).slice(0, maxEvidence)) {

@@ -1,9 +1,16 @@
 import { addSeconds } from '../../contracts/common/time.ts';
+import { describeStopRequest } from '../../contracts/incidents/control.ts';
+import type { StopRequest, Verification } from '../../contracts/remediation/remediation.ts';
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import { scheduleRecheck } from '../execution/verification/recheck.ts';
 import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
 import { isAlertStillFiring, observeRecovery } from '../execution/verification/run-check.ts';
-import { getMinInterval, getTimeUntilCheck, scheduleCheck } from '../execution/verification/schedule.ts';
+import {
+  getMinInterval,
+  getTimeUntilCheck,
+  getWakeInterval,
+  scheduleCheck,
+} from '../execution/verification/schedule.ts';
 import { updateVerification } from '../execution/verification/verify.ts';
 import {
   buildConfirmationWrites,
@@ -12,10 +19,11 @@ import {
   RemediationInput,
 } from '../incidents/remediation.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
-import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { requireItem } from '../platform/store/read.ts';
-import { schemas, updateItem } from '../platform/store/schemas.ts';
+import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 type Output = { verdict: 'continue' | Conclusion['next']; waitSeconds: number };
@@ -36,16 +44,27 @@ export const verifyRecovery = defineStep({
     const previous = (await loadVerification()).value;
     const { minIntervalSeconds = 0 } = getVerifier(proposal.plan.verification);
     const minSeconds = Math.max(minIntervalSeconds, getMinInterval(settings, previous, now));
-    // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved.
-    const dueInSeconds = getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && (await isAlertStillFiring(store, proposal)))
-      return { verdict: 'continue', waitSeconds: Math.min(minSeconds, dueInSeconds) } satisfies Output;
+    const getWait = (seconds: number, awaitsAlert = false) =>
+      Math.min(seconds, getWakeInterval(settings, previous, now), awaitsAlert ? minSeconds : seconds);
+    // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved or an approver
+    // has asked it to stop.
+    const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
+    if (dueInSeconds > 0 && (!previous.awaitsAlert || (await isAlertStillFiring(store, proposal))))
+      return { verdict: 'continue', waitSeconds: getWait(dueInSeconds, previous.awaitsAlert) } satisfies Output;
+    const receipt = getStepIdempotencyKey('verify-recovery', input);
+    const { stopRequest } = proposal;
+    if (stopRequest)
+      return commit(store, { tenant, incident, receipt }, async () =>
+        buildStop(store, input, await loadVerification(), stopRequest),
+      );
     const checkContext = createCheckContext(ports, proposal, now, previous.startedAt);
     const observation = await observeRecovery(checkContext, initial.incident.value, previous, settings);
-    const receipt = getStepIdempotencyKey('verify-recovery', input);
     return commit<Output>(store, { tenant, incident, receipt }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);
+      // A request that arrived during the check was accepted, so it overrides the result.
+      const lateRequest = context.proposal.value.stopRequest;
+      if (lateRequest) return buildStop(store, input, stored, lateRequest);
       const verification = updateVerification({ ...observation, previous: stored.value });
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
@@ -53,10 +72,19 @@ export const verifyRecovery = defineStep({
         const next = scheduleCheck(verification, observation);
         const seconds = Math.max(minSeconds, next.seconds);
         const writes = [
-          updateItem(schemas.verification, stored, { ...verification, nextCheckAt: addSeconds(now, seconds) }),
+          updateItem(schemas.verification, stored, {
+            ...verification,
+            nextCheckAt: addSeconds(now, seconds),
+            awaitsAlert: next.awaitsAlert,
+          }),
           ...(await buildRemediationUpdate(store, context, now, { reason: message })),
         ];
-        return { output: { verdict: 'continue', waitSeconds: next.awaitsAlert ? minSeconds : seconds }, writes };
+        const awaitsOnlyAlert = next.awaitsAlert && observation.symptoms?.statuses.every(({ is }) => is === 'ended');
+        if (awaitsOnlyAlert && !proposal.hasReleasedLocks)
+          writes.push(
+            updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, hasReleasedLocks: true }),
+          );
+        return { output: { verdict: 'continue', waitSeconds: getWait(seconds, next.awaitsAlert) }, writes };
       }
       const conclusion = concludeVerification(proposal.plan, verification);
       const mayRecover = conclusion.next === 'close' && conclusion.mayRecover;
@@ -71,6 +99,8 @@ export const verifyRecovery = defineStep({
         conclusion.update.outcome === 'kept' &&
         context.incident.value.alerts > 0 &&
         !(await isAlertStillFiring(store, proposal));
+      // An alert that resolved while the fix was in place says nothing about the state after its undo.
+      const isUndo = context.remediation.value.source.type === 'undo';
       const updates =
         conclusion.next === 'confirm'
           ? await buildConfirmationWrites(store, context, now, conclusion.confirmation)
@@ -79,7 +109,7 @@ export const verifyRecovery = defineStep({
               context,
               now,
               conclusion.update,
-              hasOutlastedAlerts ? { recurredAt: now } : undefined,
+              hasOutlastedAlerts || isUndo ? { recurredAt: now } : undefined,
             );
       return {
         output: { verdict: conclusion.next, waitSeconds: 1 },
@@ -91,3 +121,25 @@ export const verifyRecovery = defineStep({
     });
   },
 });
+
+/** Ends the verification as an approver asked. It shows nothing about the fix, so no further checks follow. */
+async function buildStop(
+  store: Store,
+  input: RemediationInput,
+  stored: Stored<Verification>,
+  request: StopRequest,
+): Promise<ChangeSet<Output>> {
+  const { now } = input;
+  const context = await loadRemediationContext(store, input);
+  const isKept = request.type === 'keep';
+  const result = { verdict: 'stopped', message: describeStopRequest(request), checks: stored.value.checks } as const;
+  const update = { reason: result.message, ...(isKept && { outcome: 'unverified' as const }) };
+  return {
+    output: { verdict: isKept ? 'close' : 'roll_back', waitSeconds: 1 },
+    writes: [
+      updateItem(schemas.verification, stored, { ...stored.value, ...result }),
+      ...(await buildRemediationUpdate(store, context, now, update)),
+    ],
+    log: [buildSystemEntry('verify-recovery', now, 'verification_completed', context.proposal.value.id, result)],
+  };
+}

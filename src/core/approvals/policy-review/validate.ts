@@ -1,5 +1,6 @@
 import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
+import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
 import { ServiceFix } from '../../../contracts/probes/report.ts';
@@ -21,7 +22,7 @@ const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: 
   'plan.risk': { values: Risk.options },
   'plan.origin': { values: [...Origin.options, 'requested'] },
   'plan.action': {
-    values: [...actions.map(({ id }) => id), repeatChange.id, ...ServiceFix.shape.action.options],
+    values: [...actions.map(({ id }) => id), repeatChange.id, undoActionId, ...ServiceFix.shape.action.options],
     open: /^runbook\./,
   },
   'plan.cause': {

@@ -139,8 +139,9 @@ async function waitForCommit(step: GitStep, context: ExecutionContext): Promise<
   if (state === 'changed') return { outcome: 'done', message: `${name} was updated` };
   if (state === 'absent') return { outcome: 'refused', message: `${name} no longer exists` };
   const incident = await loadItem(ports.store, schemas.incident, keys.incident(proposal.tenant, proposal.incident));
+  const isForAlerts = proposal.plan.verification.type !== 'none';
   // Later steps depend on the patch, so only the last one may end without it.
-  if (incident !== undefined && incident.value.alerts > 0 && !hasOutage(incident.value))
+  if (isForAlerts && incident !== undefined && incident.value.alerts > 0 && !hasOutage(incident.value))
     return {
       outcome: context.index === proposal.plan.steps.length - 1 ? 'already_done' : 'refused',
       message: 'the alerts resolved without the patch',

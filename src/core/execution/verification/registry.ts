@@ -19,6 +19,9 @@ const verifiers: { [S in VerificationSpec as S['type']]: Verifier<S> } = {
   probe: probeVerifier,
   aws: awsVerifier,
   runbook: runbookVerifier,
+  none: {
+    check: async () => ({ is: 'unknown', isFinal: true, message: 'The fix was undone, so its problem may return' }),
+  },
 };
 
 const checkers: readonly PreconditionChecker[] = [
@@ -31,7 +34,7 @@ const checkers: readonly PreconditionChecker[] = [
 
 /** Returns the verifier for a plan's type of verification. */
 export const getVerifier = (spec: VerificationSpec): Verifier<VerificationSpec> =>
-  withConfiguredProbes(verifiers[spec.type]);
+  spec.type === 'none' ? verifiers.none : withConfiguredProbes(verifiers[spec.type]);
 
 /** Checks a precondition with the first checker that handles it. */
 export async function checkPrecondition(

@@ -16,6 +16,7 @@ const failingIntervalSeconds = 18;
 const checksPerWindow = 3;
 /** The target is still checked this often if an alert's query has a longer period. */
 const maxPeriodSeconds = 300;
+const wakeSeconds = 10;
 
 /** Returns the shortest wait in whole seconds: the configured interval, or more for a long window or a long rollout. */
 export function getMinInterval(
@@ -77,3 +78,7 @@ export function isInterimCheck(previous: Verification, settings: RecoverySetting
   const hasRelapsed = stableSince === undefined && restartsHash !== undefined;
   return !hasRelapsed && secondsBetween(stableSince ?? now, now) < getStabilityWindow(settings, longestGapSeconds);
 }
+
+/** Returns the longest wait between two reads of the store, which may have an approver's request to stop. */
+export const getWakeInterval = (settings: RecoverySettings, verification: Verification, now: Instant): number =>
+  Math.max(wakeSeconds, getMinInterval(settings, verification, now));

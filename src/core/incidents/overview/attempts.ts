@@ -1,5 +1,6 @@
 import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
+import { describeStopRequest } from '../../../contracts/incidents/control.ts';
 import {
   compareOperations,
   getAnswer,
@@ -146,7 +147,7 @@ function describeStop(attempt: Attempt): string | undefined {
       ? `"${label}" was chosen by ${decision.by}.`
       : `Nobody answered, so the default applied: "${label}".`;
   }
-  return undefined;
+  return proposal.stopRequest && describeStopRequest(proposal.stopRequest);
 }
 
 function describeSkips({ facts, proposal }: Attempt): string | undefined {

@@ -75,6 +75,7 @@ function describeActive(facts: OverviewFacts): Progress {
   const [running, verifying, waiting] = [find('running'), find('verifying'), find('waiting') ?? find('planning')];
   if (running) return describeRunning(facts, running);
   if (verifying) {
+    if (verifying.proposal.stopRequest?.type === 'roll_back') return describeRunning(facts, verifying);
     const check = facts.verifications.get(verifying.proposal.id);
     // The remediation keeps its status until the next attempt starts or it ends.
     if (check?.verdict === 'not_recovered')
@@ -145,7 +146,7 @@ function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPla
     const text = /^https?:/.test(waiting.message) ? `The pull request ${waiting.message}` : waiting.message;
     return { state: 'running', label, text: toSentence(text) };
   }
-  return own.some(({ direction }) => direction === 'rollback')
+  return proposal.stopRequest || own.some(({ direction }) => direction === 'rollback')
     ? { state: 'running', label: 'Rolling back', text: 'Mendgate is undoing the change. No action is needed yet.' }
     : { state: 'running', label: 'Applying the fix', text: 'Mendgate is running the plan. No action is needed yet.' };
 }

@@ -29,7 +29,7 @@ type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'ren
 
 /** In characters, for the diff and the other effects together. */
 const maxReviewLength = 30_000;
-/** The time for rendering one plan. A submitted plan is drafted while its API request waits. */
+/** The time for rendering one plan. A submitted or requested plan is drafted while its API request waits. */
 const proofSeconds = { workflow: 60, request: 12 };
 
 const toReason = (error: unknown): string => toLine(toMendgateError(error).message);
@@ -44,7 +44,11 @@ const describeRefusal = (step: GitStep, reason: string): string =>
  * because the host is down, the plan says why and keeps the patch for a human to commit. An edit that cannot be rendered
  * is only suggested. If an edit could have been proven but none was found, the proposal gets a question for the LLM.
  */
-export async function attachPullRequests(ports: PlanningPorts, proposal: Proposal): Promise<Proposal> {
+export async function attachPullRequests(
+  ports: PlanningPorts,
+  proposal: Proposal,
+  caller?: keyof typeof proofSeconds,
+): Promise<Proposal> {
   if (!proposal.plan.steps.some(({ type }) => type === 'git.change')) return proposal;
   const plan = structuredClone(proposal.plan);
   let editQuestion: EditQuestion | undefined;
@@ -52,7 +56,7 @@ export async function attachPullRequests(ports: PlanningPorts, proposal: Proposa
     if (step.type !== 'git.change' || isImpliedStep(step)) continue;
     let source: Source | undefined;
     try {
-      source = await openSource(ports, proposal, step);
+      source = await openSource(ports, proposal, step, caller);
       const candidates = await listCandidates(source.checkOut, source.planned.edit);
       const choice = await chooseEdit(candidates, source.prove);
       if (choice.is === 'suggestion') addSuggestion(plan, index, step, choice);
@@ -122,8 +126,13 @@ export async function attachSuggestedEdit(
 type Source = Awaited<ReturnType<typeof openSource>>;
 
 /** Opens the latest commit of the branch that defines a step's object. */
-async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitStep) {
-  const { tenant, plan, submission } = proposal;
+async function openSource(
+  ports: PlanningPorts,
+  proposal: Proposal,
+  step: GitStep,
+  caller: keyof typeof proofSeconds = proposal.submission ? 'request' : 'workflow',
+) {
+  const { tenant, plan } = proposal;
   const repositories = await listRepositories(ports.store, tenant);
   if (repositories.length === 0) throw cannotEdit('no repository is connected');
   if (step.changes.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
@@ -138,7 +147,7 @@ async function openSource(ports: PlanningPorts, proposal: Proposal, step: GitSte
   const branch = location.branch?.replace(/^refs\/heads\//, '') ?? defaultBranch;
   const commit = await requireHead(git, branch);
   const steps = plan.steps.filter(needsEdit).length;
-  const seconds = Math.ceil(proofSeconds[submission ? 'request' : 'workflow'] / steps);
+  const seconds = Math.ceil(proofSeconds[caller] / steps);
   const getProver = memoize(async () => {
     const revision = { url, git, branch, defaultBranch, commit };
     const context = await openRevision(ports, revision, { tenant, repositories, seconds });

@@ -52,17 +52,16 @@ export const createExecutor: Executor<CreateStep> = {
     const { cluster } = await openForExecution(context);
     const object = await cluster.get(ref);
     if (object === undefined || !isCreatedByPlan(object, context)) return toGoneResult(ref, context);
-    const { contentHash } = context.output;
-    if (contentHash !== undefined && contentHash !== hashContent(object))
-      return { outcome: 'refused', message: `another client modified ${formatName(ref)}, so it was kept` };
-    return deleteObject({ ref, uid: object.metadata.uid ?? '' }, context);
+    return deleteObject({ ref, uid: object.metadata.uid ?? '', contentHash: context.output.contentHash }, context);
   },
 };
 
 /** Deletes one instance of an object. An object that has replaced it is left alone. */
 export const deleteExecutor: Executor<DeleteStep> = {
-  async dryRun({ ref, uid }, context) {
+  async dryRun({ ref, uid, contentHash }, context) {
     const { cluster, options } = await openForDryRun(context);
+    const edit = contentHash === undefined ? undefined : describeEdit(ref, await cluster.get(ref), contentHash);
+    if (edit !== undefined) return { forward: { ok: false, message: edit } };
     const isFound = (await cluster.delete(ref, uid, options)) === 'deleted';
     const name = formatName(ref);
     return {
@@ -76,12 +75,14 @@ export const deleteExecutor: Executor<DeleteStep> = {
 };
 
 async function deleteObject(
-  { ref, uid }: Pick<DeleteStep, 'ref' | 'uid'>,
+  { ref, uid, contentHash }: Pick<DeleteStep, 'ref' | 'uid'> & { contentHash?: Json | undefined },
   context: ExecutionContext,
 ): Promise<StepResult> {
   const { cluster, options } = await openForExecution(context);
   const before = await cluster.get(ref);
   if (before?.metadata.uid !== uid) return toGoneResult(ref, context);
+  const edit = describeEdit(ref, before, contentHash);
+  if (edit !== undefined) return { outcome: 'refused', message: edit };
   if (!before.metadata.deletionTimestamp) await cluster.delete(ref, uid, options);
   const after = await cluster.get(ref);
   if (after?.metadata.uid !== uid) return { outcome: 'done', message: `deleted ${formatName(ref)}` };
@@ -89,6 +90,11 @@ async function deleteObject(
   const detail = Array.isArray(finalizers) ? ` (finalizers: ${finalizers.join(', ')})` : '';
   return { outcome: 'pending', message: `${formatName(ref)} is terminating${detail}` };
 }
+
+const describeEdit = (ref: DeleteStep['ref'], object: KubeObject | undefined, contentHash: Json | undefined) =>
+  object && contentHash !== undefined && contentHash !== hashContent(object)
+    ? `another client modified ${formatName(ref)}, so it was kept`
+    : undefined;
 
 const toGoneResult = (ref: DeleteStep['ref'], { attempt }: ExecutionContext): StepResult =>
   attempt === 'poll'
@@ -101,7 +107,8 @@ function buildObject({ manifest }: CreateStep, { proposal }: DryRunContext): Kub
   return object;
 }
 
-const isCreatedByPlan = ({ metadata }: KubeObject, { proposal }: ExecutionContext): boolean =>
+/** Whether a step of this proposal created the object. */
+export const isCreatedByPlan = ({ metadata }: KubeObject, { proposal }: Pick<ExecutionContext, 'proposal'>): boolean =>
   metadata.annotations?.[proposalAnnotation] === proposal.id;
 
 /** Ignores the fields that controllers update. */

@@ -97,7 +97,11 @@ export async function coversPlan(
 }
 
 /** Throws `Forbidden` unless {@link coversPlan} holds. */
-export async function assertCoversPlan(store: Reader, user: User, request: ApprovalRequest): Promise<void> {
+export async function assertCoversPlan(
+  store: Reader,
+  user: User,
+  request: Parameters<typeof coversPlan>[2],
+): Promise<void> {
   if (!(await coversPlan(store, user, request)))
     throw new MendgateError(
       'Forbidden',

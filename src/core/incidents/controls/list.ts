@@ -1,0 +1,109 @@
+import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
+import { undoActionId } from '../../../contracts/changes/revert.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../../contracts/common/text.ts';
+import type { Control, PlanRequest, StopVerificationRequest } from '../../../contracts/incidents/control.ts';
+import { hasEnded } from '../../../contracts/incidents/filter.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { toTargetKey } from '../../evidence/format.ts';
+import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
+import { isRecordOf } from '../../planning/select-findings.ts';
+import type { Store } from '../../platform/ports/storage.ts';
+import { deriveId, hashJson } from '../../platform/store/hash.ts';
+import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
+
+type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'>;
+
+/** Loads the records that an incident's controls are derived from. */
+export async function loadControlRecords(store: Store, incident: Incident): Promise<Records> {
+  const load = async <T>(schema: ItemSchema<T>, prefix: string) =>
+    (await loadItems(store, schema, incidentPartition(incident.tenant, incident.id), prefix)).map(({ value }) => value);
+  return {
+    incident,
+    findings: await load(schemas.finding, prefixes.finding),
+    remediations: await load(schemas.remediation, prefixes.remediation),
+    proposals: await load(schemas.proposal, prefixes.proposal),
+    operations: await load(schemas.operation, prefixes.operation),
+  };
+}
+
+/** Lists what an approver can ask for. Live state can still rule a request out. */
+export function listControls(records: Records): Control[] {
+  if (records.incident.mergedInto !== undefined) return [];
+  return [
+    ...records.proposals.flatMap((proposal) =>
+      listProposalControls(records, proposal).map((type) => ({ type, id: proposal.id, title: proposal.plan.title })),
+    ),
+    ...listRequestableCalls(records).map(({ id, title }) => ({ type: 'plan' as const, id, title })),
+  ];
+}
+
+function listProposalControls({ remediations, operations }: Records, proposal: Proposal): Control['type'][] {
+  const { id, plan, stopRequest } = proposal;
+  if (plan.action.id === undoActionId) return [];
+  const applied = listAppliedSteps(proposal, operations);
+  const active = remediations.find((item) => item.proposal === id && item.status !== 'ended');
+  if (active !== undefined) {
+    if (active.status !== 'verifying' || active.outcome !== 'pending' || stopRequest) return [];
+    return applied.some(({ step }) => step.effect === 'reversible') ? ['roll_back', 'keep'] : ['keep'];
+  }
+  // An undo that has run ends as `unverified`.
+  const hasUndo = remediations.some(
+    ({ source, outcome }) =>
+      source.type === 'undo' && source.proposal === id && ['pending', 'unverified'].includes(outcome),
+  );
+  return !hasUndo && applied.some(canUndo) ? ['undo'] : [];
+}
+
+/** Lists the calls of the current diagnosis that are planned only on request. An ID changes with the call's values. */
+export function listRequestableCalls({ incident, findings, remediations, proposals, operations }: Records) {
+  if (hasEnded(incident.status)) return [];
+  const identify = ({ id, target, params }: ActionCall, object: Target) =>
+    deriveId(id, toTargetKey(target ?? object), hashJson(params));
+  const isPending = ({ id }: Proposal) => remediations.some((item) => item.proposal === id && item.status !== 'ended');
+  const planned = proposals
+    .filter((proposal) => isPending(proposal) || listAppliedSteps(proposal, operations).length > 0)
+    .map(({ plan }) => identify(plan.action, plan.target));
+  const calls = (incident.diagnosis?.findings ?? []).flatMap((finding) =>
+    findings
+      .filter((record) => isRecordOf(record, finding))
+      .flatMap((record) =>
+        (record.onRequest ?? []).flatMap((call) => {
+          const id = identify(call, finding.object);
+          const shown = finding.actions.find((action) => action.onRequest && identify(action, finding.object) === id);
+          return shown && !planned.includes(id) ? [{ id, title: shown.message ?? call.id, record, call }] : [];
+        }),
+      ),
+  );
+  return calls.filter((call) => call === calls.find(({ id }) => id === call.id));
+}
+
+const missing: Record<Control['type'], string> = {
+  roll_back: 'plan that is being verified and can be rolled back',
+  keep: 'plan that is being verified',
+  undo: 'finished fix that Mendgate can undo',
+  plan: 'suggested action that can be planned on request',
+};
+
+/**
+ * Returns the control that a request names.
+ *
+ * @throws MendgateError `Conflict` if there is none, or `InvalidInput` if there are several.
+ */
+export function selectControl(records: Records, { type, id = '' }: PlanRequest | StopVerificationRequest): Control {
+  const matches = listControls(records).filter((control) => control.type === type && control.id.startsWith(id));
+  const [match] = matches;
+  if (match === undefined)
+    throw new MendgateError(
+      'Conflict',
+      `the incident has no ${id && 'such '}${missing[type]}`,
+      `Run \`mendgate incidents controls ${records.incident.id}\` to see what you can ask for.`,
+    );
+  if (matches.length === 1) return match;
+  const names = matches.map((control) => `${control.id} (${sanitizeLine(control.title)})`);
+  throw new MendgateError('InvalidInput', `several plans match: ${names.join(', ')}`, 'Add one of these IDs.');
+}

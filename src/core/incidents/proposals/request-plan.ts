@@ -1,0 +1,94 @@
+import { type Principal } from '../../../contracts/auth/principal.ts';
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { sanitizeLine } from '../../../contracts/common/text.ts';
+import type { PlanRequest } from '../../../contracts/incidents/control.ts';
+import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
+import type { PlanSource } from '../../../contracts/remediation/remediation.ts';
+import { requireApprover } from '../../approvals/approvers.ts';
+import { buildPlan } from '../../planning/build-plan.ts';
+import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
+import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
+import { redactText } from '../../platform/common/redaction.ts';
+import { deriveId } from '../../platform/store/hash.ts';
+import { checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
+import { openResource } from '../collect/readers.ts';
+import { listRequestableCalls, loadControlRecords, selectControl } from '../controls/list.ts';
+import { buildEntry, combine, type Origin, type Transition } from '../transitions.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
+import { openRemediation } from './open-remediation.ts';
+import { buildRequestedStart, findRequestObstacle } from './requested.ts';
+import type { DraftPorts } from './sources/submission.ts';
+import { draftUndoProposal } from './sources/undo.ts';
+
+/**
+ * Opens a remediation that undoes a fix or runs a suggested action. The request only names it: all values come from the
+ * incident's records. The plan replaces any that wait for approval.
+ *
+ * @throws MendgateError `Conflict` if the incident cannot take the plan now, or `Unprocessable` if it cannot be built.
+ */
+export async function buildPlanRequest(
+  ports: DraftPorts,
+  stored: Stored<Incident>,
+  user: Principal,
+  request: PlanRequest,
+  origin: Origin,
+): Promise<Transition> {
+  const { store } = ports;
+  const incident = stored.value;
+  const approver = await requireApprover(store, user);
+  const records = await loadControlRecords(store, incident);
+  const { id, type, title } = selectControl(records, request);
+  const remediation = deriveId(incident.id, 'request', stored.rev);
+  const options = { incident, remediation, now: origin.at };
+  const suggested = listRequestableCalls(records).find((item) => item.id === id);
+  const source: PlanSource = suggested
+    ? { type: 'finding', finding: suggested.record.id }
+    : { type: 'undo', proposal: id };
+  const draft = await (suggested
+    ? draftCall(ports, options, suggested)
+    : draftUndoProposal(ports, options, { proposal: id }));
+  // Drafting takes seconds, in which a pending plan can be approved.
+  const obstacle = await findRequestObstacle(store, incident, true);
+  if (obstacle !== undefined) throw new MendgateError('Conflict', obstacle, 'Nothing was changed.');
+  const refuse = (why: string) =>
+    new MendgateError(
+      'Unprocessable',
+      redactText(`cannot ${type} "${title}": ${why}`),
+      'Nothing was changed. If the change is still needed, make it by hand.',
+    );
+  if ('refused' in draft) throw refuse(draft.refused);
+  const { proposal } = draft;
+  const foreign = await findForeignTarget(store, proposal);
+  if (foreign !== undefined) throw refuse(`${foreign} belongs to another project`);
+
+  const note = request.reason ? `: ${redactText(sanitizeLine(request.reason))}` : '';
+  const reason = `${user.id} asked to ${type} "${title}"${note}`;
+  return combine(
+    { writes: [checkUnchanged(approver)], log: [buildEntry(origin, 'plan_requested', proposal.id, { type, reason })] },
+    await buildRequestedStart(store, stored, { remediation, execution: remediation, by: user.id, reason }, origin),
+    openRemediation(origin, source, proposal, suggested && { problem: suggested.record.analysis }),
+  );
+}
+
+async function draftCall(
+  ports: DraftPorts,
+  options: ProposalOptions,
+  { record, call }: { record: FindingRecord; call: SourcedCall },
+): Promise<DraftResult> {
+  const { incident, now } = options;
+  const { analysis, affected, otherFaults } = record;
+  const { demo, readLive } = await openResource(ports, incident, { session: incident.id, at: now });
+  const built = buildPlan({
+    analysis,
+    affected,
+    otherFaults,
+    demo,
+    action: call,
+    findings: incident.diagnosis?.findings,
+    cluster: await readLive([{ ...record, actions: [call] }]),
+    guardrails: (await ports.settings.read(incident.tenant, 'guardrails')).value,
+  });
+  if ('refused' in built) return built;
+  return { proposal: await attachPullRequests(ports, createProposal(options, { ...built, demo }), 'request') };
+}

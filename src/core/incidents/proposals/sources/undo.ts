@@ -1,0 +1,156 @@
+import { createPatch, FILE_HEADERS_ONLY } from 'diff';
+import { applyPatch } from 'rfc6902';
+import { stringify } from 'yaml';
+import { undoActionId } from '../../../../contracts/changes/revert.ts';
+import { formatResource } from '../../../../contracts/common/resource.ts';
+import { formatUtcMinute } from '../../../../contracts/common/time.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { Plan } from '../../../../contracts/remediation/plan.ts';
+import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
+import { type PlanStep } from '../../../../contracts/remediation/step.ts';
+import type { ActionRefusal, Write } from '../../../actions/action.ts';
+import { redactConfigMap } from '../../../actions/credentials.ts';
+import { applyChanges, describeTarget, editObject, findTarget } from '../../../actions/edit.ts';
+import { canRollBack, isPatchApplied } from '../../../actions/patch.ts';
+import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
+import { isCreatedByPlan } from '../../../execution/executors/kubernetes/create-delete.ts';
+import { computeBlastRadius } from '../../../planning/blast-radius.ts';
+import { toStep } from '../../../planning/build-plan.ts';
+import { renderDiff } from '../../../planning/diff.ts';
+import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
+import { isProtected } from '../../../planning/guardrails.ts';
+import { checkLivePlan, fetchStepState } from '../../../planning/live-state.ts';
+import { adaptToManagers } from '../../../planning/managed-objects.ts';
+import { survivesReconciliation } from '../../../planning/manual-commands.ts';
+import { incidentPartition, keys, prefixes } from '../../../platform/store/keys.ts';
+import { loadItems, requireItem } from '../../../platform/store/read.ts';
+import { schemas } from '../../../platform/store/schemas.ts';
+import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
+import type { DraftPorts } from './submission.ts';
+
+/** Drafts the proposal that undoes what is still in effect of an earlier one. If any part was edited since, it refuses. */
+export async function draftUndoProposal(
+  ports: DraftPorts,
+  options: ProposalOptions,
+  { proposal: id }: { proposal: string },
+): Promise<DraftResult> {
+  const { store, settings } = ports;
+  const { incident, now } = options;
+  const { tenant } = incident;
+  const fix = (await requireItem(store, schemas.proposal, keys.proposal(tenant, incident.id, id), `proposal ${id}`))
+    .value;
+  const operations = await loadItems(
+    store,
+    schemas.operation,
+    incidentPartition(tenant, incident.id),
+    prefixes.operation,
+  );
+  const applied = listAppliedSteps(
+    fix,
+    operations.map(({ value }) => value),
+  );
+  const guardrails = (await settings.read(tenant, 'guardrails')).value;
+  const guarded = applied.find(({ step }) => isProtected(step.ref.namespace, fix.plan.action.id, guardrails));
+  if (guarded) return { refused: `namespace ${guarded.step.ref.namespace} is protected` };
+
+  const built = buildUndoPlan(fix, applied, await fetchStepState(ports, fix, incident, now));
+  if ('refused' in built) return built;
+  const { cluster, demo } = fix;
+  const { refusals, warnings } = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
+  if (refusals[0]) return { refused: refusals[0].message };
+  const plan = { ...built, ...(warnings.length > 0 && { warnings }) };
+  const proposal = createProposal({ ...options, incident: { ...incident, cluster } }, { plan, demo });
+  return { proposal: await attachPullRequests(ports, proposal, 'request') };
+}
+
+function buildUndoPlan(
+  fix: Proposal,
+  applied: readonly AppliedStep[],
+  cluster: ClusterState | undefined,
+): Plan | ActionRefusal {
+  const { title, action, target, pattern, blastRadius } = fix.plan;
+  const undoable = applied.filter(canUndo);
+  const writes = cluster ? invertWrites(fix, undoable, cluster) : [];
+  if ('refused' in writes) return writes;
+  const others = undoable.flatMap(({ step }) => invertChange(step));
+  const steps = [
+    ...writes.map(({ contentHash, ...write }) => ({ ...toStep(write), ...(contentHash && { contentHash }) })),
+    ...others.map(({ step }) => step),
+  ];
+  if (steps.length === 0) return { refused: 'its changes are no longer in effect' };
+  const remaining = applied.filter((item) => !canUndo(item)).map(({ step }) => `"${step.title}"`);
+  const caveat = remaining.length > 0 ? ` Mendgate cannot undo ${remaining.join(', ')}.` : '';
+  const at = applied.map(({ record }) => record.startedAt).sort()[0] ?? fix.createdAt;
+  const plan: Plan = {
+    title: `Undo${caveat && ' in part'}: ${title}`,
+    rootCause: `An approver asked to undo the fix of ${formatUtcMinute(at)}`,
+    evidence: [],
+    solution: `Restores the values from before the fix. Its problem may return, and recovery is not checked.${caveat}`,
+    basis: `the inverse of proposal ${fix.id}`,
+    confidence: 0,
+    pattern,
+    action: { id: undoActionId, params: { proposal: fix.id, at }, risk: action.risk },
+    sources: { fields: 'history' },
+    target,
+    preconditions: [],
+    steps,
+    verification: { type: 'none' },
+    diff: [...writes.map(renderDiff), ...others.map(({ diff }) => diff)].join(''),
+    preview: '',
+    ...(steps.some(({ effect }) => effect === 'reversible') && {
+      rollback: 'If a step fails, restore the values of the fix.',
+    }),
+    blastRadius: cluster ? computeBlastRadius(writes, cluster) : blastRadius,
+  };
+  return survivesReconciliation(action.id) || target.kind === 'Node' ? plan : adaptToManagers(plan, writes);
+}
+
+type InverseWrite = Write & { contentHash?: string };
+
+/** Builds the inverse of each Kubernetes step from the live object. A change that is already gone needs none. */
+function invertWrites(
+  proposal: Proposal,
+  applied: readonly AppliedStep[],
+  cluster: ClusterState,
+): InverseWrite[] | ActionRefusal {
+  const writes: InverseWrite[] = [];
+  const patched = new Map<string, KubeObject>();
+  for (const { step: planned, record } of applied) {
+    const step = planned.type === 'git.change' ? planned.equivalent : planned;
+    if (step.type !== 'kubernetes.patch' && step.type !== 'kubernetes.create') continue;
+    if (step.type === 'kubernetes.create' && cluster.get(step.ref).is === 'absent') continue;
+    const found = findTarget({ cluster, target: step.ref });
+    if ('refused' in found) return found;
+    const name = describeTarget(step.ref);
+    const object = patched.get(name) ?? redactConfigMap(found.object);
+    const edited = { refused: `${name} was edited after the fix, and that edit would be lost` };
+    if (step.type === 'kubernetes.create') {
+      const { contentHash } = record.output;
+      if (!isCreatedByPlan(found.object, { proposal }) || typeof contentHash !== 'string') return edited;
+      const manager = findResourceManager(object);
+      if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
+      writes.push({ verb: 'delete', object, contentHash });
+    } else if (!isPatchApplied(object, step, 'rollback')) {
+      if (!canRollBack(object, step)) return edited;
+      const write = editObject(object, (draft) => void applyPatch(draft, step.inverse));
+      patched.set(name, applyChanges(object, write.changes));
+      writes.push({ ...write, rollBackLast: step.rollBackLast, rollBackPods: step.rollBackPods });
+    }
+  }
+  return writes;
+}
+
+/** Swaps the values of an AWS or Docker step. Its executor refuses it if the current value is another. */
+function invertChange(step: PlanStep): { step: PlanStep; diff: string }[] {
+  if (!('change' in step && 'after' in step.change)) return [];
+  const { before: after, after: before } = step.change;
+  const diff = createPatch(formatResource(step.ref), stringify(before), stringify(after), 'current', 'planned', {
+    headerOptions: FILE_HEADERS_ONLY,
+  });
+  // `before` and `after` have the same type in every variant.
+  return [
+    { step: { ...step, title: `Undo: ${step.title}`, change: { ...step.change, before, after } } as PlanStep, diff },
+  ];
+}
