@@ -9,6 +9,9 @@ import { printLine, printTable } from '../output/terminal.ts';
 
 type TriageOptions = TriageFeedback['triage'] & { band?: string; notes?: string; falsePositive?: true };
 
+const planArgument = { plan: { description: 'ID from `incidents controls`; needed if there are several' } };
+const createReasonOption = () => new Option('--reason <text>', 'Why, for the audit log');
+
 /** The `incidents` subcommands that manage one incident. */
 export const lifecycleCommands = [
   defineCommand({
@@ -55,6 +58,66 @@ export const lifecycleCommands = [
     examples: ['incidents investigate 01KJM6Q8Z3T4'],
     run: ({ client, args }) => send(client, args.id, { command: 'investigate' }),
     print: printIncident,
+  }),
+  defineCommand({
+    usage: 'controls <id>',
+    description: 'List the plans that you can roll back, keep, undo or ask for',
+    examples: ['incidents controls 01KJM6Q8Z3T4'],
+    async run({ client, args }) {
+      const { controls = [] } = await client.call('get-incident', { params: { incident: args.id } });
+      return { items: controls, cursor: null };
+    },
+    print: ({ items }) =>
+      printTable(
+        ['COMMAND', 'PLAN', 'TITLE'],
+        items.map(({ type, id, title }) => [type === 'roll_back' ? 'rollback' : type, id, title]),
+      ),
+  }),
+  defineCommand({
+    usage: 'rollback <id> [plan]',
+    description: 'Roll back a plan that is being verified',
+    arguments: planArgument,
+    options: [createReasonOption()],
+    examples: ['incidents rollback 01KJM6Q8Z3T4'],
+    run: ({ client, args }, { reason }: { reason?: string }) =>
+      client.call('stop-verification', {
+        params: { incident: args.id },
+        body: { type: 'roll_back', id: args.plan, reason },
+      }),
+    print: printStopRequest,
+  }),
+  defineCommand({
+    usage: 'keep <id> [plan]',
+    description: 'Keep a plan and stop verifying it',
+    arguments: planArgument,
+    options: [createReasonOption()],
+    examples: ['incidents keep 01KJM6Q8Z3T4'],
+    run: ({ client, args }, { reason }: { reason?: string }) =>
+      client.call('stop-verification', {
+        params: { incident: args.id },
+        body: { type: 'keep', id: args.plan, reason },
+      }),
+    print: printStopRequest,
+  }),
+  defineCommand({
+    usage: 'undo <id> [plan]',
+    description: 'Ask for a plan that undoes a fix, in place of pending plans',
+    arguments: planArgument,
+    options: [createReasonOption()],
+    examples: ['incidents undo 01KJM6Q8Z3T4'],
+    run: ({ client, args }, { reason }: { reason?: string }) =>
+      client.call('request-plan', { params: { incident: args.id }, body: { type: 'undo', id: args.plan, reason } }),
+    print: printPlanRequest,
+  }),
+  defineCommand({
+    usage: 'plan <id> [plan]',
+    description: 'Ask for a plan for a suggested revert, in place of pending plans',
+    arguments: planArgument,
+    options: [createReasonOption()],
+    examples: ['incidents plan 01KJM6Q8Z3T4'],
+    run: ({ client, args }, { reason }: { reason?: string }) =>
+      client.call('request-plan', { params: { incident: args.id }, body: { type: 'plan', id: args.plan, reason } }),
+    print: printPlanRequest,
   }),
   defineCommand({
     usage: 'merge <id>',
@@ -114,4 +177,12 @@ const send = (client: ApiClient, incident: string, body: IncidentCommand): Promi
 function printIncident({ id, status, assignee, reason }: Incident): void {
   const assignment = assignee === undefined ? '' : `, assigned to ${assignee}`;
   printLine(sanitizeLine(`Updated. Incident ${id} is ${status}${assignment}: ${reason}`));
+}
+
+function printStopRequest({ id }: Incident): void {
+  printLine(`Requested. Incident ${id} will show the result.`);
+}
+
+function printPlanRequest({ id }: Incident): void {
+  printLine(`Planned. Incident ${id} will ask for approval if the plan passes the dry run and policy.`);
 }
