@@ -17,6 +17,7 @@ import { TriageReviewCard, WaitingPlanCard } from '../review/incident-cards.tsx'
 import { listPendingApprovals } from '../view-models/approvals.ts';
 import { formatPercent, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
+import { Controls } from './controls.tsx';
 import { IncidentActions } from './incident-actions.tsx';
 
 const icons = {
@@ -78,6 +79,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         {approvals.map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident />
         ))}
+        {canEdit && <Controls details={details} />}
         {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
         <div className="mg-incident-actions">
           {incident.mergedInto ? (

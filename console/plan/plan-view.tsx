@@ -91,7 +91,7 @@ export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], cr
               ...(createdAt === undefined ? [] : [{ label: 'Created', value: <Time at={createdAt} /> }]),
             ]}
           />
-          {!plan.runbook && plan.steps.every(({ type }) => type !== 'git.change') && (
+          {plan.preview !== '' && !plan.runbook && plan.steps.every(({ type }) => type !== 'git.change') && (
             <div>
               <Box variant="awsui-key-label">Equivalent command (for reference only; Mendgate does not run it)</Box>
               <TextBlock text={plan.preview} label="Equivalent command" />

@@ -164,6 +164,8 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
       return 'error';
     case 'approval_escalated':
     case 'execution_canceled':
+    case 'rollback_requested':
+    case 'keep_requested':
     case 'plan_withdrawn':
     case 'plan_invalidated':
     case 'rolled_back':

@@ -1,7 +1,14 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, waitForIncidentState } from './browser.ts';
+import { runCli } from '../../support/process/server-process.ts';
+import {
+  findAccessibilityViolations,
+  getScreenshotDir,
+  setUpBrowser,
+  submitDialog,
+  waitForIncidentState,
+} from './browser.ts';
 
 const browser = setUpBrowser();
 
@@ -66,4 +73,39 @@ test('creates, merges, splits, corrects and closes an incident, and manages a si
   expect(await findAccessibilityViolations(page)).toEqual([]);
   await click('Expire');
   await page.getByText('No silences').waitFor();
+});
+
+test('keeps a plan that is being verified, and then undoes it', async () => {
+  const server = await startDemoServer({ recovery: { stabilityWindowSeconds: 600 } });
+  const { page } = await browser.open();
+  await signInToConsole(page, server);
+  const capture = (name: string) =>
+    page.screenshot({ path: join(getScreenshotDir(), `${name}.png`), animations: 'disabled' });
+  const approve = async () => {
+    const { name, planHash, incident } = await server.waitForApprovalRequest();
+    await server.send('POST', `/api/v1/approvals/${name}/decision`, { verdict: 'approved', planHash });
+    return incident;
+  };
+  const choose = async (name: string) => {
+    await page.getByRole('button', { name }).click();
+    await capture(name.toLowerCase().replaceAll(' ', '-'));
+    await submitDialog(page, name, { Reason: 'Checked by hand' });
+  };
+  const incident = await approve();
+  const run = (command: string) => runCli(['--data', server.data, 'incidents', command, incident]);
+  await page.goto(new URL(`/incidents/${incident}`, page.url()).href);
+  await page.getByRole('button', { name: 'Roll back now' }).waitFor();
+  await capture('verifying');
+  expect(await findAccessibilityViolations(page)).toEqual([]);
+  expect((await run('controls')).stdout).toMatch(/rollback.*\n.*keep/);
+
+  await choose('Keep and stop verifying');
+  await choose('Undo this fix');
+  await page.getByText('Undoes a fix').first().waitFor();
+  await capture('undo-pending');
+  await approve();
+  await page.getByText('The fix was undone').first().waitFor();
+  await page.setViewportSize({ width: 390, height: 844 });
+  await capture('undone');
+  expect((await run('undo')).stderr).toContain('no finished fix');
 });

@@ -1,0 +1,62 @@
+import Button from '@cloudscape-design/components/button';
+import { useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { type Control, controlLabels } from '../../src/contracts/incidents/control.ts';
+import { api } from '../api/client.ts';
+import { queryKeys } from '../api/queries.ts';
+import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { InlineText } from '../components/untrusted-text.tsx';
+
+const hints: Record<Control['type'], string> = {
+  roll_back: 'Mendgate rolls back the reversible steps without another approval, and hands the incident to you.',
+  keep: 'The change stays in place as "Applied, not verified", and Mendgate hands the incident to you.',
+  undo: 'Mendgate prepares a plan that restores the earlier values. It needs approval, and replaces any pending plan.',
+  plan: 'Nothing shows that this change is the cause. Its plan needs approval, and replaces any pending plan.',
+};
+
+/** The buttons that roll back, keep, undo or ask for a plan, with one row for each plan. */
+export function Controls({ details: { incident, overview, controls = [] } }: { details: IncidentDetails }): ReactNode {
+  const client = useQueryClient();
+  const [selected, setSelected] = useState<Control>();
+  const isBusy = incident.status === 'open' || incident.status === 'running';
+  const shown = controls.filter(({ type }) =>
+    type === 'undo' || type === 'plan' ? !isBusy : overview.state !== 'investigating',
+  );
+  const submit = async ({ type, id }: Control, { reason }: FormValues) => {
+    const params = { incident: incident.id };
+    if (type === 'undo' || type === 'plan') await api.call('request-plan', { params, body: { type, id, reason } });
+    else await api.call('stop-verification', { params, body: { type, id, reason } });
+    const changed = [queryKeys.incident(incident.id), queryKeys.log(incident.id), queryKeys.approvals];
+    await Promise.all(changed.map((queryKey) => client.invalidateQueries({ queryKey })));
+  };
+  return (
+    <>
+      {[...new Map(shown.map(({ id, title }) => [id, title]))].map(([id, title]) => (
+        <div key={id} className="mg-metadata">
+          <InlineText text={title} maxLength={200} />
+          {shown
+            .filter((control) => control.id === id)
+            .map((control) => (
+              <Button key={control.type} onClick={() => setSelected(control)}>
+                {controlLabels[control.type]}
+              </Button>
+            ))}
+        </div>
+      ))}
+      {selected && (
+        <FormDialog
+          title={controlLabels[selected.type]}
+          fields={[{ name: 'reason', label: 'Reason' }]}
+          submit={(values) => submit(selected, values)}
+          onClose={() => setSelected(undefined)}
+        >
+          <strong>
+            <InlineText text={selected.title} maxLength={200} />
+          </strong>
+          <span>{hints[selected.type]}</span>
+        </FormDialog>
+      )}
+    </>
+  );
+}
