@@ -58,6 +58,8 @@ export interface SimulationOptions {
   firstFault?: 'demo-revision';
   /** Runs a plan of four steps. Crashes then start only after its approval. */
   lastStep?: LastStep;
+  /** What an approver keeps asking for once the plan has run. Crashes then start only with that request. */
+  control?: 'roll_back' | 'keep' | 'undo';
   crashes: number;
   /** What else goes wrong once approval is requested. Any ending is then correct, as long as the invariants hold. */
   disturbances?: readonly DisturbanceKind[];
@@ -82,6 +84,7 @@ const getMaxAttempts = ({ lastStep, paging }: SimulationOptions): number =>
 const getAttempts = (config: SimulationOptions): number =>
   config.scenario === 'demo-leak' ? getMaxAttempts(config) : 1;
 
+const controlEvents: AuditEntry['event'][] = ['rollback_requested', 'keep_requested', 'plan_requested'];
 const usualChoices = 300;
 const maxChoices = 6000;
 const startTime = '2026-03-01T08:00:00.000Z';
@@ -276,6 +279,17 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     await Promise.allSettled(calls.map((call) => callRoute(...call)));
   };
 
+  let isControlled = false;
+  const requestControl = async () => {
+    const type = config.control;
+    const params = { incident: (await getCurrentIncident())?.id ?? '' };
+    await callRoute(type === 'undo' ? 'request-plan' : 'stop-verification', {
+      params,
+      ...toJsonRequest({ type }),
+      user: approver,
+    });
+  };
+
   const postResolved = () =>
     callRoute('receive-webhook', {
       params: { source: 'alertmanager', webhook: 'alertmanager' },
@@ -316,12 +330,21 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     if (config.firstFault && !isRequested && incident?.status === 'waiting') demo.seed(config.scenario);
     isRequested ||= incident?.status === 'waiting';
     if (isRequested && !(incident && isEnded(incident))) await disturbances?.disturb();
+    if (config.control && incident) {
+      const events = (await loadAuditLog(store, incident.id)).map(({ event }) => event);
+      isControlled = events.includes(config.control === 'undo' ? 'incident_closed' : 'execution_finished');
+      const isRecorded = events.some((event) => controlEvents.includes(event));
+      // The approver repeats the request until it is recorded, and sometimes afterwards.
+      if (isControlled && (!isRecorded || random.chance(0.2))) {
+        if (!isRecorded && random.chance(0.5)) injector.crashAt(1, random.chance(0.5) ? 'before' : 'after');
+        await drain(() => Promise.allSettled([requestControl(), requestControl()]));
+        continue;
+      }
+    }
     if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
-    if (
-      (hasUserActed || (config.firstFault ? isRequested : config.lastStep === undefined && !isTeam)) &&
-      crashes < config.crashes &&
-      random.chance(0.12)
-    )
+    const crashesEarly = config.firstFault ? isRequested : config.lastStep === undefined && !isTeam;
+    const mayCrash = config.control ? isControlled : hasUserActed || crashesEarly;
+    if (mayCrash && crashes < config.crashes && random.chance(0.12))
       injector.crashAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');
     const options: (() => Promise<unknown>)[] = server.worker.due().map((unit) => unit.run);
     // A sender retries until it gets a 202. Stop once the incident has ended, because another alert would open a new
@@ -498,9 +521,12 @@ async function checkAtEnd(
   if (rows.length > 0) violations.add('an outbox row was never delivered');
   const listSubjects = (name: AuditEntry['event']) =>
     log.filter(({ event }) => event === name).map(({ subject }) => subject);
+  const undos = listSubjects('plan_requested').length;
+  const requests = controlEvents.flatMap(listSubjects).length;
+  if (config.control && requests !== 1) violations.add(`the request was recorded ${requests} times`);
   const closed = listSubjects('remediation_closed');
   // An unverified fix that fails later restarts the investigation, which leads to another remediation.
-  const maxClosed = Math.min(new Set(closed).size, 1 + listSubjects('investigation_restarted').length);
+  const maxClosed = Math.min(new Set(closed).size, 1 + undos + listSubjects('investigation_restarted').length);
   if ((closed.length < 1 && !config.paging) || closed.length > maxClosed)
     violations.add(`remediations were closed ${closed.length} times`);
   const restarts = log.filter(
@@ -520,7 +546,7 @@ async function checkAtEnd(
     violations.add(`the incident ended ${incident.status} (${incident.reason}), expected ${expected.status}`);
   const [episode] = await loadEpisodes(store, defaultTenant, incident.id);
   const learned = (episode && (await loadStrategies(store, episode)))?.[0]?.counts.attempts ?? 0;
-  if (learned !== log.filter(({ event }) => event === 'execution_started').length)
+  if (learned + undos !== log.filter(({ event }) => event === 'execution_started').length)
     violations.add(`the strategy counts ${learned} attempts`);
 }
 
@@ -574,6 +600,14 @@ function getExpectedResult(
   // Recovery was not verified, so the incident is only closed.
   if (config.fixedExternally) return { writes: [], status: 'closed' };
   if (config.decision === 'rejected' || config.decision === 'none') return { writes: [], status: 'escalated' };
+  if (config.control) {
+    const plan = {
+      isMultiStep: config.lastStep !== undefined,
+      isFixApplied: true,
+      recovers: config.control === 'keep',
+    };
+    return { writes: listExpectedWrites(plan), status: 'escalated' };
+  }
   if (config.decision === 'team') {
     const { status } = checkTeamLog(log);
     if (status !== 'recovered') return { writes: [], status };

@@ -23,6 +23,21 @@ const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
     decision: 'approved',
     crashes: 8,
   },
+  'a requested rollback of four steps': {
+    scenario: 'demo-memory',
+    decision: 'approved',
+    lastStep: 'applied',
+    control: 'roll_back',
+    crashes: 8,
+  },
+  'a requested end of verification': { scenario: 'demo-leak', decision: 'approved', control: 'keep', crashes: 6 },
+  'a requested undo of four steps': {
+    scenario: 'demo-memory',
+    decision: 'approved',
+    lastStep: 'applied',
+    control: 'undo',
+    crashes: 8,
+  },
   'a rejection': { scenario: 'demo-memory', decision: 'rejected', crashes: 4 },
   'a manual fix while approval is pending': {
     scenario: 'demo-memory',

@@ -16,8 +16,8 @@ export function withSteps(ports: Ports, edit: StepEditor): Ports {
   const rewrite = async (write: Write): Promise<Write> => {
     if (!('put' in write) || write.put.type !== schemas.proposal.type || write.when !== 'absent') return write;
     const { key, value } = parseItem(schemas.proposal, write.put);
-    // A plan that is proposed again already has its steps.
-    if (value.previousLapse !== undefined) return write;
+    // A plan that is proposed again, or that undoes another, already has its steps.
+    if (value.previousLapse !== undefined || value.plan.action.id === 'fix.undo') return write;
     const plan = { ...value.plan, steps: await edit(value.plan.steps, await ports.clusters.open('demo', 'reader')) };
     return createItem(schemas.proposal, key, { ...value, plan, planHash: computePlanHash(plan) });
   };
@@ -47,7 +47,7 @@ export const addPreparation: StepEditor = async (steps, cluster) => {
 /** Allows the memory fix to include an eviction, and shortens verification. */
 export const allowPreparation = (config: DefaultConfig): DefaultConfig => ({
   ...config,
-  policy: { ...config.policy, irreversible_actions: ['workload.set-resources'] },
+  policy: { ...config.policy, irreversible_actions: ['workload.set-resources', 'fix.undo'] },
   recovery: { ...config.recovery, checkIntervalSeconds: 60 },
 });
 

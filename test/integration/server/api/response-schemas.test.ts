@@ -176,6 +176,8 @@ test('every route returns its declared response, and every change is audited', a
     { approvalRequest: name },
     { body: { verdict: 'approved', planHash: approvalRequest.planHash } },
   );
+  await server.untilApplied();
+  await call('stop-verification', { incident }, { body: { type: 'keep' }, status: 202 });
   await server.until('the incident to end', () => findEndedIncident(server));
   await readIncident();
   await open();
@@ -399,6 +401,8 @@ test('every route returns its declared response, and every change is audited', a
   await call('test-cluster', { cluster: 'demo' }, { body: {} });
   const scan = await call('investigate-namespace', {}, { body: { namespace: 'shop' }, status: 202 });
   await call('get-investigation', { incident: String(scan.body.id) });
+
+  await call('request-plan', { incident }, { body: { type: 'undo' }, status: 202 });
 
   const uncovered = routes.map((route) => route.id).filter((id) => !covered.has(id));
   expect.soft(uncovered, 'add a call for each of these routes').toEqual([]);

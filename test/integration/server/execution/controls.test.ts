@@ -1,0 +1,259 @@
+// @module-tag slow
+
+import { describe, expect, test } from 'vitest';
+import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import type { Json } from '../../../../src/contracts/common/json.ts';
+import { secondsBetween } from '../../../../src/contracts/common/time.ts';
+import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
+import type { Control } from '../../../../src/contracts/incidents/control.ts';
+import { type ObjectRef } from '../../../../src/contracts/kubernetes/core.ts';
+import { expectProblem } from '../../../support/server/http.ts';
+import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
+import { addPreparation, allowPreparation, withSteps } from '../../../support/server/plans.ts';
+import { findPendingApproval, type TestServerOptions, type TestUserName } from '../../../support/server/test-server.ts';
+import { propose } from '../../../support/submitted-plans.ts';
+
+const deployment = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
+const limitPath = '/spec/template/spec/containers/0/resources/limits/memory';
+
+/** Starts a server with one incident: that of `cart`, or the outage after five changes. */
+async function start(options: TestServerOptions = {}, outage?: 'config') {
+  const server = await startLifecycleServer(options);
+  await server.ports.secretWriter.put(redactionSecretName, 'key');
+  await (outage ? server.monitor.start(outage) : server.fire(cart));
+  await server.until('an incident', async () => {
+    await server.monitor.check();
+    return (await server.incidents())[0];
+  });
+  const { id } = await server.incident();
+  const details = async () => IncidentDetails.parse(await server.get(`incidents/${id}`));
+  const pending = () => server.until('an approval request', () => findPendingApproval(server));
+  return {
+    ...server,
+    id,
+    details,
+    pending,
+    read: (ref: ObjectRef = deployment) => server.demo.cluster('reader').get(ref),
+    edit: (path: string, value: Json, ref: ObjectRef = deployment) =>
+      server.demo.cluster('executor').patch(ref, [{ op: 'add', path, value }], { dryRun: false, manager: 'kubectl' }),
+    setKillSwitch: (stopped: boolean) => server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped } }),
+    ask(type: Control['type'], fields = {}, as: TestUserName = 'bob') {
+      server.advance(1);
+      const path = type === 'undo' || type === 'plan' ? 'plans' : 'stop-verification';
+      return server.send('POST', `/api/v1/incidents/${id}/${path}`, { as, body: { type, ...fields } });
+    },
+    async approve() {
+      const request = await pending();
+      server.advance(1);
+      for (const as of (['ada', 'bob'] as const).slice(0, request.requiredApprovals))
+        expect(
+          (await server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash } })).status,
+        ).toBe(200);
+      await server.drain();
+    },
+    findUndo: async () => (await details()).proposals.find(({ plan }) => plan.action.id === 'fix.undo'),
+  };
+}
+
+/** Starts a server whose incident has recovered. */
+async function recover(options?: TestServerOptions) {
+  const server = await start(options);
+  await server.approve();
+  await server.reach('recovered');
+  return server;
+}
+
+describe('during verification', () => {
+  test('an approver rolls a plan back within seconds, however long the next check is away', async () => {
+    const server = await start({
+      config: (config) => ({ ...config, recovery: { ...config.recovery, stabilityWindowSeconds: 600 } }),
+    });
+    const before = await server.read();
+    expectProblem(await server.ask('roll_back'), 409, 'Conflict');
+    await server.approve();
+    await server.until(
+      'healthy pods',
+      async () => (await server.details()).overview.next.text.match(/have passed/) ?? undefined,
+    );
+    expect((await server.command(server.id, 'close')).body.hint).toContain('Roll back now');
+    expectProblem(await server.ask('roll_back', {}, 'vera'), 403, 'Forbidden');
+    expectProblem(await server.ask('undo'), 409, 'Conflict');
+
+    expect((await server.ask('roll_back', { reason: 'too costly' })).status).toBe(202);
+    const askedAt = server.now();
+    expectProblem(await server.ask('keep'), 409, 'Conflict');
+    await server.reach('escalated');
+    expect(secondsBetween(askedAt, server.now())).toBeLessThanOrEqual(10);
+    expect((await server.read())?.spec).toEqual(before?.spec);
+    expect(await server.details()).toMatchObject({
+      remediations: [{ outcome: 'rolled_back' }],
+      overview: {
+        done: [expect.stringContaining('"Roll back now" was chosen by bob: too costly. It was rolled back.')],
+      },
+      controls: [],
+    });
+    expect((await server.log(server.id)).find(({ event }) => event === 'rollback_requested')?.actor.id).toBe('bob');
+  });
+
+  test('the kill switch allows keeping a plan but no rollback, and a kept plan earns no credit', async () => {
+    const server = await start();
+    await server.approve();
+    await server.setKillSwitch(true);
+    expect(expectProblem(await server.ask('roll_back'), 409, 'Conflict').detail).toContain('kill switch');
+    await server.ask('keep');
+    await server.reach('escalated');
+    await server.pass(600);
+    expect(await server.details()).toMatchObject({
+      overview: { label: 'Applied, not verified' },
+      episodes: [{ outcome: 'unknown' }],
+      controls: [{ type: 'undo' }],
+    });
+    expect(server.appliedCount()).toBe(1);
+  });
+
+  test('a request from before an emergency stop must be confirmed', async () => {
+    const server = await start();
+    await server.approve();
+    await server.ask('roll_back');
+    await server.setKillSwitch(true);
+    await server.setKillSwitch(false);
+    expect((await server.pending()).confirmation?.message).toContain('kill switch');
+    expect(server.appliedCount()).toBe(1);
+  });
+
+  test('a plan that only waits for its alert lets another run, and its rollback then asks and waits for the lock', async () => {
+    const server = await start({
+      config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 900 } }),
+    });
+    await server.approve();
+    const body = {
+      cluster: 'demo',
+      namespace: 'shop',
+      proposals: [propose('workload.scale', 'cart', { replicas: 4 })],
+    };
+    await server.until(
+      'the wait',
+      async () => (await server.details()).overview.next.text.match(/Checks pass;/) ?? undefined,
+    );
+    const other = String((await server.send('POST', '/api/v1/proposals', { as: 'owner', body })).body.incident);
+    await server.approve();
+    expect(server.appliedCount()).toBe(2);
+
+    await server.ask('roll_back');
+    expect((await server.pending()).confirmation?.message).toContain('another plan has since run on Deployment cart');
+    await server.approve();
+    expect(server.appliedCount()).toBe(2);
+    await server.until('the rollback', async () => server.appliedCount() === 3 || undefined);
+    expect((await server.log(other)).map(({ event }) => event)).toContain('remediation_closed');
+  });
+});
+
+describe('an undo', () => {
+  test('needs approval, outlasts resolved alerts, runs once, and is neither a recovery nor learned', async () => {
+    const server = await start();
+    const before = await server.read();
+    await server.approve();
+    await server.reach('recovered');
+    expect((await server.ask('undo')).status).toBe(202);
+    await server.pending();
+    await server.resolve(cart);
+    await server.pass(120);
+    expectProblem(await server.ask('undo'), 409, 'Conflict');
+    expect(server.appliedCount()).toBe(1);
+
+    await server.approve();
+    await server.pass(3600);
+    expect((await server.read())?.spec).toEqual(before?.spec);
+    expect(await server.details()).toMatchObject({
+      incident: { status: 'escalated' },
+      episodes: [{ outcome: 'success' }],
+      controls: [],
+    });
+    expectProblem(await server.ask('undo'), 409, 'Conflict');
+  });
+
+  test('keeps an edit that was made before its approval or its request', async () => {
+    const server = await recover();
+    await server.ask('undo');
+    await server.pending();
+    await server.edit(limitPath, '1Gi');
+    await server.approve();
+    await server.reach('escalated');
+    expect(expectProblem(await server.ask('undo'), 422, 'Unprocessable').detail).toContain('edited after the fix');
+    expect(JSON.stringify(await server.read())).toContain('1Gi');
+  });
+
+  test('names an irreversible step, and keeps a created object that was edited', async () => {
+    const server = await recover({ config: allowPreparation, wrapPorts: (ports) => withSteps(ports, addPreparation) });
+    await server.ask('undo');
+    await server.pending();
+    expect((await server.findUndo())?.plan.solution).toContain('cannot undo "Evict a pod"');
+    const service = { kind: 'Service', namespace: 'shop', name: 'extra' } as const;
+    await server.edit('/spec/selector/app', 'cart', service);
+    await server.approve();
+    expect((await server.reach('escalated')).reason).toContain('another client modified Service extra');
+    expect(await server.read(service)).toBeDefined();
+  });
+
+  test('restores a ConfigMap before it restarts the consumers', async () => {
+    const server = await start({}, 'config');
+    await server.pending();
+    const [fix] = (await server.details()).proposals;
+    const configMaps = async () =>
+      (await server.demo.cluster('reader').list('ConfigMap', 'shop')).map(({ data }) => data);
+    const before = await configMaps();
+    await server.approve();
+    await server.reach('recovered');
+    expect(await configMaps()).not.toEqual(before);
+    await server.ask('undo', { id: fix?.id });
+    await server.approve();
+    await server.reach('escalated');
+    expect((await server.findUndo())?.plan.steps.map(({ ref }) => ref.kind)).toEqual(['ConfigMap', 'Deployment']);
+    expect(await configMaps()).toEqual(before);
+  });
+
+  test('goes through Git for an object that Argo CD manages', async () => {
+    const server = await recover();
+    await server.edit('/metadata/annotations/argocd.argoproj.io~1tracking-id', 'shop:apps/Deployment:shop/cart');
+    await server.ask('undo');
+    await server.approve();
+    expect((await server.details()).overview.label).toBe('Waiting for a commit');
+    await server.resolve(cart);
+    await server.pass(600);
+    expect((await server.details()).overview.label).toBe('Waiting for a commit');
+    await server.edit(limitPath, '64Mi');
+    expect((await server.reach('escalated')).reason).toContain('The fix was undone');
+  });
+});
+
+test('a change that is only context is planned on request, in place of the pending plan', async () => {
+  const server = await start({}, 'config');
+  const first = await server.pending();
+  const { controls = [] } = await server.details();
+  expect(controls).toMatchObject([{ type: 'plan' }]);
+  expectProblem(await server.ask('plan', { params: {} }), 400, 'InvalidInput');
+  expectProblem(await server.ask('plan', { id: 'unknown' }), 409, 'Conflict');
+  expect((await server.ask('plan', { id: controls[0]?.id })).status).toBe(202);
+  await server.pending();
+  expectProblem(await server.ask('plan'), 409, 'Conflict');
+  expect((await server.details()).proposals.find(({ id }) => id === first.proposal)?.status).toBe('withdrawn');
+  const readCheckout = async () => JSON.stringify((await server.read({ ...deployment, name: 'checkout' }))?.spec);
+  expect(await readCheckout()).toContain('1.4.3');
+  await server.approve();
+  expect(await readCheckout()).not.toContain('1.4.3');
+});
+
+test('with a read-only connection, the next step has the command and the permission group', async () => {
+  const denial = new MendgateError('Forbidden', 'cluster demo: no dry-run identity is configured', 'Add it.');
+  const server = await start({
+    wrapPorts: (ports) => ({
+      ...ports,
+      clusters: {
+        open: (id, identity) => (identity === 'reader' ? ports.clusters.open(id, identity) : Promise.reject(denial)),
+      },
+    }),
+  });
+  await server.reach('escalated');
+  expect((await server.details()).overview.next.text).toMatch(/run `kubectl -n shop .*`--allow workloads=shop`/);
+});
