@@ -49,7 +49,8 @@ export const closeRemediation = defineStep({
           endedAt: now,
           ...(failed && { outcome: 'failed' as const, reason: describeWorkflowFailure(state) ?? before.value.reason }),
         };
-        if (before.value.status !== 'ended' && ended.outcome !== 'recovered')
+        const isUndone = ended.source.type === 'undo' && ended.outcome === 'unverified';
+        if (before.value.status !== 'ended' && ended.outcome !== 'recovered' && !isUndone)
           ended.reason = await appendRemainingChanges(store, ended);
         const log = [
           buildSystemEntry('close-remediation', now, 'remediation_closed', ended.id, {

@@ -176,8 +176,6 @@ test('every route returns its declared response, and every change is audited', a
     { approvalRequest: name },
     { body: { verdict: 'approved', planHash: approvalRequest.planHash } },
   );
-  await server.untilApplied();
-  await call('stop-verification', { incident }, { body: { type: 'keep' }, status: 202 });
   await server.until('the incident to end', () => findEndedIncident(server));
   await readIncident();
   await open();
@@ -402,7 +400,17 @@ test('every route returns its declared response, and every change is audited', a
   const scan = await call('investigate-namespace', {}, { body: { namespace: 'shop' }, status: 202 });
   await call('get-investigation', { incident: String(scan.body.id) });
 
-  await call('request-plan', { incident }, { body: { type: 'undo' }, status: 202 });
+  // The incident above must recover, so another server has the plan that is kept and undone.
+  const second = await startTestServer();
+  const controls = createValidatingClient(second);
+  const kept = await second.openApprovalRequest();
+  await second.decide(kept, { as: 'ada', body: { verdict: 'approved', planHash: kept.planHash } });
+  await second.untilApplied();
+  await controls.call('stop-verification', { incident: kept.incident }, { body: { type: 'keep' }, status: 202 });
+  await second.until('the incident to end', () => findEndedIncident(second));
+  await controls.call('request-plan', { incident: kept.incident }, { body: { type: 'undo' }, status: 202 });
+  for (const id of controls.covered) covered.add(id);
+  for (const id of controls.audited) audited.add(id);
 
   const uncovered = routes.map((route) => route.id).filter((id) => !covered.has(id));
   expect.soft(uncovered, 'add a call for each of these routes').toEqual([]);

@@ -8,6 +8,7 @@ import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
 import type { Control } from '../../../../src/contracts/incidents/control.ts';
 import { type ObjectRef } from '../../../../src/contracts/kubernetes/core.ts';
+import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { addPreparation, allowPreparation, withSteps } from '../../../support/server/plans.ts';
@@ -17,15 +18,16 @@ import { propose } from '../../../support/submitted-plans.ts';
 const deployment = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
 const limitPath = '/spec/template/spec/containers/0/resources/limits/memory';
 
+const withHistory: TestServerOptions = {
+  wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
+};
+
 /** Starts a server with one incident: that of `cart`, or the outage after five changes. */
 async function start(options: TestServerOptions = {}, outage?: 'config') {
   const server = await startLifecycleServer(options);
   await server.ports.secretWriter.put(redactionSecretName, 'key');
   await (outage ? server.monitor.start(outage) : server.fire(cart));
-  await server.until('an incident', async () => {
-    await server.monitor.check();
-    return (await server.incidents())[0];
-  });
+  await server.until('an incident', async () => (await server.incidents())[0]);
   const { id } = await server.incident();
   const details = async () => IncidentDetails.parse(await server.get(`incidents/${id}`));
   const pending = () => server.until('an approval request', () => findPendingApproval(server));
@@ -197,11 +199,11 @@ describe('an undo', () => {
   });
 
   test('restores a ConfigMap before it restarts the consumers', async () => {
-    const server = await start({}, 'config');
+    const server = await start(withHistory, 'config');
     await server.pending();
     const [fix] = (await server.details()).proposals;
     const configMaps = async () =>
-      (await server.demo.cluster('reader').list('ConfigMap', 'shop')).map(({ data }) => data);
+      (await server.demo.cluster('reader').list('ConfigMap', 'shop-config')).map(({ data }) => data);
     const before = await configMaps();
     await server.approve();
     await server.reach('recovered');
@@ -214,8 +216,12 @@ describe('an undo', () => {
   });
 
   test('goes through Git for an object that Argo CD manages', async () => {
-    const server = await recover();
+    const server = await start();
     await server.edit('/metadata/annotations/argocd.argoproj.io~1tracking-id', 'shop:apps/Deployment:shop/cart');
+    await server.approve();
+    expect((await server.details()).overview.label).toBe('Waiting for a commit');
+    await server.edit(limitPath, '128Mi');
+    await server.reach('recovered');
     await server.ask('undo');
     await server.approve();
     expect((await server.details()).overview.label).toBe('Waiting for a commit');
@@ -228,7 +234,7 @@ describe('an undo', () => {
 });
 
 test('a change that is only context is planned on request, in place of the pending plan', async () => {
-  const server = await start({}, 'config');
+  const server = await start(withHistory, 'config');
   const first = await server.pending();
   const { controls = [] } = await server.details();
   expect(controls).toMatchObject([{ type: 'plan' }]);
@@ -238,7 +244,8 @@ test('a change that is only context is planned on request, in place of the pendi
   await server.pending();
   expectProblem(await server.ask('plan'), 409, 'Conflict');
   expect((await server.details()).proposals.find(({ id }) => id === first.proposal)?.status).toBe('withdrawn');
-  const readCheckout = async () => JSON.stringify((await server.read({ ...deployment, name: 'checkout' }))?.spec);
+  const readCheckout = async () =>
+    JSON.stringify((await server.read({ ...deployment, namespace: 'shop-config', name: 'checkout' }))?.spec);
   expect(await readCheckout()).toContain('1.4.3');
   await server.approve();
   expect(await readCheckout()).not.toContain('1.4.3');

@@ -7,7 +7,12 @@ import { formatUtcMinute } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
-import { type PlanStep } from '../../../../contracts/remediation/step.ts';
+import {
+  type FieldChange,
+  type GitStep,
+  type PatchStep,
+  type PlanStep,
+} from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
 import { applyChanges, describeTarget, editObject, findTarget } from '../../../actions/edit.ts';
@@ -24,6 +29,8 @@ import { isProtected } from '../../../planning/guardrails.ts';
 import { checkLivePlan, fetchStepState } from '../../../planning/live-state.ts';
 import { adaptToManagers } from '../../../planning/managed-objects.ts';
 import { survivesReconciliation } from '../../../planning/manual-commands.ts';
+import { readField } from '../../../planning/source-changes.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import { incidentPartition, keys, prefixes } from '../../../platform/store/keys.ts';
 import { loadItems, requireItem } from '../../../platform/store/read.ts';
 import { schemas } from '../../../platform/store/schemas.ts';
@@ -132,14 +139,32 @@ function invertWrites(
       const manager = findResourceManager(object);
       if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
       writes.push({ verb: 'delete', object, contentHash });
-    } else if (!isPatchApplied(object, step, 'rollback')) {
-      if (!canRollBack(object, step)) return edited;
-      const write = editObject(object, (draft) => void applyPatch(draft, step.inverse));
-      patched.set(name, applyChanges(object, write.changes));
-      writes.push({ ...write, rollBackLast: step.rollBackLast, rollBackPods: step.rollBackPods });
+    } else {
+      const changes = planned.type === 'git.change' ? invertCommit(object, planned) : invertPatch(object, step);
+      if (changes === undefined) return edited;
+      if (changes.length === 0) continue;
+      patched.set(name, applyChanges(object, changes));
+      writes.push({ verb: 'patch', object, changes, rollBackLast: step.rollBackLast, rollBackPods: step.rollBackPods });
     }
   }
   return writes;
+}
+
+/** Returns undefined if the rollback would overwrite an edit. */
+function invertPatch(object: KubeObject, step: PatchStep): FieldChange[] | undefined {
+  if (isPatchApplied(object, step, 'rollback')) return [];
+  return canRollBack(object, step)
+    ? editObject(object, (draft) => void applyPatch(draft, step.inverse)).changes
+    : undefined;
+}
+
+/** A sync applies only part of the equivalent patch, such as no restart annotation. So only the committed fields must match. */
+function invertCommit(object: KubeObject, { equivalent, changes }: GitStep): FieldChange[] | undefined {
+  const inverse = equivalent.changes
+    .filter((change) => isPatchApplied(object, { ...equivalent, changes: [change] }, 'forward'))
+    .map(({ path, before, after }) => ({ path, before: after, after: before }));
+  const undone = applyChanges(object, inverse);
+  return changes.every(({ path, before }) => isJsonEqual(readField(undone, path), before)) ? inverse : undefined;
 }
 
 /** Swaps the values of an AWS or Docker step. Its executor refuses it if the current value is another. */
