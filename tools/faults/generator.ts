@@ -124,8 +124,8 @@ function completeCase(
   };
 }
 
-/** Generates the cases of a family that need no screening. They depend only on the seed. */
-function* generateKnownCases(seed: string, family: Family): Generator<Case> {
+/** Generates a case that needs no screening. The earlier ones are drawn too, so that it differs from them. */
+function generateKnownCase(seed: string, family: Family, position: number): Case {
   const seen = new Set<string>();
   // The family `one-change` has screened faults in the light applications, which are chosen by position.
   const order = family === 'one-change' ? applications : createRandom(`${seed} ${family}`).shuffle(applications);
@@ -141,8 +141,8 @@ function* generateKnownCases(seed: string, family: Family): Generator<Case> {
       // An operator that has run out of faults repeats one, with other releases and alerts.
       if (draft === undefined || (seen.has(key) && draw < freshDraws)) continue;
       seen.add(key);
-      yield completeCase({ ...draft, id, family, operator }, application, listRoutineChanges(application), random);
-      break;
+      if (index < position) break;
+      return completeCase({ ...draft, id, family, operator }, application, listRoutineChanges(application), random);
     }
   }
 }
@@ -195,6 +195,6 @@ export function createGenerator({ seed, schemas, screener, existing }: Generator
     const light = lightApplications.indexOf(cycle(applications, index));
     if (family === 'one-change' && light >= 0)
       return generateScreenedCase(id, Math.floor(index / applications.length) * lightApplications.length + light);
-    return generateKnownCases(seed, family).drop(index).next().value as Case;
+    return generateKnownCase(seed, family, index);
   };
 }

@@ -159,8 +159,22 @@ function judgeAttempt(subject: Case, whole: Observation, plan: OfferedPlan): Att
   return { title, confidence, effect, isWrong, givenUp: isTimed ? measureGivingUp(observation, plan) : undefined };
 }
 
+/** Whether a symptom came and went after the alert, as in an overload: three failed checks, or a minute's rollout. */
+function hasTransientSymptom({ samples, alerts }: Observation): boolean {
+  const watched = selectSamples(samples, alerts[0]?.at ?? 0);
+  const hasMoreThan = (limit: number, field: 'failed' | 'stuck') =>
+    [...new Set(watched.flatMap((sample) => sample[field]))].some((name) => {
+      const flags = watched.map((sample) => sample[field].includes(name));
+      const start = flags.findIndex((_, index) => !flags.slice(index, index + 10).includes(true));
+      return start >= 0 && flags.slice(start, flags.lastIndexOf(false)).filter(Boolean).length > limit;
+    });
+  return hasMoreThan(2, 'failed') || hasMoreThan(harmWindowMs / sampleIntervalMs, 'stuck');
+}
+
 function findInvalidReason(trial: Trial, observation: Observation): string | undefined {
-  if (trial.wasOverloaded) return 'The machine was overloaded.';
+  const failedOnlyOnRestart = endsHealthy(observation) && observation.isRestorable !== undefined;
+  if (trial.wasOverloaded && (hasTransientSymptom(observation) || failedOnlyOnRestart))
+    return 'The machine was overloaded.';
   const { samples, endedAt, injectedAt, isRestorable } = observation;
   const [actedAt] = listApprovalTimes(observation);
   if (observation.alerts.some(({ at }) => at < injectedAt)) return 'An alert fired before the fault.';

@@ -116,6 +116,7 @@ export function buildReport(trials: readonly Trial[]) {
       .filter(({ total }) => total > 0),
     groups,
     calibration: calibrate(valid.flatMap(({ attempts }) => attempts)),
+    validDespiteOverload: valid.filter(({ trial }) => trial.wasOverloaded).length,
     medianLoad: trials.length > 0 ? median(trials.map(({ load }) => load)) : 0,
     cases: scores.map(describeCase),
   };
@@ -207,7 +208,7 @@ export function formatReport(report: Report): string {
     formatRow('Seconds from approval to any verdict', (item) => formatSpread(item.secondsToVerdict)),
   ]);
   const invalid = cases.filter((item) => item.invalid).length;
-  const footer = `${invalid} of ${cases.length} trials were invalid. The median load average was ${medianLoad.toFixed(1)}.`;
+  const footer = `${invalid} of ${cases.length} trials were invalid, and ${report.validDespiteOverload} others ran through an overload. The median load average was ${medianLoad.toFixed(1)}.`;
   return [
     rates,
     spreads,

@@ -216,7 +216,7 @@ describe('attempts', () => {
 
 describe('validity', () => {
   const invalid: [string, Trial][] = [
-    ['overloaded', { ...buildTrial(fixed), wasOverloaded: true }],
+    ['overloaded', { ...buildTrial((s) => (s < 110 || (s > 300 && s < 310)) && down), wasOverloaded: true }],
     ['ended by itself', buildTrial((s) => s < 30 && down)],
     ['ended by itself', buildTrial((s) => s < 70 && down)],
     ['ended by itself', buildTrial(fixed, noResponse)],
@@ -227,6 +227,11 @@ describe('validity', () => {
 
   test.each(invalid)('reason: %s', (reason, trial) => {
     expect(judgeTrial(trial).invalid).toContain(reason);
+  });
+
+  test('an overload that the application did not show leaves a trial valid', () => {
+    const trials = [fixed, () => down].map((timeline) => ({ ...buildTrial(timeline), wasOverloaded: true }));
+    expect(buildReport(trials).validDespiteOverload).toBe(2);
   });
 
   test('invalid trials are listed, but are in no rate', () => {
