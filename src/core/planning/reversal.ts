@@ -116,7 +116,7 @@ export function restoresHealthyState(analysis: AnalysisResult, call: SourcedCall
   const [blamed] = listBlamed(analysis);
   const undone = findSuspect(analysis, call);
   if (undone) return !undone.isPartial;
-  if (blamed === undefined) return call.id === 'workload.roll-back';
+  if (blamed === undefined) return call.source === 'history' && ['workload.roll-back', 'workload.scale'].includes(call.id);
   const isUndone = ({ object, fields }: ReleasePart) =>
     (fields ?? []).every((field) => overwrites(draft.writes, { object, fields: [field] }));
   return call.source === 'history' && overwrites(draft.writes, blamed) && listParts(blamed).every(isUndone);

@@ -1,4 +1,5 @@
 // @module-tag slow
+import { twoFaults } from './simulate.ts';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
@@ -76,6 +77,7 @@ const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
   escalated: { paging: { wrapPorts: failTriage } },
   rejected: { decision: 'rejected' },
   expired: { decision: 'none' },
+  kept: { scenario: twoFaults },
   rolled_back: { scenario: 'demo-leak' },
   refused: { paging: { wrapPorts: denyFix } },
   failed: { scenario: 'demo-leak', paging: { wrapPorts: denyRollback } },

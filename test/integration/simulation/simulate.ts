@@ -1,3 +1,4 @@
+import { type Scenario, scenarios } from '../../../src/adapters/demo/index.ts';
 import { openDemoCluster } from '../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../../../src/adapters/secrets/aes-encryptor.ts';
@@ -48,8 +49,19 @@ export interface SimulationResult {
   reached: string[];
   disturbances: DisturbanceKind[];
 }
+const revision: Scenario = scenarios['demo-revision'];
+/** A release that crashes, and hides that the earlier version has since outgrown its memory limit. */
+export const twoFaults: Scenario = {
+  ...revision,
+  workloads: revision.workloads.map((workload) =>
+    workload.name === 'cart'
+      ? { ...workload, spec: { strategy: { type: 'Recreate' } }, requirements: { ...workload.requirements, memory: '300Mi', sinceSecondsAgo: 600 } }
+      : workload,
+  ),
+};
+
 export interface SimulationOptions {
-  scenario: 'demo-memory' | 'demo-leak';
+  scenario: 'demo-memory' | 'demo-leak' | typeof twoFaults;
   /** The approver's decision. A `team` approves, schedules, edits, cancels and hesitates at random. */
   decision: 'approved' | 'rejected' | 'none' | 'team';
   /** The workload is fixed manually and the alert resolves while approval is pending. */
@@ -342,7 +354,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       }
     }
     if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
-    const crashesEarly = config.firstFault ? isRequested : config.lastStep === undefined && !isTeam;
+    const crashesEarly = config.firstFault || config.scenario === twoFaults ? isRequested : config.lastStep === undefined && !isTeam;
     const mayCrash = config.control ? isControlled : hasUserActed || crashesEarly;
     if (mayCrash && crashes < config.crashes && random.chance(0.12))
       injector.crashAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');
@@ -544,8 +556,10 @@ async function checkAtEnd(
     violations.add(`the cluster received [${writes}], expected [${expected.writes}]`);
   if (incident.status !== expected.status)
     violations.add(`the incident ended ${incident.status} (${incident.reason}), expected ${expected.status}`);
-  const [episode] = await loadEpisodes(store, defaultTenant, incident.id);
-  const learned = (episode && (await loadStrategies(store, episode)))?.[0]?.counts.attempts ?? 0;
+  const episodes = await loadEpisodes(store, defaultTenant, incident.id);
+  let learned = 0;
+  for (const [episode] of Map.groupBy(episodes, ({ cause }) => cause).values())
+    learned += (episode && (await loadStrategies(store, episode)))?.[0]?.counts.attempts ?? 0;
   if (learned + undos !== log.filter(({ event }) => event === 'execution_started').length)
     violations.add(`the strategy counts ${learned} attempts`);
 }
@@ -611,6 +625,10 @@ function getExpectedResult(
   if (config.decision === 'team') {
     const { status } = checkTeamLog(log);
     if (status !== 'recovered') return { writes: [], status };
+  }
+  if (config.scenario === twoFaults) {
+    const fix = listExpectedWrites({ isMultiStep: false, isFixApplied: true, recovers: true });
+    return { writes: [...fix, ...fix], status: 'recovered' };
   }
   const isStopped = config.lastStep === 'non-idempotent' && log.some(({ detail }) => detail.verdict === 'rejected');
   const isFixApplied = config.lastStep !== 'denied' && !isStopped;

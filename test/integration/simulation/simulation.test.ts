@@ -1,4 +1,5 @@
 // @module-tag slow
+import { twoFaults } from './simulate.ts';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { disturbanceKinds } from './disturbances.ts';
@@ -38,6 +39,7 @@ const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {
     control: 'undo',
     crashes: 8,
   },
+  'two faults, fixed in turn': { scenario: twoFaults, decision: 'approved', crashes: 12 },
   'a rejection': { scenario: 'demo-memory', decision: 'rejected', crashes: 4 },
   'a manual fix while approval is pending': {
     scenario: 'demo-memory',

@@ -93,7 +93,7 @@ const isFromUser = ({ alternative, hasSuppliedInputs, askedBy = [] }: Proposal):
   alternative > 0 || hasSuppliedInputs === true || askedBy.length > 0;
 
 function isStillSupported({ plan, attempt }: Proposal, before: Answer, { findings, evidence }: Check): boolean {
-  return plan.preconditions.every((precondition) => {
+  return plan.preconditions.every((precondition, index) => {
     const finding = findings.find(
       ({ cause, object }) =>
         cause.id === precondition.cause && toTargetKey(object) === toTargetKey(precondition.object),
@@ -106,7 +106,8 @@ function isStillSupported({ plan, attempt }: Proposal, before: Answer, { finding
         filterPlannable(finding.actions).some(({ id }) => id === plan.action.id)
       );
     // The rules do not repeat an LLM's finding, and an earlier attempt can have erased the evidence for their own.
-    if (getOrigin(precondition) === 'rules' && attempt === 1) return false;
+    // Preconditions after the first are the parts of a release, which need no finding.
+    if (getOrigin(precondition) === 'rules' && attempt === 1 && index === 0) return false;
     return ['valid', 'unknown'].includes(revalidatePrecondition(precondition, getClusterState(evidence)).is);
   });
 }
