@@ -98,7 +98,10 @@ export async function findRevision(
   const found = ref && (await cluster.findGitOpsObjects?.(ref.kind, ref.name).catch(() => []));
   const sources = found?.filter(({ metadata }) => (ref?.namespace ?? metadata.namespace) === metadata.namespace);
   const status = asRecord(sources?.length === 1 && sources[0]?.status);
-  const revision = asRecord(asRecord(status.operationState).syncResult).revision ?? status.lastAttemptedRevision;
+  const { syncResult, operation } = asRecord(status.operationState);
+  // A sync that is still running may have no result yet.
+  const revision =
+    asRecord(syncResult).revision ?? asRecord(asRecord(operation).sync).revision ?? status.lastAttemptedRevision;
   const chart = object.metadata.labels?.['helm.sh/chart'];
   const detail = typeof revision === 'string' ? `, revision ${revision}` : chart ? `, chart ${chart}` : '';
   // Flux writes `main@sha1:COMMIT`, and Argo CD only the commit.
