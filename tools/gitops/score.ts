@@ -182,7 +182,7 @@ for (const root of roots) {
         const candidates = await listCandidates(() => createCheckout(git, 'HEAD'), edit);
         // The corpus does not know the address of the repository, so every Git source is taken to name it.
         const proof = { ...context, renderer: openRenderer(), tree, isEdited: () => true, mappings: [] };
-        return chooseEdit(candidates, (await openProver(proof, live, changes)).prove);
+        return chooseEdit(candidates, (await openProver(proof, [{ live, planned: changes }])).prove);
       };
       const choice = await plan().catch(({ message }: Error) => ({ is: 'refused' as const, reason: message }));
       const report = (outcome: string) =>

@@ -32,7 +32,9 @@ export function openGitea(url: string, token: string): GitRepository {
     if (head?.parents[0]?.sha !== parent) return false;
     if (head.files?.some(({ filename }) => !files.some(({ path }) => path === filename))) return false;
     const contents = await Promise.all(files.map(({ path }) => methods.readFile(head.sha, path)));
-    return files.every(({ content }, index) => content === contents[index]);
+    return files.every(
+      ({ content, operation }, index) => contents[index] === (operation === 'delete' ? undefined : content),
+    );
   }
 
   return {
@@ -52,17 +54,19 @@ export function openGitea(url: string, token: string): GitRepository {
       const commits = (await log({ sha, limit, ...(path && { path }) })).slice(0, limit);
       return commits.map((item) => ({ commit: item.sha, parent: item.parents[0]?.sha }));
     },
-    async listModifiedFiles(sha) {
+    async listChangedFiles(sha) {
       const [commit] = await log({ sha, limit: 1, files: true });
-      return (commit?.files ?? []).filter(({ status }) => status === 'modified').map(({ filename }) => filename);
+      return (commit?.files ?? []).map(({ filename }) => filename);
     },
     async pushBranch(commit) {
       // A branch is reset by deleting it, which closes its pull request. A retry must not do that.
       if (await isPushed(commit)) return;
       const { branch, parent, message } = commit;
-      const updates = commit.files.map(async ({ path, content }) => {
+      const updates = commit.files.map(async ({ path, content, operation = 'update' }) => {
+        const file = { operation, path, content: Buffer.from(content).toString('base64') };
+        if (operation === 'create') return file;
         const { data } = await send(client.request(`GET ${root}/contents/{path}`, { path, ref: parent }));
-        return { operation: 'update', path, sha: data.sha, content: Buffer.from(content).toString('base64') };
+        return { ...file, sha: data.sha };
       });
       const files = await Promise.all(updates);
       await deleteBranch(branch);

@@ -35,13 +35,16 @@ export function openGitHub(url: string, token: string): GitRepository {
       const { data } = await send(repos.listCommits({ ...scope, sha, per_page: limit, ...(path && { path }) }));
       return data.map((item) => ({ commit: item.sha, parent: item.parents[0]?.sha }));
     },
-    async listModifiedFiles(ref) {
+    async listChangedFiles(ref) {
       const { files = [] } = (await send(repos.getCommit({ ...scope, ref, per_page: 100 }))).data;
-      return files.filter(({ status }) => status === 'modified').map(({ filename }) => filename);
+      return files.flatMap(({ filename, previous_filename: old }) => (old ? [old, filename] : filename));
     },
     async pushBranch({ branch, parent, message, files }) {
       const base = await send(git.getCommit({ ...scope, commit_sha: parent }));
-      const blobs = files.map((file) => ({ ...file, mode: '100644', type: 'blob' }) as const);
+      const blobs = files.map(
+        ({ path, content, operation }) =>
+          ({ path, ...(operation === 'delete' ? { sha: null } : { content }), mode: '100644', type: 'blob' }) as const,
+      );
       const tree = await send(git.createTree({ ...scope, base_tree: base.data.tree.sha, tree: blobs }));
       const { sha } = (await send(git.createCommit({ ...scope, message, tree: tree.data.sha, parents: [parent] })))
         .data;

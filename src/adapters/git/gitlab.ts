@@ -85,14 +85,16 @@ export function openGitLab(url: string, token: string): GitRepository {
       const commits = await send(new Commits(options).all(project, query));
       return commits.map((item) => ({ commit: item.id, parent: (item.parent_ids as string[] | undefined)?.[0] }));
     },
-    async listModifiedFiles(commit) {
+    async listChangedFiles(commit) {
       const diffs = await send(new Commits(options).showDiff(project, commit, { perPage, maxPages: 1 }));
-      return diffs
-        .filter((item) => !(item.new_file || item.deleted_file || item.renamed_file))
-        .map((item) => String(item.new_path));
+      return diffs.flatMap((item) => (item.renamed_file ? [item.old_path, item.new_path] : item.new_path)).map(String);
     },
     async pushBranch({ branch, parent, message, files: changed }) {
-      const actions = changed.map(({ path, content }) => ({ action: 'update' as const, filePath: path, content }));
+      const actions = changed.map(({ path, content, operation }) => ({
+        action: operation ?? ('update' as const),
+        filePath: path,
+        content,
+      }));
       await send(new Commits(options).create(project, branch, message, actions, { startSha: parent, force: true }));
     },
     async deleteBranch(branch) {

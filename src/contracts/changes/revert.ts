@@ -46,5 +46,7 @@ export const ReversedChange = z.strictObject({
   omitted: z.array(z.string()).optional(),
   /** The command that undoes the release at its source, so that the next deployment does not repeat it. */
   command: z.string().optional(),
+  /** The commit that Argo CD or Flux applied, if the plan undoes the whole release. */
+  commit: z.string().optional(),
 });
 export type ReversedChange = z.infer<typeof ReversedChange>;

@@ -46,6 +46,10 @@ const Release = z.strictObject({
 });
 export type Release = z.infer<typeof Release>;
 
+/** A commit, its first parent, and some of the files in which they differ. */
+const CommitFiles = z.strictObject({ commit: z.string(), parent: z.string(), files: z.array(z.string()) });
+export type CommitFiles = z.infer<typeof CommitFiles>;
+
 /** Changes to an object, and the directory that it is rendered from. All paths are relative to the repository root. */
 export const SourceEdit = z.strictObject({
   object: ObjectName,
@@ -69,7 +73,7 @@ export const SourceEdit = z.strictObject({
   /** Why the value cannot be traced. A revert is still possible. */
   untraceable: z.string().optional(),
   /** A commit that made the opposite changes, and the files in which it did. */
-  revert: z.strictObject({ commit: z.string(), parent: z.string(), files: z.array(z.string()) }).optional(),
+  revert: CommitFiles.optional(),
 });
 export type SourceEdit = z.infer<typeof SourceEdit>;
 
@@ -113,6 +117,10 @@ export const PlannedPullRequest = z.strictObject({
   /** The commit that the approved diff is based on. */
   commit: z.string(),
   edit: SourceEdit,
+  /** The edits of the other objects that the pull request changes. */
+  others: z.array(SourceEdit).optional(),
+  /** Set if the edit is the revert of all that a commit did to these files. Such an edit is always proven. */
+  undoes: CommitFiles.optional(),
   /** The hash of the added and removed lines and their fields. Execution edits the latest commit and must get the same. */
   digest: z.string(),
   /** Why rendering could not prove the edit. Only a revert gets a pull request then. */

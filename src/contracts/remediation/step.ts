@@ -77,10 +77,14 @@ export const GitStep = StepBase.extend({
   ref: ObjectRef,
   /** The tool that deploys the object, such as `Argo CD (shop)`. */
   manager: z.string(),
-  /** The direct patch with the same effect. It is only dry-run. */
-  equivalent: PatchStep,
-  /** Empty if the commit of another step also updates this object. */
+  /** The direct write with the same effect. It is only dry-run. */
+  equivalent: z.discriminatedUnion('type', [PatchStep, CreateStep]),
+  /** Empty if only generated fields change. A deleted object has one change, whose path is empty. */
   changes: z.array(SourceChange),
+  /** The position of the earlier step whose commit makes these changes too. That step waits for them. */
+  committedBy: z.int().min(0).optional(),
+  /** The restart that the sync is expected to make unnecessary. Planning makes it a step if that is not so. */
+  restart: PatchStep.optional(),
   /** What the edit of the pull request, or the suggested one, changes in the rendering besides the planned fields. */
   effects: z.array(RenderedEffect).optional(),
   /** Without one, a human commits the plan's patch. */
@@ -90,7 +94,11 @@ export type GitStep = z.infer<typeof GitStep>;
 
 /** Whether a Git step has nothing to commit. It is in the plan so that its object is checked, locked and verified. */
 export const isImpliedStep = (step: PlanStep | undefined): boolean =>
-  step?.type === 'git.change' && step.changes.length === 0;
+  step?.type === 'git.change' && (step.changes.length === 0 || step.committedBy !== undefined);
+
+/** Whether a step creates its object, directly or through Git. */
+export const createsObject = (step: PlanStep): step is CreateStep | (GitStep & { equivalent: CreateStep }) =>
+  (step.type === 'git.change' ? step.equivalent : step).type === 'kubernetes.create';
 
 /** A step that changes a Kubernetes cluster. */
 export type KubernetesStep = PatchStep | CreateStep | DeleteStep | EvictStep;

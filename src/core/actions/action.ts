@@ -19,6 +19,10 @@ export type Write = {
   irreversible?: boolean;
   /** Set if it only makes pods read another write. */
   isRestart?: true;
+  /** The restart that is left out because this write replaces the pods too. */
+  restart?: Write | undefined;
+  /** Set if it creates a deleted object again, whose labels and annotations therefore name its manager. */
+  isRecreation?: true;
 } & (
   | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
   | { verb: 'create' | 'delete' }

@@ -5,7 +5,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/learning/episode.ts';
 import { getOrigin, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { type FieldChange, isIrreversible, type PatchStep } from '../../contracts/remediation/step.ts';
+import { createsObject, type FieldChange, isIrreversible, type PatchStep } from '../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../actions/credentials.ts';
 import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue, repeatChange } from '../actions/workloads/repeat-change.ts';
@@ -100,8 +100,7 @@ export function toStoredFix({ title, call, ...fix }: AppliedFix): AppliedFix {
 
 /** Whether someone has overwritten or deleted what a fix wrote. A manual fix has no plan. */
 export function wasUndone({ fix, resource }: Episode, plan: Plan | undefined, cluster: ClusterState): boolean {
-  if (plan?.steps.some((step) => step.type === 'kubernetes.create' && cluster.get(step.ref).is === 'absent'))
-    return true;
+  if (plan?.steps.some((step) => createsObject(step) && cluster.get(step.ref).is === 'absent')) return true;
   const manual = repeatChange.params.safeParse(fix.call.params).data?.changes ?? [];
   return (plan ? listPatches(plan) : [{ ref: resource, changes: manual }]).some(({ ref, changes }) => {
     const found = findTarget({ target: ref, cluster });

@@ -164,9 +164,12 @@ const draftInputRequest = ({ title }: Action, { target }: ActionContext): Action
   writes: [],
 });
 
-/** Finds the manager of the patched objects or, while a draft waits for inputs, of its target. */
+/** Finds the manager of the patched or recreated objects or, while a draft waits for inputs, of its target. */
 function findManager({ writes }: ActionDraft, context: ActionContext): ResourceManager | undefined {
-  const changed = writes.length === 0 ? [findTarget(context)] : writes.filter(({ verb }) => verb === 'patch');
+  const changed =
+    writes.length === 0
+      ? [findTarget(context)]
+      : writes.filter(({ verb, isRecreation }) => verb === 'patch' || isRecreation);
   const managers = changed.flatMap((item) => ('object' in item ? (findResourceManager(item.object) ?? []) : []));
   return managers[0];
 }

@@ -1,10 +1,12 @@
 import { stringify } from 'yaml';
+import type { Json } from '../../contracts/common/json.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import { type GitStep, isImpliedStep, type PatchStep, type PlanStep } from '../../contracts/remediation/step.ts';
+import { type GitStep, isImpliedStep, type PlanStep } from '../../contracts/remediation/step.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
+import { buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { maskJson } from '../platform/common/masking.ts';
 import { renderDiff } from './diff.ts';
@@ -21,10 +23,11 @@ interface ManagedChange {
   /** What a user can set in the source. */
   changes: SourceChange[];
   generated: SourceChange[];
+  write: Write;
 }
 
 /**
- * Replaces the patches of GitOps-managed objects with changes to their source, and says how to keep a fix to a Helm
+ * Replaces the writes to GitOps-managed objects with one change to their source, and says how to keep a fix to a Helm
  * release. Call it after the guardrails have checked the patches.
  *
  * @param writes - The writes that the plan's first steps were built from.
@@ -36,11 +39,18 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
   const byStep = hasEdits ? all : all.map((item) => item && { ...item, changes: item.generated });
   const managed = byStep.filter((item) => item !== undefined).filter(({ changes }) => changes.length > 0);
   const inGit = managed.filter(({ manager }) => manager.isGitOps);
-  const steps = plan.steps.map((step, index) => adaptStep(step, byStep[index], inGit));
+  const adapted = plan.steps.map((step, index) => adaptStep(step, byStep[index], inGit));
+  // Until an edit is rendered, a checksum is assumed to cover the configuration.
+  const steps = assignRestarts(adapted, (step, index) => {
+    const item = byStep[index];
+    if (step.type !== 'git.change' || item === undefined) return undefined;
+    const committed = [...item.changes, ...(plan.reverses?.commit ? item.generated : [])];
+    return hasSourceChecksum(item.object) || committed.some(isInPodTemplate) ? step.manager : undefined;
+  });
   return {
     ...plan,
     solution: [plan.solution, ...new Set(managed.map(describeManagedChange))].join(' '),
-    steps,
+    steps: joinSteps({ ...plan, steps }, listCommittedSteps(steps)),
     ...(steps.some(isImpliedStep) && {
       diff: writes
         .filter((_, index) => !isImpliedStep(steps[index]))
@@ -58,33 +68,104 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
 function toManagedChange(write: Write): ManagedChange | undefined {
   const { object } = write;
   const manager = findResourceManager(object);
+  if (write.isRecreation && manager?.isGitOps)
+    return { object, manager, write, changes: [{ path: [], after: object as Json }], generated: [] };
   if (write.verb !== 'patch' || manager === undefined) return undefined;
   const all = diffSource(object, applyChanges(object, write.changes)).filter((change) => !isMendgateAnnotation(change));
   const { changes = [], generated = [] } = Object.groupBy(all, (change) =>
     isGenerated(object, change) ? 'generated' : 'changes',
   );
-  return { object, manager, changes, generated };
+  return { object, manager, write, changes, generated };
 }
 
 function adaptStep(step: PlanStep, managed: ManagedChange | undefined, inGit: readonly ManagedChange[]): PlanStep {
-  if (step.type !== 'kubernetes.patch' || !managed?.manager.isGitOps) return step;
-  const { object, manager, changes, generated } = managed;
-  if (changes.length > 0) return toGitStep(step, manager.name, changes);
+  if (!managed?.manager.isGitOps) return step;
+  const { object, manager, changes, generated, write } = managed;
+  if (step.type === 'kubernetes.create') return toGitStep(step, manager.name, changes);
+  if (step.type !== 'kubernetes.patch') return step;
   const hasCommit = inGit.some((other) => other.manager.name === manager.name);
-  if (generated.length > 0) return toGitStep(step, manager.name, hasCommit ? [] : generated);
-  // What remains is a restart. GitOps tools leave its annotation alone, so it can go directly to the cluster.
-  return hasCommit && hasSourceChecksum(object) ? toGitStep(step, manager.name, []) : step;
+  // GitOps tools leave the annotation of a restart alone, so it can go directly to the cluster.
+  if (changes.length + generated.length === 0)
+    return hasCommit ? { ...toGitStep(step, manager.name, []), restart: step } : step;
+  const identified = { ...object, metadata: { ...object.metadata, uid: step.uid } };
+  return {
+    ...toGitStep(step, manager.name, changes.length > 0 || hasCommit ? changes : generated),
+    ...(write.restart?.verb === 'patch' && {
+      restart: buildPatchStep(identified, write.restart.changes, write.restart),
+    }),
+  };
 }
 
-/** Builds the step that has the effect of a patch through Git. Without `changes`, another step's commit has that effect. */
-export function toGitStep(step: PatchStep, manager: string, changes: SourceChange[]): GitStep {
-  const name = `${step.ref.kind} ${step.ref.name}`;
+/** Whether a change replaces the pods of a workload. */
+export const isInPodTemplate = ({ path }: SourceChange): boolean => path[0] === 'spec' && path[1] === 'template';
+
+/**
+ * Leaves each restart to the sync that replaces the pods anyway, or else to Mendgate. Steps keep their positions.
+ *
+ * @param findRestarter - Names the manager whose sync restarts the workload of a step, if any.
+ */
+export function assignRestarts(
+  steps: readonly PlanStep[],
+  findRestarter: (step: PlanStep, index: number) => string | undefined,
+): PlanStep[] {
+  const added: PlanStep[] = [];
+  const assigned = steps.map((step, index) => {
+    const manager = findRestarter(step, index);
+    if (manager !== undefined)
+      return step.type === 'kubernetes.patch' && step.rollBackLast ? toGitStep(step, manager, []) : step;
+    if (step.type !== 'git.change' || step.restart === undefined) return step;
+    const { restart, ...rest } = step;
+    if (step.changes.length === 0) return restart;
+    added.push(restart);
+    return rest;
+  });
+  return [...assigned, ...added];
+}
+
+/** A Git step and its position in the plan. */
+export interface PlacedStep {
+  index: number;
+  step: GitStep;
+}
+
+/** Lists the steps whose changes must be made in Git. */
+export const listCommittedSteps = (steps: readonly PlanStep[]): PlacedStep[] =>
+  steps.flatMap((step, index) => (step.type === 'git.change' && step.changes.length > 0 ? { index, step } : []));
+
+/** Names the objects of some steps. */
+export const formatObjects = (...steps: Pick<PlanStep, 'ref'>[]): string =>
+  steps.map(({ ref }) => `${ref.kind} ${ref.name}`).join(', ');
+
+/** Says what a user must commit for some steps, as an instruction. */
+export function describeCommit({ reverses }: Plan, steps: readonly GitStep[]): string {
+  const patch = `commit the patch of ${formatObjects(...steps)}${steps.length > 1 ? ' in one commit' : ''}`;
+  return reverses?.commit ? `run "${reverses.command}" and push, or ${patch}` : patch;
+}
+
+/** Returns the steps of a plan with one commit for a group, on its first step, because part of a release has never run. */
+export function joinSteps(plan: Plan, group: readonly PlacedStep[]): PlanStep[] {
+  const steps = [...plan.steps];
+  const first = group[0]?.index;
+  const title = `Wait for you to ${describeCommit(
+    plan,
+    group.map(({ step }) => step),
+  )}`;
+  for (const { index, step } of group) {
+    const { committedBy: _, ...own } = step;
+    steps[index] =
+      index === first ? { ...own, title } : { ...own, title: describeSync(step, step.manager), committedBy: first };
+  }
+  return steps;
+}
+
+const describeSync = (step: PlanStep, manager: string): string =>
+  `Let ${manager} update ${formatObjects(step)} in the same sync`;
+
+/** Builds the step that has the effect of a write through Git. */
+function toGitStep(step: GitStep['equivalent'], manager: string, changes: SourceChange[]): GitStep {
   return {
     type: 'git.change',
-    title:
-      changes.length > 0
-        ? `Wait for you to commit the patch of ${name}`
-        : `Let ${manager} update ${name} in the same sync`,
+    title: describeSync(step, manager),
     ref: step.ref,
     effect: step.effect,
     idempotent: true,
@@ -97,8 +178,9 @@ export function toGitStep(step: PatchStep, manager: string, changes: SourceChang
   };
 }
 
-function describeManagedChange({ object, manager, changes }: ManagedChange): string {
+function describeManagedChange({ object, manager, changes, write }: ManagedChange): string {
   const subject = `${object.kind} ${object.metadata.name} is managed by ${manager.name}`;
+  if (write.isRecreation) return `${subject}, so it is restored in Git. If Git still has it, a sync is enough.`;
   if (manager.isGitOps) return `${subject}, so the change is made in Git.`;
   if (changes.every((change) => isGenerated(object, change)))
     return `${subject}. Its chart computes the changed fields, so the next release will set them again.`;

@@ -53,6 +53,7 @@ export function describeReversal(
     ...(reasons.size > 0 && { reason: quote([...reasons].join('; ')) }),
     ...(left.length > 0 && { omitted: left }),
     ...(command && { command }),
+    ...(command && suspect?.commit && { commit: suspect.commit }),
   };
 }
 

@@ -147,7 +147,7 @@ const guardGit: Guard<Ports['git']> = (git, bulkheads) => ({
         readArchive: 'read',
         listCommits: 'read',
         listHistory: 'read',
-        listModifiedFiles: 'read',
+        listChangedFiles: 'read',
         findPullRequest: 'read',
         pushBranch: 'write',
         deleteBranch: 'write',

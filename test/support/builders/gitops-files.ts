@@ -38,7 +38,7 @@ export function openFiles(...commits: Files[]) {
             : [],
         )
         .reverse(),
-    listModifiedFiles: async (commit: string) => Object.keys(commits[Number(commit)] ?? {}),
+    listChangedFiles: async (commit: string) => Object.keys(commits[Number(commit)] ?? {}),
   };
 }
 
@@ -130,7 +130,7 @@ export async function planEdit(
     const candidates = await listCandidates(() => createCheckout(git, head), await addRevert(git, head, edit));
     const { candidate, effects, ...choice } = await chooseEdit(
       candidates,
-      (await openProver(context, live, changes)).prove,
+      (await openProver(context, [{ live, planned: changes }])).prove,
     );
     const edits = candidate.files.map(({ path: file, before, after }) => {
       const lines = diffLines(before, after).flatMap(({ added, value: text }) => (added ? text : []));

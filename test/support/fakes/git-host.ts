@@ -59,8 +59,8 @@ function createRepository() {
       git('commit', '--allow-empty', '-m', message);
       return git('rev-parse', 'HEAD');
     },
-    listModified: (commit: string) =>
-      git('diff', '--name-only', '--diff-filter=M', `${commit}^`, commit).split('\n').filter(Boolean),
+    listChanged: (commit: string) =>
+      git('diff', '--name-only', '--no-renames', `${commit}^`, commit).split('\n').filter(Boolean),
     log: (range = '', path = '.') =>
       git('log', '-z', '--format=%H %P%n%an%n%cI%n%B', range, '--', ...(path === '.' ? [] : [path]))
         .split('\0')
@@ -70,9 +70,11 @@ function createRepository() {
           const [sha, ...parents] = hashes.trim().split(' ');
           return { sha, parents, name, date, message };
         }),
-    writeTree(base: string, files: Files) {
+    writeTree(base: string, entries: Entry[]) {
       git('read-tree', '--reset', '-u', base);
-      writeFiles(files, dir);
+      for (const { file_path, path = String(file_path), content, sha, action } of entries)
+        if (sha === null || action === 'delete') git('rm', '--force', path);
+        else writeFiles({ [path]: content }, dir);
       git('add', '.');
       const tree = git('write-tree');
       git('reset', '--hard');
@@ -92,9 +94,7 @@ function createRepository() {
   };
 }
 type Repository = ReturnType<typeof createRepository>;
-type Entry = { path?: string; file_path?: string; content: string };
-const toFiles = (entries: Entry[]): Files =>
-  Object.fromEntries(entries.map((entry) => [entry.path ?? entry.file_path, entry.content]));
+type Entry = { sha?: null; action?: string; path?: string; file_path?: string; content: string };
 
 function createGitHubApi({ git, ...repository }: Repository) {
   const repo = { id: 1 };
@@ -119,7 +119,7 @@ function createGitHubApi({ git, ...repository }: Repository) {
     )
     .get('/commits/:sha', (c) =>
       c.json({
-        files: repository.listModified(c.req.param('sha')).map((filename) => ({ filename, status: 'modified' })),
+        files: repository.listChanged(c.req.param('sha')).map((filename) => ({ filename })),
       }),
     )
     .get('/compare/:range', (c) =>
@@ -144,7 +144,7 @@ function createGitHubApi({ git, ...repository }: Repository) {
     })
     .post('/git/trees', async (c) => {
       const body = await c.req.json();
-      return c.json({ sha: repository.writeTree(body.base_tree, toFiles(body.tree)) });
+      return c.json({ sha: repository.writeTree(body.base_tree, body.tree) });
     })
     .post('/git/commits', async (c) => {
       const { tree, parents, message } = await c.req.json();
@@ -197,11 +197,11 @@ function createGitLabApi({ git, ...repository }: Repository) {
       ),
     )
     .get('/repository/commits/:sha/diff', (c) =>
-      c.json(repository.listModified(c.req.param('sha')).map((path) => ({ new_path: path }))),
+      c.json(repository.listChanged(c.req.param('sha')).map((path) => ({ new_path: path }))),
     )
     .post('/repository/commits', async (c) => {
       const body = await c.req.json();
-      const tree = repository.writeTree(body.start_sha, toFiles(body.actions));
+      const tree = repository.writeTree(body.start_sha, body.actions);
       const id = git('commit-tree', tree, '-p', body.start_sha, '-m', body.commit_message);
       git('branch', ...(body.force ? ['--force'] : []), body.branch, id);
       return c.json({ id });

@@ -44,14 +44,12 @@ export function draftRecreation(manifest: KubeObject, context: ActionContext): A
   if (refusal !== undefined) return refusal;
   const title = `Recreate ${target.kind} ${target.name}`;
   const solution = 'Create it from its last recorded state.';
-  if (target.kind !== 'ConfigMap') return toDraft({ title, solution }, [{ verb: 'create', object }]);
+  const write = { verb: 'create', object, isRecreation: true } as const;
+  if (target.kind !== 'ConfigMap') return toDraft({ title, solution }, [write]);
   const consumers = listConsumers(context).filter((consumer) => needsRestart(context, consumer));
   const restarts = restartConsumers(context, consumers, JSON.stringify(object.data));
   if ('refused' in restarts) return restarts;
-  return toDraft({ title, solution: `${solution} ${restarts.solution}` }, [
-    { verb: 'create', object },
-    ...restarts.writes,
-  ]);
+  return toDraft({ title, solution: `${solution} ${restarts.solution}` }, [write, ...restarts.writes]);
 }
 
 /**
@@ -81,7 +79,9 @@ function findObstacle(
       refused: `a new ${label} would not have the data of the deleted one: bind its retained volume or restore a backup manually`,
     };
   const manager = findResourceManager(manifest);
-  if (manager?.reverts)
+  const canRestoreInGit =
+    findResourceManager(object)?.isGitOps && Object.hasOwn(groups, target.kind) && !hasPlaceholder(object);
+  if (manager?.reverts && !canRestoreInGit)
     return {
       isManual: true,
       refused: `${label} was managed by ${manager.name}, which would remove it again: restore it at the source`,

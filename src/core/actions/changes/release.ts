@@ -114,8 +114,10 @@ function orderWrites(writes: readonly Write[]): Write[] {
   const rollouts = Map.groupBy([...workloads, ...restarts, ...pods], ({ object }) => toObjectKey(object));
   return [
     ...settings,
-    ...[...rollouts.values()].flatMap(([write]): Write | [] =>
-      write?.verb === 'patch' ? { ...write, rollBackLast: true } : (write ?? []),
+    ...[...rollouts.values()].flatMap(([write, ...rest]): Write | [] =>
+      write?.verb === 'patch'
+        ? { ...write, rollBackLast: true, restart: rest.find(({ isRestart }) => isRestart) }
+        : (write ?? []),
     ),
   ];
 }

@@ -1,7 +1,7 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
-import { type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
+import { createsObject, type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
 import { hasOutage } from '../../alerts/incoming.ts';
 import {
   findPullRequest,
@@ -10,6 +10,7 @@ import {
   withdrawPullRequest,
 } from '../../planning/gitops/pull-requests.ts';
 import { openRepository } from '../../planning/gitops/repositories.ts';
+import { describeCommit } from '../../planning/managed-objects.ts';
 import { readField } from '../../planning/source-changes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { keys } from '../../platform/store/keys.ts';
@@ -17,6 +18,7 @@ import { loadItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import type { DryRunContext, ExecutionContext, Executor, StepDryRun, StepResult } from './executor.ts';
 import { formatName, openForExecution } from './kubernetes/client.ts';
+import { createExecutor } from './kubernetes/create-delete.ts';
 import { patchExecutor } from './kubernetes/patch.ts';
 
 const commitWaitHours = 24;
@@ -53,7 +55,10 @@ async function dryRun(step: GitStep, context: DryRunContext): Promise<StepDryRun
   const rendering =
     reason === undefined || isImpliedStep(step) ? [] : [`what ${step.manager} renders from the source: ${reason}`];
   try {
-    const result = await patchExecutor.dryRun(step.equivalent, context);
+    const { equivalent } = step;
+    const result = await (equivalent.type === 'kubernetes.patch'
+      ? patchExecutor.dryRun(equivalent, context)
+      : createExecutor.dryRun(equivalent, context));
     return { ...result, rollback, limitations: [...(result.limitations ?? []), ...rendering] };
   } catch (error) {
     // A cluster that is only changed through Git need not grant any write permission.
@@ -74,11 +79,34 @@ async function openJob(
   return { git, planned, proposal, index, isRevert: false };
 }
 
-/** Any new value counts as `changed`, because a reviewer may have chosen another one. Verification judges the result. */
-async function readLiveState(step: GitStep, context: ExecutionContext): Promise<'absent' | 'original' | 'changed'> {
-  const live = await (await openForExecution(context)).cluster.get(step.ref);
-  if (live === undefined) return 'absent';
-  return step.changes.every(({ path, before }) => isJsonEqual(readField(live, path), before)) ? 'original' : 'changed';
+/** Lists a step and those whose changes are in its commit. */
+const listGroup = (step: GitStep, { proposal, index }: ExecutionContext): GitStep[] => [
+  step,
+  ...proposal.plan.steps
+    .filter((other) => other.type === 'git.change')
+    .filter(({ committedBy }) => committedBy === index),
+];
+
+const formatNames = (steps: readonly GitStep[]): string => steps.map(({ ref }) => formatName(ref)).join(', ');
+
+/**
+ * Groups the objects of a commit by their state. Any new value counts as `changed`, because a reviewer may have chosen
+ * another one. Verification judges the result.
+ */
+async function readLiveState(step: GitStep, context: ExecutionContext, isRevert = false) {
+  const { cluster } = await openForExecution(context);
+  const all = listGroup(step, context);
+  // Without pruning, a restored object stays after a revert.
+  const steps = isRevert && !all.every(createsObject) ? all.filter((item) => !createsObject(item)) : all;
+  const objects = await Promise.all(steps.map(({ ref }) => cluster.get(ref)));
+  return Object.groupBy(steps, (item, index) => {
+    const live = objects[index];
+    if (createsObject(item)) return live === undefined ? 'original' : 'changed';
+    if (live === undefined) return 'absent';
+    return item.changes.every(({ path, before }) => isJsonEqual(readField(live, path), before))
+      ? 'original'
+      : 'changed';
+  });
 }
 
 /** Returns how long the step has been in a stage, and the output that records its start. */
@@ -88,8 +116,9 @@ function enterStage({ output, now }: ExecutionContext, stage: string) {
 }
 
 async function followPullRequest(step: GitStep, context: ExecutionContext, job: PullRequestJob): Promise<StepResult> {
-  const isAbsent = (await readLiveState(step, context)) === 'absent';
-  const gone = `${formatName(step.ref)} no longer exists`;
+  const { absent = [] } = await readLiveState(step, context);
+  const isAbsent = absent.length > 0;
+  const gone = `${formatNames(absent)} no longer exists`;
   const { hours, output } = enterStage(context, job.isRevert ? 'revert review' : 'review');
   const shouldWithdraw = isAbsent || hours >= mergeWaitHours;
   const found = shouldWithdraw ? await withdrawPullRequest(job) : await findPullRequest(job);
@@ -118,7 +147,9 @@ async function waitForSync(
   url: string,
   isRevert: boolean,
 ): Promise<StepResult> {
-  if ((await readLiveState(step, context)) === (isRevert ? 'original' : 'changed'))
+  const { absent, original, changed } = await readLiveState(step, context, isRevert);
+  const waiting = absent ?? (isRevert ? changed : original);
+  if (waiting === undefined)
     return {
       outcome: 'done',
       message: `${url} was merged, and ${formatName(step.ref)} was updated`,
@@ -128,16 +159,16 @@ async function waitForSync(
   const pending = { outcome: 'pending', output: { ...output, pullRequest: url } } as const;
   if (hours < syncReminderHours)
     return { ...pending, message: `${url} was merged; waiting for ${step.manager} to sync` };
-  const message = `${url} was merged, but ${formatName(step.ref)} has not been updated: sync ${step.manager} and check what it renders`;
+  const message = `${url} was merged, but ${formatNames(waiting)} has not been updated: sync ${step.manager} and check what it renders`;
   return { ...pending, message, notice: output.stage };
 }
 
 async function waitForCommit(step: GitStep, context: ExecutionContext): Promise<StepResult> {
   const { ports, proposal } = context;
-  const name = formatName(step.ref);
-  const state = await readLiveState(step, context);
-  if (state === 'changed') return { outcome: 'done', message: `${name} was updated` };
-  if (state === 'absent') return { outcome: 'refused', message: `${name} no longer exists` };
+  const { absent, original } = await readLiveState(step, context);
+  if (absent) return { outcome: 'refused', message: `${formatNames(absent)} no longer exists` };
+  if (original === undefined) return { outcome: 'done', message: `${formatName(step.ref)} was updated` };
+  const name = formatNames(original);
   const incident = await loadItem(ports.store, schemas.incident, keys.incident(proposal.tenant, proposal.incident));
   const isForAlerts = proposal.plan.verification.type !== 'none';
   // Later steps depend on the patch, so only the last one may end without it.
@@ -151,16 +182,17 @@ async function waitForCommit(step: GitStep, context: ExecutionContext): Promise<
     return { outcome: 'refused', message: `the patch did not reach ${name} within ${commitWaitHours} hours` };
   return {
     outcome: 'pending',
-    message: `commit the plan's patch of ${name} to the source of ${step.manager}`,
+    message: `in the source of ${step.manager}, ${describeCommit(proposal.plan, listGroup(step, context))}`,
     notice: output.stage,
     output,
   };
 }
 
 async function waitForRevert(step: GitStep, context: ExecutionContext): Promise<StepResult> {
-  const name = formatName(step.ref);
-  if ((await readLiveState(step, context)) !== 'changed')
-    return { outcome: 'already_done', message: `${name} does not have the change` };
+  const { changed } = await readLiveState(step, context, true);
+  if (changed === undefined)
+    return { outcome: 'already_done', message: `${formatName(step.ref)} does not have the change` };
+  const name = formatNames(changed);
   const { hours, output } = enterStage(context, 'revert');
   const message = `revert the change to ${name} in the source of ${step.manager}`;
   return hours >= commitWaitHours

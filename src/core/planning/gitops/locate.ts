@@ -51,6 +51,7 @@ const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob'] as c
  * Finds where an object is defined, from a mapping or from the Argo CD or Flux object that manages it. Helm values that
  * are written into that object are changed where it is defined in turn.
  *
+ * @param changes - Empty for a deleted object.
  * @throws MendgateError `Unprocessable` with the reason if there is no single editable source.
  */
 export async function locateSource(
@@ -141,9 +142,11 @@ function rejectOverrides(owner: KubeObject, overrides: unknown, edit: SourceEdit
 function requireManaged(owner: KubeObject, namespace: string | undefined, edit: SourceEdit): void {
   const { object } = edit.inline ?? edit;
   const resources = readField(owner, ['status', 'resources']);
-  const isManaged = Array.isArray(resources)
-    ? resources.some((item) => Object.entries(object).every(([key, value]) => readField(item, [key]) === value))
-    : namespace === object.namespace;
+  // A pruned object is no longer listed. Only rendering shows that it belongs to the source.
+  const isManaged =
+    Array.isArray(resources) && edit.changes.length > 0
+      ? resources.some((item) => Object.entries(object).every(([key, value]) => readField(item, [key]) === value))
+      : namespace === object.namespace;
   if (!isManaged)
     throw cannotEdit(`${owner.kind} ${owner.metadata.name} does not deploy ${object.kind} ${object.name}`);
 }

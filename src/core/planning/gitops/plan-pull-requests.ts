@@ -3,15 +3,22 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
 import { type Assignment, formatEffect, type PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import { type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
-import { changesPodTemplate } from '../../actions/patch.ts';
+import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import { toGitStep } from '../managed-objects.ts';
+import {
+  assignRestarts,
+  formatObjects,
+  isInPodTemplate,
+  joinSteps,
+  listCommittedSteps,
+  type PlacedStep,
+} from '../managed-objects.ts';
 import { computePlanHash } from '../plan-hash.ts';
 import { setsSecret } from '../source-changes.ts';
 import { locateSource } from './locate.ts';
@@ -21,8 +28,8 @@ import { openProver } from './proof/prove.ts';
 import { memoize } from './proof/tree.ts';
 import { listRepositories, openRepository } from './repositories.ts';
 import { cannotEdit, createCheckout } from './sources/checkout.ts';
-import { digestEdits, listCandidates, renderFileDiff } from './sources/edit.ts';
-import { addRevert } from './sources/revert.ts';
+import { type CandidateEdit, digestEdits, listCandidates, omitRepeats, renderFileDiff } from './sources/edit.ts';
+import { addRevert, listReleaseCommits, mergeEdits, readInverse } from './sources/revert.ts';
 import { applyAssignments, buildEditQuestion, isPermitted } from './suggestions.ts';
 
 type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'renderer'>;
@@ -35,12 +42,12 @@ const proofSeconds = { workflow: 60, request: 12 };
 const toReason = (error: unknown): string => toLine(toMendgateError(error).message);
 const toLine = (text: string): string => truncateText(redactText(sanitizeLine(text)), 400);
 const needsEdit = (step: PlanStep): boolean => step.type === 'git.change' && !isImpliedStep(step);
-const formatObject = ({ ref }: PlanStep): string => `${ref.kind} ${ref.name}`;
-const describeRefusal = (step: GitStep, reason: string): string =>
-  ` No pull request can be opened for ${formatObject(step)}, because ${reason}. Approve, then commit its patch yourself: Mendgate watches for recovery.`;
+const describeRefusal = (group: readonly PlacedStep[], reason: string): string =>
+  ` No pull request can be opened for ${formatGroup(group)}, because ${reason}. Approve, then commit the change yourself: Mendgate watches for recovery.`;
+const formatGroup = (group: readonly PlacedStep[]): string => formatObjects(...group.map(({ step }) => step));
 
 /**
- * Prepares a pull request for each Git step of a proposal, and puts its diff first in the plan. Where that fails, even
+ * Prepares one pull request for each repository and branch, and puts its diff first in the plan. Where that fails, even
  * because the host is down, the plan says why and keeps the patch for a human to commit. An edit that cannot be rendered
  * is only suggested. If an edit could have been proven but none was found, the proposal gets a question for the LLM.
  */
@@ -52,40 +59,86 @@ export async function attachPullRequests(
   if (!proposal.plan.steps.some(({ type }) => type === 'git.change')) return proposal;
   const plan = structuredClone(proposal.plan);
   let editQuestion: EditQuestion | undefined;
-  for (const [index, step] of plan.steps.entries()) {
-    if (step.type !== 'git.change' || isImpliedStep(step)) continue;
-    let source: Source | undefined;
+  const committed = listCommittedSteps(plan.steps);
+  // A pull request for only the objects whose source is known would undo part of a release.
+  const sources = await openSources(ports, proposal, committed, caller).catch((error) => {
+    plan.solution += describeRefusal(committed, toReason(error));
+    return [];
+  });
+  for (const source of sources) {
+    const { group, index, step } = source;
+    plan.steps = joinSteps(plan, group);
     try {
-      source = await openSource(ports, proposal, step, caller);
-      const candidates = await listCandidates(source.checkOut, source.planned.edit);
-      const choice = await chooseEdit(candidates, source.prove);
-      if (choice.is === 'suggestion') addSuggestion(plan, index, step, choice);
-      else addPullRequest(plan, index, step, source, choice);
+      const choice = await chooseEdit(await listEdits(source, plan), source.prove);
+      if (choice.is === 'suggestion') addSuggestion(plan, source, choice);
+      else addPullRequest(plan, source, choice);
     } catch (error) {
       const problem = toReason(error);
-      plan.solution += describeRefusal(step, problem);
-      if (source !== undefined && toMendgateError(error).code === 'Unprocessable')
+      plan.solution += describeRefusal(group, problem);
+      if (group.length === 1 && !createsObject(step) && toMendgateError(error).code === 'Unprocessable')
         editQuestion ??= await askForEdit(source, step, { step: index, problem }).catch(() => undefined);
     }
   }
-  assignRestarts(plan);
+  assignRenderedRestarts(plan);
   return { ...proposal, plan, planHash: computePlanHash(plan), editQuestion };
 }
 
+/** Lists the edits of the planned fields and, for a release, the reverts of whole commits. Only those restore an object. */
+async function listEdits(source: Source, { reverses }: Plan): Promise<CandidateEdit[]> {
+  const { group, checkOut, planned } = source;
+  if (group.some(({ step }) => createsObject(step)))
+    return listCommitReverts(source, reverses?.commit ?? planned.commit);
+  const reverts = reverses?.commit ? await listCommitReverts(source, reverses.commit).catch(() => []) : [];
+  const traced = await listCandidates(checkOut, planned.edit, planned.others).catch((error) => {
+    if (reverts.length === 0) throw error;
+    return [];
+  });
+  return omitRepeats([...traced.slice(0, 1), ...reverts.slice(0, 2), ...traced.slice(1)]);
+}
+
+/**
+ * Reverts each recent commit in the files that the objects are rendered from, so other environments keep it.
+ *
+ * @throws MendgateError with the reason if no commit can be reverted.
+ */
+async function listCommitReverts(
+  { git, planned, checkOut, getProver }: Source,
+  synced: string,
+): Promise<CandidateEdit[]> {
+  const prover = await getProver();
+  const checkout = checkOut();
+  const candidates: CandidateEdit[] = [];
+  let refusal: unknown;
+  for (const commit of await listReleaseCommits(git, synced, planned.edit)) {
+    try {
+      // A commit with a file that is not text cannot be reverted.
+      const inverse = await readInverse(checkout, commit).catch(() => []);
+      const inputs = await prover.listInputs(inverse);
+      const own = inverse.filter(({ path }) => inputs.includes(path));
+      const files = await mergeEdits(checkout, own);
+      if (files.length > 0) candidates.push({ files, undoes: { ...commit, files: own.map(({ path }) => path) } });
+    } catch (error) {
+      // To revert an earlier commit instead would hide the reason.
+      if (commit.commit === synced) throw error;
+      refusal ??= error;
+    }
+  }
+  if (candidates.length === 0) throw refusal ?? cannotEdit('no recent commit changed the source');
+  return candidates;
+}
+
 /** If every edit is proven, their rendering shows which workloads the sync restarts. Mendgate restarts the others. */
-function assignRestarts(plan: Plan): void {
-  const edits = plan.steps.filter((step) => step.type === 'git.change').filter(needsEdit);
-  if (edits.some(({ pullRequest }) => pullRequest === undefined || pullRequest.unprovenReason !== undefined)) return;
-  plan.steps = plan.steps.map((step) => {
-    const patch = step.type === 'git.change' && isImpliedStep(step) ? step.equivalent : step;
-    if (patch.type !== 'kubernetes.patch' || !patch.rollBackLast) return step;
-    const name = formatObject(step);
-    const restarting = edits.find(
+function assignRenderedRestarts(plan: Plan): void {
+  const edits = plan.steps.filter((step) => step.type === 'git.change');
+  if (edits.filter(needsEdit).some(({ pullRequest }) => !pullRequest || pullRequest.unprovenReason !== undefined))
+    return;
+  plan.steps = assignRestarts(plan.steps, (step) => {
+    const name = formatObjects(step);
+    return edits.find(
       (edit) =>
-        (formatObject(edit) === name && changesPodTemplate(edit.equivalent)) ||
+        (formatObjects(edit) === name && edit.changes.some(isInPodTemplate)) ||
         edit.effects?.some(({ object, field }) => object === name && field?.startsWith('spec.template.')),
-    );
-    return restarting ? toGitStep(patch, restarting.manager, []) : patch;
+    )?.manager;
   });
 }
 
@@ -106,7 +159,8 @@ export async function attachSuggestedEdit(
   if (question === undefined || step?.type !== 'git.change' || edits.length === 0) return proposal;
   const plan = structuredClone(proposal.plan);
   try {
-    const source = await openSource(ports, proposal, step);
+    const [source] = await openSources(ports, proposal, [{ index: question.step, step }]);
+    if (source === undefined) return proposal;
     const candidates = [];
     for (const suggested of edits.filter((edit) => isPermitted(edit, question, step.changes))) {
       const files = await applyAssignments(source.checkOut(), suggested).catch(() => undefined);
@@ -114,67 +168,98 @@ export async function attachSuggestedEdit(
     }
     const choice = await chooseEdit(candidates, source.prove);
     if (choice.is !== 'proven') throw cannotEdit(choice.reason);
-    addPullRequest(plan, question.step, step, source, choice, choice.candidate.suggested);
-    plan.solution = plan.solution.replace(describeRefusal(step, question.problem), '');
-    assignRestarts(plan);
+    addPullRequest(plan, source, choice, choice.candidate.suggested);
+    plan.solution = plan.solution.replace(describeRefusal(source.group, question.problem), '');
+    assignRenderedRestarts(plan);
   } catch {
     plan.solution += ' An LLM suggested an edit, which could not be proven and is not used.';
   }
   return { ...proposal, plan, planHash: computePlanHash(plan) };
 }
 
-type Source = Awaited<ReturnType<typeof openSource>>;
+type Source = Awaited<ReturnType<typeof openSources>>[number];
 
-/** Opens the latest commit of the branch that defines a step's object. */
-async function openSource(
+/** Opens the latest commit of each branch that defines the objects of some steps. `step` is the first of its `group`. */
+async function openSources(
   ports: PlanningPorts,
   proposal: Proposal,
-  step: GitStep,
+  steps: readonly PlacedStep[],
   caller: keyof typeof proofSeconds = proposal.submission ? 'request' : 'workflow',
 ) {
-  const { tenant, plan } = proposal;
+  const { tenant } = proposal;
   const repositories = await listRepositories(ports.store, tenant);
   if (repositories.length === 0) throw cannotEdit('no repository is connected');
-  if (step.changes.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
   const clusterName = requireCluster(proposal);
   const cluster = await ports.clusters.open(clusterName, 'reader', { session: proposal.id });
-  const live = await cluster.get(step.ref);
-  if (live === undefined) throw cannotEdit('the object no longer exists');
-  const location = await locateSource({ cluster, clusterName, repositories }, live, step.changes);
-  const { url, git } = await openRepository(ports, tenant, location.url);
-  const { defaultBranch, isReadOnly } = await git.describe();
-  if (isReadOnly) throw cannotEdit(`the token cannot write to ${url}`);
-  const branch = location.branch?.replace(/^refs\/heads\//, '') ?? defaultBranch;
-  const commit = await requireHead(git, branch);
-  const steps = plan.steps.filter(needsEdit).length;
-  const seconds = Math.ceil(proofSeconds[caller] / steps);
-  const getProver = memoize(async () => {
-    const revision = { url, git, branch, defaultBranch, commit };
-    const context = await openRevision(ports, revision, { tenant, repositories, seconds });
-    return openProver({ ...context, cluster, clusterName }, live, step.changes);
+  const openBranch = memoize(async (address: string, name: string | undefined) => {
+    const { url, git } = await openRepository(ports, tenant, address);
+    const { defaultBranch, isReadOnly } = await git.describe();
+    if (isReadOnly) throw cannotEdit(`the token cannot write to ${url}`);
+    const branch = name?.replace(/^refs\/heads\//, '') ?? defaultBranch;
+    const cached = {
+      ...git,
+      listHistory: memoize(git.listHistory),
+      listChangedFiles: memoize(git.listChangedFiles),
+      readFile: memoize(git.readFile),
+    };
+    return { url, git: cached, branch, defaultBranch, commit: await requireHead(git, branch) };
   });
-  // Without the history the value is still traced.
-  const edit = await addRevert(git, commit, location.edit).catch(() => location.edit);
-  return {
-    planned: { repository: url, branch, commit, edit },
-    checkOut: () => createCheckout(git, commit),
-    getProver,
-    prove: (async (files) => (await getProver()).prove(files)) satisfies Parameters<typeof chooseEdit>[1],
-  };
+  const locate = memoize(async (step: GitStep) => {
+    const changes = createsObject(step) ? [] : step.changes;
+    if (changes.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
+    const live = getManifest(step) ?? (await cluster.get(step.ref));
+    if (live === undefined) throw cannotEdit(`${formatObjects(step)} no longer exists`);
+    const { url, branch, edit } = await locateSource({ cluster, clusterName, repositories }, live, changes);
+    const revision = await openBranch(url, branch);
+    // Without the history the value is still traced.
+    return { live, revision, edit: await addRevert(revision.git, revision.commit, edit).catch(() => edit) };
+  });
+  const located = [];
+  for (const { index, step } of steps) {
+    // A deleted object has no value to trace, so it is looked for where its manager's other objects are changed.
+    const peer = steps.find((other) => other.step.manager === step.manager && !createsObject(other.step));
+    const found = await locate(createsObject(step) && peer ? peer.step : step);
+    located.push({ ...found, index, step, live: getManifest(step) ?? found.live, planned: step.changes });
+  }
+  const groups = Map.groupBy(located, ({ revision }) => `${revision.url} ${revision.branch}`);
+  const seconds = Math.ceil(proofSeconds[caller] / groups.size);
+  return [...groups.values()].flatMap((group) => {
+    if (group[0] === undefined) return [];
+    const { index, step, revision, edit } = group[0];
+    const { url, git, branch, commit } = revision;
+    const others = group.slice(1).map((item) => item.edit);
+    const getProver = memoize(async () => {
+      const context = await openRevision(ports, revision, { tenant, repositories, seconds });
+      return openProver({ ...context, cluster, clusterName }, group);
+    });
+    return {
+      group,
+      index,
+      step,
+      git,
+      planned: { repository: url, branch, commit, edit, ...(others.length > 0 && { others }) },
+      checkOut: () => createCheckout(git, commit),
+      getProver,
+      prove: (async (files) => (await getProver()).prove(files)) satisfies Parameters<typeof chooseEdit>[1],
+    };
+  });
 }
+
+const getManifest = ({ equivalent }: GitStep): KubeObject | undefined =>
+  equivalent.type === 'kubernetes.create' ? (equivalent.manifest as KubeObject) : undefined;
 
 const formatPaths = ({ candidate }: Choice): string => candidate.files.map(({ path }) => path).join(', ');
 
 /**
- * Replaces a step of the plan, and adds the diff and the effects of its edit. The safety check and the policy only see
+ * Updates a step of the plan, and adds the diff and the effects of its edit. The safety check and the policy only see
  * the planned change, so other or unknown effects get a warning, which requires approval.
  */
-function addEdit(plan: Plan, index: number, step: GitStep, choice: Choice): void {
+function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pullRequest'>, choice: Choice): void {
   const { candidate, effects } = choice;
   const diff = candidate.files.map(renderFileDiff).join('');
   if (diff.length + effects.map(formatEffect).join('').length > maxReviewLength)
     throw cannotEdit('the diff and its rendered effects are too large to review');
-  plan.steps[index] = { ...step, ...(effects.length > 0 && { effects }) };
+  plan.steps[index] = { ...(plan.steps[index] as GitStep), ...update, ...(effects.length > 0 && { effects }) };
   plan.diff = diff + plan.diff;
   const addWarning = (text: string) => {
     const message = toLine(`The edit to ${formatPaths(choice)} ${text}.`);
@@ -185,46 +270,38 @@ function addEdit(plan: Plan, index: number, step: GitStep, choice: Choice): void
   if (choice.is !== 'proven') addWarning(`may have effects that are not shown, because ${choice.reason}`);
 }
 
-function addSuggestion(plan: Plan, index: number, step: GitStep, choice: Choice & { reason: string }): void {
+function addSuggestion(plan: Plan, { index, group }: Source, choice: Choice & { reason: string }): void {
   const paths = formatPaths(choice);
-  const title = `${step.title}. The diff of ${paths} is a suggestion that is NOT PROVEN`;
-  addEdit(plan, index, { ...step, title }, choice);
-  plan.solution += describeRefusal(step, `rendering cannot prove the edit: ${toLine(choice.reason)}`);
+  const title = `${plan.steps[index]?.title}. The diff of ${paths} is a suggestion that is NOT PROVEN`;
+  addEdit(plan, index, { title }, choice);
+  plan.solution += describeRefusal(group, `rendering cannot prove the edit: ${toLine(choice.reason)}`);
   plan.solution += ` The diff of ${paths} is a suggestion: check that it makes this change, and none in another environment.`;
 }
 
 function addPullRequest(
   plan: Plan,
-  index: number,
-  step: GitStep,
-  { planned }: Source,
+  { index, group, planned: { others, ...planned } }: Source,
   choice: Choice,
   suggested?: Assignment[],
 ): void {
-  const { files, reverts } = choice.candidate;
+  const { files, reverts, undoes } = choice.candidate;
   const paths = formatPaths(choice);
   const unprovenReason = choice.is === 'proven' ? undefined : toLine(choice.reason);
   const pullRequest: PlannedPullRequest = {
     ...planned,
+    ...(undoes ? { undoes } : others && { others }),
     digest: digestEdits(files),
     ...(unprovenReason !== undefined && { unprovenReason }),
     ...(suggested && { suggested }),
   };
-  // One value can set the fields of several objects, and it can be edited only once.
-  const isSameEdit = (other: PlanStep) =>
-    other.type === 'git.change' &&
-    (['repository', 'branch', 'digest'] as const).every((key) => other.pullRequest?.[key] === pullRequest[key]);
-  if (plan.steps.some(isSameEdit)) {
-    plan.steps[index] = toGitStep(step.equivalent, step.manager, []);
-    return;
-  }
   const status = unprovenReason
     ? `The revert is NOT PROVEN, because ${unprovenReason}`
     : 'The edit is proven by rendering';
   const title = `Open a pull request for ${paths} on ${planned.branch} of ${planned.repository}, then wait for the merge and sync. ${status}`;
-  addEdit(plan, index, { ...step, title, pullRequest }, choice);
+  addEdit(plan, index, { title, pullRequest }, choice);
   if (reverts)
-    plan.solution += ` The pull request for ${formatObject(step)} reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
+    plan.solution += ` The pull request for ${formatGroup(group)} reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
+  if (undoes) plan.solution += ` The pull request reverts commit ${shortenRevision(undoes.commit)} in ${paths}.`;
   if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
   plan.solution += unprovenReason
     ? ` The edit to ${paths} is not proven: check that it makes this change and no other.`

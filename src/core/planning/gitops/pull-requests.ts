@@ -10,6 +10,7 @@ import { requireHead } from './plan-pull-requests.ts';
 import { memoize } from './proof/tree.ts';
 import { cannotEdit, createCheckout, type FileEdit } from './sources/checkout.ts';
 import { digestEdits, listCandidates, listEditedFields } from './sources/edit.ts';
+import { mergeEdits, readInverse } from './sources/revert.ts';
 import { parseYaml } from './sources/yaml.ts';
 import { applyAssignments } from './suggestions.ts';
 
@@ -43,7 +44,7 @@ export async function openPullRequest(job: PullRequestJob): Promise<PullRequest>
   const edits = await (isRevert ? buildRevert : buildFix)(job, parent);
   const title = truncateText(toSafeLine(`${isRevert ? 'Revert: ' : ''}${proposal.plan.title}`), 200);
   const body = describePullRequest(job, parent, (await git.describe()).isPublic);
-  const files = edits.map(({ path, after }) => ({ path, content: after }));
+  const files = edits.map(({ path, after, operation }) => ({ path, content: after, operation }));
   await git.pushBranch({ branch, parent, files, message: `${title}\n\nMendgate-Incident: ${proposal.incident}` });
   try {
     return await git.openPullRequest({ branch, base: planned.branch, title, body });
@@ -81,10 +82,12 @@ async function buildFix({ git, planned }: PullRequestJob, head: string): Promise
 async function repeatEdit(host: GitRepository, planned: PlannedPullRequest, commit: string): Promise<FileEdit[]> {
   const git = { ...host, readArchive: memoize(host.readArchive) };
   const open = () => createCheckout(git, commit);
-  const edits = planned.suggested
-    ? [await applyAssignments(open(), planned.suggested)]
-    : (await listCandidates(open, planned.edit)).map(({ files }) => files);
-  const approved = edits.find((files) => digestEdits(files) === planned.digest);
+  const listEdits = async ({ suggested, undoes, edit, others }: PlannedPullRequest) => {
+    if (suggested) return [await applyAssignments(open(), suggested)];
+    if (undoes) return [await mergeEdits(open(), await readInverse(open(), undoes))];
+    return (await listCandidates(open, edit, others)).map(({ files }) => files);
+  };
+  const approved = (await listEdits(planned)).find((files) => digestEdits(files) === planned.digest);
   if (approved === undefined) throw cannotEdit('the diff would differ from the approved one');
   return approved;
 }
@@ -94,6 +97,7 @@ async function buildRevert({ git, planned }: PullRequestJob, head: string): Prom
   const { commit, edit, suggested } = planned;
   const fix = await repeatEdit(git, planned, commit);
   const open = () => createCheckout(git, head);
+  if (planned.undoes || planned.others) return mergeEdits(open(), fix.map(invertFile));
   const current = await Promise.all(fix.map(({ path }) => open().read(path)));
   if (fix.every(({ after }, index) => after === current[index])) return fix.map(invert);
   if (suggested) {
@@ -123,6 +127,11 @@ const invert = <T extends { before?: unknown; after?: unknown }>(change: T): T =
   ...change,
   before: change.after,
   after: change.before,
+});
+
+const invertFile = (file: FileEdit): FileEdit => ({
+  ...invert(file),
+  ...(file.operation && { operation: file.operation === 'create' ? 'delete' : 'create' }),
 });
 
 const toSafeLine = (text: string): string => truncateText(redactText(sanitizeLine(text)), 1000);

@@ -99,15 +99,17 @@ export function redactStep(step: PlanStep): PlanStep {
   if (step.type !== 'git.change') return redactJson(step);
   // `equivalent` shows the values.
   const omitValues = (changes: typeof step.changes) => changes.map(({ path }) => ({ path }));
-  const { pullRequest } = step;
+  const { pullRequest, equivalent, restart } = step;
   return {
     ...step,
-    equivalent: redactPatchStep(step.equivalent),
+    equivalent: equivalent.type === 'kubernetes.patch' ? redactPatchStep(equivalent) : maskJson(equivalent),
+    ...(restart && { restart: redactPatchStep(restart) }),
     changes: omitValues(step.changes),
     ...(pullRequest && {
       pullRequest: {
         ...pullRequest,
         suggested: undefined,
+        others: undefined,
         edit: { ...pullRequest.edit, changes: omitValues(pullRequest.edit.changes) },
       },
     }),

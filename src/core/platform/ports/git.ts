@@ -34,14 +34,14 @@ export interface GitRepository {
   listCommits(from: string, to: string, limit: number): Promise<{ commits: Commit[]; url: string }>;
   /** Lists the newest `limit` commits up to `commit` that change a file or directory, with their first parents. */
   listHistory(commit: string, path: string, limit: number): Promise<{ commit: string; parent: string | undefined }[]>;
-  /** Lists the existing files that a commit modifies. The list of a very large commit is incomplete. */
-  listModifiedFiles(commit: string): Promise<string[]>;
-  /** Creates or resets a branch, with one commit on top of `parent` that replaces existing files. */
+  /** Lists the files that a commit adds, modifies or removes. The list of a very large commit is incomplete. */
+  listChangedFiles(commit: string): Promise<string[]>;
+  /** Creates or resets a branch, with one commit on top of `parent`. A file without an `operation` is replaced. */
   pushBranch(commit: {
     branch: string;
     parent: string;
     message: string;
-    files: { path: string; content: string }[];
+    files: { path: string; content: string; operation?: 'create' | 'delete' | undefined }[];
   }): Promise<void>;
   deleteBranch(branch: string): Promise<void>;
   /** Returns the pull request from a branch of this repository, not of a fork. `base` is what it was opened against. */

@@ -6,10 +6,7 @@ import { createRenderer } from '../../../../src/adapters/renderer/renderer.ts';
 import { formatPlan } from '../../../../src/cli/output/plan.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
-import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
-import { GitStep } from '../../../../src/contracts/remediation/step.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
-import { attachPullRequests } from '../../../../src/core/planning/gitops/plan-pull-requests.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { ensureRenderers } from '../../../../tools/gitops/install.ts';
 import { canRunRenderers, writeRenderers } from '../../../../tools/package-renderers.ts';
@@ -294,28 +291,6 @@ test('the approval covers the effects, and the plan and the pull request show th
   expect(computePlanHash(other)).not.toBe(computePlanHash(details.plan));
   await server.approve(request, 'ada');
   expect((await server.until('a pull request', async () => host.pulls[0])).body).toContain(effect);
-});
-
-test('steps that need the same edit share a pull request, and a refusal names its object', async () => {
-  const scaled = print(object('Deployment', 'cart', { spec: { replicas: 'COUNT' } }));
-  const files = { 'chart/templates/cart.yaml': scaled.replace('COUNT', '{{ .Values.replicas }}') };
-  const { server, request, details } = await submitScaling(searchPath, files);
-  const { pullRequest: _, ...step } = GitStep.parse(details.plan.steps[0]);
-  const changes = [{ path: ['spec', 'replicas'], before: 2, after: 3 }];
-  const steps = ['web', 'cart', 'missing'].map((name) => ({ ...step, changes, ref: { ...step.ref, name } }));
-  const proposal = {
-    id: request.proposal,
-    tenant: request.tenant,
-    cluster: shop.cluster,
-    plan: { ...details.plan, steps },
-  };
-  const { plan } = await attachPullRequests(server.ports, proposal as Proposal);
-  expect(
-    plan.steps.map((item) => 'pullRequest' in item),
-    plan.solution,
-  ).toEqual([true, false, false]);
-  expect(plan.steps[1]).toMatchObject({ changes: [] });
-  expect(plan.solution).toContain('No pull request can be opened for Deployment missing');
 });
 
 test('a revert that cannot be rendered has a warning', async () => {

@@ -288,7 +288,7 @@ describe.concurrent('GitOps', () => {
     });
     expect(request.plan.solution).toContain('evil.example/acme/manual is not connected');
     await approve(request);
-    await waitForEmail(request.incident, "commit the plan's patch");
+    await waitForEmail(request.incident, 'commit the patch of');
     host.commit({
       'app/fix.yaml': request.plan.preview,
       'app/kustomization.yaml': 'resources: [../base]\npatches: [{path: fix.yaml}]',

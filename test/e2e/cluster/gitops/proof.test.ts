@@ -82,7 +82,7 @@ async function prove({
     mappings: [],
   };
   const edited = typeof edit === 'string' ? { [edit]: files[edit]?.replace('64Mi', '128Mi') ?? '' } : edit;
-  const prover = await openProver(context, live, planned);
+  const prover = await openProver(context, [{ live, planned }]);
   return prover.prove(Object.entries(edited).map(([path, after]) => ({ path, before: files[path] ?? '', after })));
 }
 

@@ -91,7 +91,7 @@ describe.each(GitProvider.options)('%s', (provider) => {
     expect((await git.listCommits(first, third, 1)).commits).toMatchObject([{ sha: third }]);
     expect(await git.listHistory(third, 'app', 1)).toEqual([{ commit: second, parent: first }]);
     expect(await git.listHistory(third, '', 1)).toEqual([{ commit: third, parent: second }]);
-    expect(await git.listModifiedFiles(second)).toEqual([values]);
+    expect((await git.listChangedFiles(second)).sort()).toEqual(['added', values]);
   });
 
   test('resets a branch to one commit on its parent, and deletes it', async () => {
@@ -102,6 +102,17 @@ describe.each(GitProvider.options)('%s', (provider) => {
     expect(await git.readFile(head, odd)).toBe('new');
     await git.deleteBranch('mendgate/reset');
     expect(await git.getHead('mendgate/reset')).toBeUndefined();
+  });
+
+  test('creates and deletes files, and lists both names of a moved one', async () => {
+    const files = [
+      { path: 'added', content: '', operation: 'delete' as const },
+      { path: 'new/file', content: 'newer', operation: 'create' as const },
+    ];
+    await git.pushBranch({ branch: 'mendgate/move', parent: third, message: 'Move', files });
+    const head = String(await git.getHead('mendgate/move'));
+    expect(await Promise.all(files.map(({ path }) => git.readFile(head, path)))).toEqual([undefined, 'newer']);
+    expect((await git.listChangedFiles(head)).sort()).toEqual(['added', 'new/file']);
   });
 
   test('keeps a pull request open when its push is repeated, and closes it', async () => {
@@ -118,6 +129,6 @@ describe.each(GitProvider.options)('%s', (provider) => {
     const pull = await open('mendgate/merge', 'main');
     await host.merge(pull.number);
     expect(await git.findPullRequest('mendgate/merge', 'main')).toEqual({ ...pull, state: 'merged' });
-    expect(await git.listModifiedFiles(String(await git.getHead('main')))).toContain(values);
+    expect(await git.listChangedFiles(String(await git.getHead('main')))).toContain(values);
   });
 });

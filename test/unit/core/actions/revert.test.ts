@@ -246,7 +246,11 @@ describe('change.recreate', () => {
   test.each([
     [settings({}), [settings({})], /exists again/],
     [settings({ DB_PASSWORD: 'hunter2-Zq81x' }), [], /were redacted/],
-    [settings({}, {}, { labels: { 'argocd.argoproj.io/instance': 'shop' } }), [], /Argo CD.*at the source/],
+    [
+      settings({ DB_PASSWORD: 'hunter2-Zq81x' }, {}, { labels: { 'argocd.argoproj.io/instance': 'shop' } }),
+      [],
+      /Argo CD.*at the source/,
+    ],
     [object('PersistentVolumeClaim', 'data'), [], /would not have the data/],
     [
       object('RoleBinding', 'reader', { roleRef: { name: 'view' } }),

@@ -7,6 +7,7 @@ import { isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
+import { createsObject } from '../../../../contracts/remediation/step.ts';
 import { hasOutage } from '../../../alerts/incoming.ts';
 import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
 import { hasHealthyPods, suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
@@ -148,7 +149,7 @@ function checkPlan(
 }
 
 function captureSubject(plan: Plan, clusterState: ClusterState, object: Target): Subject {
-  const isCreated = plan.steps.some(({ type, ref }) => type === 'kubernetes.create' && isSameObject(ref, object));
+  const isCreated = plan.steps.some((step) => createsObject(step) && isSameObject(step.ref, object));
   if (!isLongRunning(object) || isCreated) return { object };
   const baseline = captureBaseline(clusterState, object, (service) => changesSelector(plan, service));
   const replicas = findPlannedValue(plan, object, '/spec/replicas');

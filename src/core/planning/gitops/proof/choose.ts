@@ -41,6 +41,10 @@ export async function chooseEdit<T extends CandidateEdit>(
       const paths = candidate.files.map(({ path }) => path).join(', ');
       refusal ??= `rendering shows that the edit to ${paths} is wrong: ${proof.reason}`;
     } else if (proof.verdict === 'unproven') {
+      if (candidate.undoes) {
+        refusal ??= `rendering cannot prove the revert: ${proof.reason}`;
+        continue;
+      }
       const isSafe = candidate.reverts?.isExact === true && !proof.mayBeShared;
       // A traced place is a better suggestion than lines that may be about something else.
       if (unproven === undefined || unproven.candidate.reverts?.isExact === false)

@@ -58,50 +58,59 @@ interface Level {
   source: RenderSource;
 }
 
-/** Proves edits for one planned change. */
+/** An object and its planned changes. A deleted one has its last manifest, and one change whose path is empty. */
+export interface Subject {
+  live: KubeObject;
+  planned: readonly SourceChange[];
+}
+
+/** Proves edits for the planned changes of one pull request. */
 export interface Prover {
   tree: FileTree;
   /**
-   * Lists the files that the object is rendered from, nearest first.
+   * Lists the files that the objects are rendered from, without or with some edits, nearest first.
    *
    * @throws MendgateError if its source cannot be rendered.
    */
-  listInputs(): Promise<string[]>;
+  listInputs(edits?: readonly FileEdit[]): Promise<string[]>;
   /** @throws MendgateError if the repository cannot be searched for other environments. */
   prove(files: readonly FileEdit[]): Promise<Proof>;
 }
 
 /**
- * Finds how a live object is rendered. An edit is proven if it makes the planned change, and no other environment
+ * Finds how live objects are rendered. An edit is proven if it makes all planned changes, and no other environment
  * renders differently.
  *
  * @throws MendgateError if the object's owner is unknown, or the repository or the cluster cannot be searched.
  */
-export async function openProver(
-  context: ProofContext,
-  live: KubeObject,
-  planned: readonly SourceChange[],
-): Promise<Prover> {
+export async function openProver(context: ProofContext, objects: readonly Subject[]): Promise<Prover> {
   const { tree, renderer, cluster } = context;
   const declared = listDeclared(tree);
   const owners = createOwnerContext(context, declared);
-  const levels = await listLevels(context, owners, live);
+  const subjects = await Promise.all(
+    objects.map(async (item) => ({ ...item, levels: await listLevels(context, owners, item.live) })),
+  );
+  const levels = subjects.flatMap((subject) => subject.levels);
   const applications = await listOtherApplications(
     cluster,
     levels.flatMap(({ owner }) => owner ?? []),
   );
   const renderOriginal = memoize((source: RenderSource) => renderSource(renderer, tree, source));
-  const setup = { ...context, declared, applications, owners, levels, planned, renderOriginal };
+  const setup = { ...context, declared, applications, owners, levels, subjects, renderOriginal };
   return {
     tree,
-    async listInputs() {
+    async listInputs(edits = []) {
       for (const { source } of levels.slice(0, 1)) await renderOriginal(source);
-      const inputs = new Set(levels.flatMap(({ source }) => [...listInputs(tree, source)]));
-      return [...inputs].filter((path) => tree.files.has(path));
+      const edited = withFiles(tree, edits);
+      const inputs = new Set(levels.flatMap(({ source }) => [...listAllInputs(tree, edited, source)]));
+      return [...inputs].filter((path) => tree.files.has(path) || edited.files.has(path));
     },
     prove: (files) => proveEdit(setup, files),
   };
 }
+
+const listAllInputs = (tree: FileTree, edited: FileTree, source: RenderSource): Set<string> =>
+  new Set([...listInputs(tree, source), ...listInputs(edited, source)]);
 
 function createOwnerContext({ cluster, isEdited }: ProofContext, declared: readonly Declared[]): OwnerContext {
   const findRepositories = memoize(
@@ -156,10 +165,19 @@ async function findLevel(context: ProofContext, owners: OwnerContext, deploys: K
 }
 
 interface Setup extends ProofContext, Survey {
+  subjects: readonly (Subject & { levels: readonly Level[] })[];
+  /** The levels of all subjects. */
   levels: readonly Level[];
-  planned: readonly SourceChange[];
   /** Renders a source without the edit, once for all candidates. */
   renderOriginal(source: RenderSource): Promise<string[]>;
+}
+
+/** An edit that is being proven. */
+interface Trial {
+  edited: FileTree;
+  paths: readonly string[];
+  /** Renders a source once for all subjects. */
+  render(from: RenderSource, to: RenderSource): Promise<Renderings | Disproof>;
 }
 
 /** What a check found about an edit that it does not disprove. */
@@ -175,6 +193,9 @@ type Outcome = Findings | Disproof;
 
 const disprove = (effect: string): Disproof => ({ verdict: 'disproved', reason: `it ${effect}` });
 const isDisproof = (result: object): result is Disproof => 'verdict' in result;
+const listDistinct = <T>(items: readonly T[]): T[] => [
+  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
+];
 const collectFindings = (...parts: Partial<Findings>[]): Findings => ({
   differences: parts.flatMap(({ differences = [] }) => differences),
   effects: parts.flatMap(({ effects = [] }) => effects),
@@ -201,17 +222,28 @@ async function renderBoth(
 async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proof> {
   const { tree, levels } = setup;
   const paths = files.map(({ path }) => path);
-  const stale = files.find(({ path, before }) => readText(tree, path) !== before.replace(/^\uFEFF/, ''));
+  const stale = files.find(({ path, before, operation }) =>
+    operation === 'create' ? tree.files.has(path) : readText(tree, path) !== before.replace(/^\uFEFF/, ''),
+  );
   if (stale) throw cannotRender(`${stale.path} differs in the archive of the repository`);
   const edited = withFiles(tree, files);
-  // Another environment can disprove an edit even if the object's own source cannot be rendered.
-  const own = await checkOwnSources(setup, edited, paths).catch((error) =>
-    collectFindings({ gaps: [toMendgateError(error).message] }),
-  );
-  if (isDisproof(own)) return own;
+  const render = memoize((from: RenderSource, to: RenderSource) => renderBoth(setup, edited, from, to));
+  let own = collectFindings();
+  for (const subject of setup.subjects) {
+    // Another environment can disprove an edit even if the object's own source cannot be rendered.
+    const outcome = await checkOwnSources(setup, subject, { edited, paths, render }).catch((error) =>
+      collectFindings({ gaps: [toMendgateError(error).message] }),
+    );
+    if (isDisproof(outcome)) return outcome;
+    // Objects of one source find the same effects.
+    const effects = outcome.effects.filter((effect) => !own.effects.some((other) => isJsonEqual(effect, other)));
+    own = collectFindings(own, { ...outcome, effects });
+  }
 
-  const sources = levels.map(({ source }) => source);
-  const others = await listOtherSources(setup, sources, paths);
+  const sources = listDistinct(levels.map(({ source }) => source));
+  // The readers of a new file are found only in a tree that has it.
+  const created = files.filter(({ operation }) => operation === 'create');
+  const others = await listOtherSources({ ...setup, tree: withFiles(tree, created) }, sources, paths);
   const excess =
     others.sources.length > maxOtherSources ? [`more than ${maxOtherSources} other sources read the edited files`] : [];
   let findings = collectFindings(own, { gaps: [...others.gaps, ...excess] });
@@ -259,17 +291,24 @@ const isOutsideMapping = ({ clusterName }: Setup, { mapping }: RenderSource, { b
  * Renders from the outermost source that reads an edited file down to the object. Each level may only change the owner
  * of the next, and that change is applied to the live owner, which has its variables substituted.
  */
-async function checkOwnSources(setup: Setup, edited: FileTree, paths: readonly string[]): Promise<Outcome> {
-  const { levels, tree, owners } = setup;
+async function checkOwnSources(
+  setup: Setup,
+  subject: Setup['subjects'][number],
+  { edited, paths, render }: Trial,
+): Promise<Outcome> {
+  const { tree, owners } = setup;
+  const { levels, live, planned } = subject;
   for (const { source } of levels) if ('problem' in source.from) throw cannotRender(source.from.problem);
-  const inputs = levels.map(({ source }) => listInputs(tree, source));
-  const unread = paths.find((path) => !inputs.some((set) => set.has(path)));
+  const inputs = levels.map(({ source }) => listAllInputs(tree, edited, source));
+  const read = setup.levels.map(({ source }) => listAllInputs(tree, edited, source));
+  const unread = paths.find((path) => !read.some((set) => set.has(path)));
   if (unread) throw cannotRender(`Mendgate cannot follow how ${unread} reaches ${levels[0]?.source.label}`);
   // The level above is rendered too if it may define a ConfigMap with values.
   const top = levels.findLastIndex(
     ({ deploys }, index) =>
       paths.some((path) => inputs[index]?.has(path)) || readField(deploys, ['spec', 'valuesFrom', '0']) !== undefined,
   );
+  if (top === -1) return disprove(`does not change ${live.kind} ${live.metadata.name}`);
   let findings = collectFindings();
   let outer: Renderings = { before: [], after: [], again: [] };
   let ownerChanges: readonly SourceChange[] = [];
@@ -282,27 +321,45 @@ async function checkOwnSources(setup: Setup, edited: FileTree, paths: readonly s
       return buildOwnerSource({ ...owners, find }, owner as KubeObject);
     };
     const source = await buildSource(outer.before, []);
-    const renderings = await renderBoth(setup, edited, source, await buildSource(outer.after, ownerChanges));
+    const renderings = await render(source, await buildSource(outer.after, ownerChanges));
     if (isDisproof(renderings)) return renderings;
     const { kind, metadata } = level.deploys;
     const [rendered, twin] = findObjects(renderings.before, { kind, name: metadata.name }, metadata.namespace);
-    if (rendered === undefined || twin !== undefined)
+    const isDeleted = level === levels[0] && planned[0]?.path.length === 0;
+    if (isDeleted && rendered) throw cannotRender(`${kind} ${metadata.name} is still in ${source.label}: sync it`);
+    if (!isDeleted && (rendered === undefined || twin !== undefined))
       throw cannotRender(`${kind} ${metadata.name} is not in the rendering of ${source.label} exactly once`);
     const differences = listDifferences(renderings);
-    const target = differences.find(
-      ({ before }) => before?.kind === kind && isJsonEqual(before.metadata, rendered.metadata),
-    );
-    const others = differences.filter((item) => item !== target);
-    const outcome =
+    const target = differences.find((item) => isAbout(item, level.deploys));
+    // What this source deploys for another subject is checked with that subject.
+    const checked = setup.levels.filter(({ owner }) => owner?.metadata.name === level.owner?.metadata.name);
+    const targets = checked.map(({ deploys }) => differences.find((item) => isAbout(item, deploys)));
+    const others = differences.filter((item) => !targets.includes(item));
+    const outcomes =
       level === levels[0]
-        ? checkObject(setup, source, renderings, rendered, target, others)
-        : checkOwner(level.deploys, renderings, target, others);
-    if (isDisproof(outcome)) return outcome;
-    findings = collectFindings(findings, outcome, { differences, gaps: source.gaps ?? [] });
+        ? [
+            rendered ? checkObject(planned, renderings, rendered, target) : checkRestored(live, target),
+            checkOtherObjects(setup, source, rendered ?? target?.after, others),
+          ]
+        : [checkOwner(level.deploys, renderings, target, others)];
+    for (const outcome of outcomes) {
+      if (isDisproof(outcome)) return outcome;
+      findings = collectFindings(findings, outcome);
+    }
+    findings = collectFindings(findings, { differences, gaps: source.gaps ?? [] });
     outer = renderings;
     ownerChanges = target?.changes ?? [];
   }
   return findings;
+}
+
+function isAbout({ before, after }: Difference, { kind, metadata: { name, namespace } }: KubeObject): boolean {
+  const object = before ?? after;
+  return (
+    object?.kind === kind &&
+    object.metadata.name === name &&
+    (namespace === undefined || (object.metadata.namespace ?? namespace) === namespace)
+  );
 }
 
 function findObjects(
@@ -361,14 +418,21 @@ function checkOwner(
     : collectFindings();
 }
 
-/** Checks that an edit makes the planned change, and lists its other effects. */
+/** The safety check counts a deleted object as present with its recorded content, so the edit must render that. */
+function checkRestored(manifest: KubeObject, target: Difference | undefined): Outcome {
+  const label = `${manifest.kind} ${manifest.metadata.name}`;
+  if (target?.after === undefined) return disprove(`does not bring back ${label}`);
+  const { apiVersion: _version, metadata: _metadata, status: _status, ...content } = target.after;
+  const isSame = isSourceOf(content, manifest) && isJsonEqual(content.data ?? {}, manifest.data ?? {});
+  return isSame ? collectFindings() : disprove(`brings back ${label} with other values than it had`);
+}
+
+/** Checks that an edit makes the planned change, and lists its other effects on the object. */
 function checkObject(
-  { planned }: Setup,
-  { namespace }: RenderSource,
+  planned: readonly SourceChange[],
   { again }: Renderings,
   rendered: KubeObject,
   target: Difference | undefined,
-  others: readonly Difference[],
 ): Outcome {
   const label = `${rendered.kind} ${rendered.metadata.name}`;
   const [repeated] = findObjects(
@@ -393,11 +457,23 @@ function checkObject(
     { ...target, changes: deviations },
     (change) => isChecksum(change) || isVersionLabel(change, planned),
   );
+  return collectFindings({ effects });
+}
+
+/** Lists the effects on the objects of a source that are not in the plan. */
+function checkOtherObjects(
+  { subjects }: Setup,
+  { namespace }: RenderSource,
+  rendered: KubeObject | undefined,
+  others: readonly Difference[],
+): Outcome {
+  const planned = subjects.flatMap((subject) => subject.planned);
+  const effects: RenderedEffect[] = [];
   // A new checksum restarts the pods of another workload, which is expected only if their configuration is the change.
   const follows = (change: SourceChange) =>
-    (rendered.kind === 'ConfigMap' && isChecksum(change)) ||
+    (subjects.some(({ live }) => live.kind === 'ConfigMap') && isChecksum(change)) ||
     (change.path.length === 3 && isVersionLabel(change, planned));
-  const own = rendered.metadata.namespace ?? namespace;
+  const own = rendered?.metadata.namespace ?? namespace;
   for (const other of others) {
     const object = other.after ?? other.before;
     if (object !== undefined && ![...other.changes, ...other.reorders].every(follows)) {

@@ -62,10 +62,13 @@ export function rejectLinks({ links }: FileTree, directory: string): void {
 }
 
 /** Returns a copy of a tree with other content in some files. */
-export const withFiles = (tree: FileTree, edits: readonly Pick<FileEdit, 'path' | 'after'>[]): FileTree => ({
-  links: tree.links,
-  files: new Map([...tree.files, ...edits.map(({ path, after }) => [path, toBytes(after)] as const)]),
-});
+export function withFiles(tree: FileTree, edits: readonly Omit<FileEdit, 'before'>[]): FileTree {
+  const files = new Map(tree.files);
+  for (const { path, after, operation } of edits)
+    if (operation === 'delete') files.delete(path);
+    else files.set(path, toBytes(after));
+  return { links: tree.links, files };
+}
 
 /** Calls `load` once for each key, so that every rendering gets the same dependencies. */
 export function memoize<Args extends unknown[], T>(

@@ -10,6 +10,8 @@ export interface FileEdit {
   path: string;
   before: string;
   after: string;
+  /** Set if the file exists on one side only. The other is then empty. */
+  operation?: 'create' | 'delete';
 }
 
 /** The files of one commit, read on demand and edited in memory. */

@@ -1,6 +1,6 @@
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
-import type { SourceEdit } from '../../../../contracts/gitops/source.ts';
+import type { CommitFiles, SourceEdit } from '../../../../contracts/gitops/source.ts';
 import { createMasker } from '../../../platform/common/masking.ts';
 import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
@@ -9,7 +9,7 @@ import { diffSource, formatFieldPath, readField } from '../../source-changes.ts'
 import { type Attempt, type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
 import { findDefinition } from './definitions.ts';
 import { editManifests } from './manifests.ts';
-import { planRevert } from './revert.ts';
+import { mergeEdits, planRevert } from './revert.ts';
 import { listChartAttempts, listInflatedAttempts, listInlineAttempts } from './values/edit-values.ts';
 import { parseYaml } from './yaml.ts';
 
@@ -22,6 +22,8 @@ export interface CandidateEdit {
   files: FileEdit[];
   /** The commit whose lines it reverts, and whether those can only be about the planned fields. */
   reverts?: { commit: string; isExact: boolean };
+  /** Set if it reverts all that a commit did to these files. It is used only if it is proven. */
+  undoes?: CommitFiles;
 }
 
 /**
@@ -29,10 +31,39 @@ export interface CandidateEdit {
  * always give the same list.
  *
  * @param open - Opens a checkout without edits.
+ * @param others - The edits of further objects. Each candidate then has one for every object.
  * @throws MendgateError `Unprocessable` with the reason if there is none.
  */
-export async function listCandidates(open: () => Checkout, edit: SourceEdit): Promise<CandidateEdit[]> {
+export async function listCandidates(
+  open: () => Checkout,
+  edit: SourceEdit,
+  others: readonly SourceEdit[] = [],
+): Promise<CandidateEdit[]> {
   const checkout = open();
+  if (others.length === 0) return listObjectCandidates(checkout, edit);
+  const lists = await Promise.all([edit, ...others].map((item) => listObjectCandidates(checkout, item)));
+  const best = lists.flatMap((list) => list.slice(0, 1));
+  const variants = lists.flatMap((list, index) => list.slice(1, 3).map((candidate) => best.with(index, candidate)));
+  const merged: CandidateEdit[] = [];
+  for (const parts of [best, ...variants]) {
+    const files = await mergeEdits(
+      checkout,
+      parts.flatMap((part) => part.files),
+    ).catch(() => undefined);
+    const commit = parts[0]?.reverts?.commit;
+    const isRevert = commit !== undefined && parts.every(({ reverts }) => reverts?.commit === commit);
+    const isExact = parts.every(({ reverts }) => reverts?.isExact);
+    if (files) merged.push({ files, ...(isRevert && { reverts: { commit, isExact } }) });
+  }
+  if (merged.length === 0) throw cannotEdit('the objects need different edits of the same lines');
+  return omitRepeats(merged);
+}
+
+/** Execution finds the approved edit by its digest, so no two candidates may have the same one. */
+export const omitRepeats = (candidates: readonly CandidateEdit[]): CandidateEdit[] =>
+  [...Map.groupBy(candidates, ({ files }) => digestEdits(files)).values()].flatMap((group) => group.slice(0, 1));
+
+async function listObjectCandidates(checkout: Checkout, edit: SourceEdit): Promise<CandidateEdit[]> {
   const refusals: MendgateError[] = [];
   const refuse = (error: unknown): [] => {
     if (!(error instanceof MendgateError && error.code === 'Unprocessable')) throw error;
@@ -58,8 +89,7 @@ export async function listCandidates(open: () => Checkout, edit: SourceEdit): Pr
         `no Helm value was found that sets ${edit.changes.map(({ path }) => formatFieldPath(path)).join(' and ')}`,
       )
     );
-  // Execution finds the approved edit by its digest, so no two candidates may have the same one.
-  return [...Map.groupBy(all, ({ files }) => digestEdits(files)).values()].flatMap((group) => group.slice(0, 1));
+  return omitRepeats(all);
 }
 
 async function listAttempts(checkout: Checkout, edit: SourceEdit): Promise<Attempt[]> {
@@ -108,11 +138,11 @@ export function digestEdits(files: readonly FileEdit[]): string {
 }
 
 /** Renders the unified diff of a file for approvers, with secrets hidden. */
-export function renderFileDiff({ path, before, after }: FileEdit): string {
+export function renderFileDiff({ path, before, after, operation }: FileEdit): string {
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
   return createTwoFilesPatch(
-    `a/${path}`,
-    `b/${path}`,
+    operation === 'create' ? '/dev/null' : `a/${path}`,
+    operation === 'delete' ? '/dev/null' : `b/${path}`,
     redactFile(before),
     redactFile(after),
     undefined,

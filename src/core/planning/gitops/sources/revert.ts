@@ -1,15 +1,14 @@
 // A commit that made the opposite of the planned changes shows where they belong, in any language and layout.
 import { diffArrays } from 'diff';
-import type { SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
+import type { CommitFiles, SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { GitRepository } from '../../../platform/ports/git.ts';
 import { isSourceOf } from '../../source-changes.ts';
-import { type Attempt, type Checkout, cannotEdit, createCheckout } from './checkout.ts';
+import { type Attempt, type Checkout, cannotEdit, createCheckout, type FileEdit } from './checkout.ts';
 import { findDefinition } from './definitions.ts';
 import { isImage } from './images.ts';
 import { getInnerPath, listPeers } from './release.ts';
 import { toWords } from './values/nodes.ts';
-
-type Revert = NonNullable<SourceEdit['revert']>;
 
 /** Lines that a commit replaced. `start` is the position of `added` in the commit's version of the file. */
 interface Hunk {
@@ -20,11 +19,11 @@ interface Hunk {
 }
 
 /** `commits` is for each path, and `files` for all commits together. */
-const limits = { commits: 5, files: 40, changedLines: 500 };
+const limits = { commits: 5, wholeCommits: 3, files: 40, changedLines: 500 };
 
 /** Adds the newest recent commit that made the opposite of an edit's changes, if there is one. */
 export async function addRevert(
-  git: Pick<GitRepository, 'listHistory' | 'listModifiedFiles' | 'readFile' | 'listDirectory'>,
+  git: Pick<GitRepository, 'listHistory' | 'listChangedFiles' | 'readFile' | 'listDirectory'>,
   head: string,
   edit: SourceEdit,
 ): Promise<SourceEdit> {
@@ -34,7 +33,7 @@ export async function addRevert(
   let budget = limits.files;
   for (const [commit, parent] of new Map(histories.flat().map((item) => [item.commit, item.parent]))) {
     if (parent === undefined) continue;
-    const files = await git.listModifiedFiles(commit);
+    const files = await git.listChangedFiles(commit);
     // In a commit that changes several environments, only the lines of this one are relevant.
     const own = files.filter((file) => isInSource(file, edit));
     const revert = { commit, parent, files: own.length > 0 ? own : files };
@@ -45,6 +44,59 @@ export async function addRevert(
     if (hunks) return { ...edit, revert: { ...revert, files: [...new Set(hunks.map(({ file }) => file))] } };
   }
   return edit;
+}
+
+/** Lists the commits that may be a release. A sync names the head of its branch, which can be a later, unrelated commit. */
+export async function listReleaseCommits(
+  git: Pick<GitRepository, 'listHistory' | 'listChangedFiles'>,
+  synced: string,
+  { valueFiles, directory = '' }: SourceEdit,
+): Promise<CommitFiles[]> {
+  const paths = new Set(['', ...(valueFiles ?? []).slice(-1), directory]);
+  const histories = await Promise.all([...paths].map((path) => git.listHistory(synced, path, limits.wholeCommits)));
+  const commits: CommitFiles[] = [];
+  for (const [commit, parent] of new Map(histories.flat().map((item) => [item.commit, item.parent])))
+    if (parent !== undefined) commits.push({ commit, parent, files: await git.listChangedFiles(commit) });
+  return commits.filter(({ files }) => files.length <= limits.files);
+}
+
+/** Returns the edits that lead from a commit back to its parent. */
+export const readInverse = (checkout: Checkout, { commit, parent, files }: CommitFiles): Promise<FileEdit[]> =>
+  Promise.all(
+    files.map(async (path) => {
+      const [before, after] = [await checkout.readAt(commit, path), await checkout.readAt(parent, path)];
+      const edit = { path, before: before ?? '', after: after ?? '' };
+      if (after === undefined) return { ...edit, operation: 'delete' as const };
+      return before === undefined ? { ...edit, operation: 'create' as const } : edit;
+    }),
+  );
+
+/**
+ * Makes edits that are based on other versions of their files. What is already in effect is left out.
+ *
+ * @throws MendgateError `Unprocessable` if the same lines have changed in another way.
+ */
+export async function mergeEdits(checkout: Checkout, edits: readonly FileEdit[]): Promise<FileEdit[]> {
+  const target = checkout.fork();
+  const whole: FileEdit[] = [];
+  for (const edit of edits) {
+    const { path, before, after, operation } = edit;
+    const current = await target.read(path);
+    if (current === (operation === 'delete' ? undefined : after)) continue;
+    if (operation === undefined) await target.update(path, (text) => mergeText(edit, text));
+    else if (current === (operation === 'create' ? undefined : before)) whole.push(edit);
+    else throw cannotEdit(`a later commit changed ${path}`);
+  }
+  return [...target.listEdits(), ...whole];
+}
+
+function mergeText({ path, before, after }: FileEdit, current: string): string {
+  if (current === before) return after;
+  const base = toLines(before);
+  const [wanted, made] = [listHunks(path, toLines(after), base), listHunks(path, toLines(current), base)];
+  if (wanted.length === 0 && before !== after) throw cannotEdit(`too many lines of ${path} have changed`);
+  const missing = wanted.filter((hunk) => !made.some((other) => isJsonEqual(hunk, other)));
+  return restoreLines(base, toLines(current), missing).join('\n');
 }
 
 const isInSource = (file: string, { directory, valueFiles = [] }: SourceEdit): boolean =>
@@ -71,7 +123,7 @@ export async function planRevert(
 async function isExactRevert(
   checkout: Checkout,
   edit: SourceEdit,
-  { commit }: Revert,
+  { commit }: CommitFiles,
   hunks: readonly Hunk[],
 ): Promise<boolean> {
   const { valueFiles = [], inline, changes, release } = edit;
@@ -154,12 +206,13 @@ function listHunks(file: string, before: string[], after: string[]): Hunk[] {
 /** Returns the lines of a commit that explain the changes. Undefined if one has no such lines, or several sets of them. */
 async function findHunks(
   checkout: Checkout,
-  { commit, parent, files }: Revert,
+  { commit, parent, files }: CommitFiles,
   changes: readonly SourceChange[],
 ): Promise<Hunk[] | undefined> {
-  const loaded = files.map(async (file) =>
-    listHunks(file, toLines(await checkout.readAt(parent, file)), toLines(await checkout.readAt(commit, file))),
-  );
+  const loaded = files.map(async (file) => {
+    const [before, after] = [await checkout.readAt(parent, file), await checkout.readAt(commit, file)];
+    return before === undefined || after === undefined ? [] : listHunks(file, toLines(before), toLines(after));
+  });
   const hunks = (await Promise.all(loaded)).flat();
   const found = changes.map((change) => findReplacedLines(hunks, change) ?? findWholeHunk(hunks, change));
   if (!found.every((item) => item !== undefined)) return undefined;
@@ -222,7 +275,7 @@ function restoreLines(committed: string[], current: string[], hunks: readonly Hu
       )
         throw cannotEdit(`a later commit changed the same lines of ${file}`);
       const shift = later
-        .filter((other) => other.start <= start)
+        .filter((other) => other.start + other.added.length <= start)
         .reduce((sum, other) => sum + other.removed.length - other.added.length, 0);
       return lines.toSpliced(start + shift, added.length, ...removed);
     }, current);
