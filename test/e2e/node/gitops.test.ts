@@ -1,4 +1,4 @@
-// From a bad commit to recovery. Gitea, Argo CD, Helm and the containers are real. The test sends the alert and merges.
+// From a bad commit to recovery. Gitea, Argo CD, Helm, Kustomize and the containers are real. The test sends the alert and merges.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,28 @@ const values = (mode: string, database = 'up') => ({
   'chart/values.yaml': `# Production\nmode: ${mode}\ndatabase: ${database}\n`,
 });
 
-/** The application exits unless its mode is `cached` and its database is up. The checksum covers one value. */
+/** The application exits unless it has this mode and its database is up. */
+const deployment = (name: string, mode: string, annotations = '') => `apiVersion: apps/v1
+kind: Deployment
+metadata: { name: ${name} }
+spec:
+  strategy: { type: Recreate }
+  selector: { matchLabels: { app: ${name} } }
+  template:
+    metadata:
+      labels: { app: ${name} }
+      annotations: { ${annotations} }
+    spec:
+      terminationGracePeriodSeconds: 0
+      containers:
+        - name: ${name}
+          image: busybox:1.35
+          command: [sh, -c, '[ $MODE-$DATABASE = ${mode}-up ] && exec httpd -fp 80; echo "fatal: cannot start in mode $MODE"; exit 1']
+          envFrom: [{ configMapRef: { name: settings } }, { secretRef: { name: database } }]
+          readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, timeoutSeconds: 5 }
+`;
+
+/** The checksum covers one value. */
 const chart = (checksumOf: string) => ({
   ...values('cached'),
   'chart/Chart.yaml': 'apiVersion: v2\nname: cart\nversion: 1.0.0\n',
@@ -34,27 +55,40 @@ metadata: { name: database }
 stringData:
   DATABASE: {{ .Values.database }}
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: cart }
-spec:
-  strategy: { type: Recreate }
-  selector: { matchLabels: { app: cart } }
-  template:
-    metadata:
-      labels: { app: cart }
-      annotations:
-        checksum/config: {{ sha256sum .Values.${checksumOf} }}
-    spec:
-      terminationGracePeriodSeconds: 0
-      containers:
-        - name: cart
-          image: busybox:1.35
-          command: [sh, -c, '[ $MODE-$DATABASE = cached-up ] && exec httpd -fp 80; echo "fatal: cannot start in mode $MODE"; exit 1']
-          envFrom: [{ configMapRef: { name: settings } }, { secretRef: { name: database } }]
-          readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, timeoutSeconds: 5 }
+${deployment('cart', 'cached', `checksum/config: '{{ sha256sum .Values.${checksumOf} }}'`)}`,
+});
+
+const helmRelease = (checksumOf: string) => ({
+  path: 'chart',
+  healthy: chart(checksumOf),
+  broken: values('streaming'),
+  needsRestart: checksumOf !== 'mode',
+});
+
+const kustomization = (mode: string, ...resources: string[]) => ({
+  'app/kustomization.yaml': `resources: [${['workloads.yaml', 'secret.yaml', ...resources].join(', ')}]
+configMapGenerator:
+  - name: settings
+    literals: [MODE=${mode}]
 `,
 });
+const secret = (database: string) => ({
+  'app/secret.yaml': `apiVersion: v1\nkind: Secret\nmetadata: { name: database }\nstringData: { DATABASE: ${database} }\n`,
+});
+
+/** One commit replaces the ConfigMap of two workloads, and deletes the file of a Service. The worker accepts any mode. */
+const kustomizeRelease = {
+  path: 'app',
+  healthy: {
+    ...kustomization('cached', 'service.yaml'),
+    ...secret('up'),
+    'app/workloads.yaml': `${deployment('cart', 'cached')}---\n${deployment('worker', '$MODE')}`,
+    'app/service.yaml':
+      'apiVersion: v1\nkind: Service\nmetadata: { name: cart }\nspec: { selector: { app: cart }, ports: [{ port: 80 }] }\n',
+  },
+  broken: { ...kustomization('streaming'), 'app/service.yaml': null },
+  needsRestart: false,
+};
 
 const cleanups = new AsyncDisposableStack();
 const getNamespace = (name: string) => `gitops-${name}-${process.pid}`;
@@ -70,7 +104,7 @@ async function startServers(): Promise<void> {
   directory = mkdtempSync(join(tmpdir(), 'mendgate-gitops-'));
   cleanups.defer(() => rmSync(directory, { recursive: true, maxRetries: 3 }));
   data = join(directory, 'data');
-  const namespaces = ['mendgate', 'mode', 'database', 'useless'].map(getNamespace);
+  const namespaces = ['mendgate', 'release', 'database', 'useless', 'worse'].map(getNamespace);
   await apply(...namespaces.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })));
   cleanups.defer(async () => void (await kubectl('delete', 'namespace', ...namespaces, '--wait=false')));
   gitea = cleanups.use(await startGitea(join(directory, 'gitea')));
@@ -108,14 +142,17 @@ async function startServers(): Promise<void> {
   );
 }
 
-/** Deploys the chart, commits a bad mode, and sends an alert once the pod crashes. */
-async function releaseBadCommit(namespace: string, checksumOf: string) {
+/** Deploys a source, commits a bad mode, and sends an alert once the pod crashes. */
+async function releaseBadCommit(
+  namespace: string,
+  { path, healthy, broken, needsRestart }: ReturnType<typeof helmRelease> | typeof kustomizeRelease,
+) {
   const repository = await gitea.createRepository(namespace);
-  const good = await repository.push(chart(checksumOf));
-  await argo.createApplication({ name: namespace, namespace, repository, path: 'chart' });
+  const good = await repository.push(healthy);
+  await argo.createApplication({ name: namespace, namespace, repository, path });
   cleanups.defer(() => argo.deleteApplication(namespace));
   await argo.refresh(namespace, good);
-  await kubectl('rollout', 'status', '-n', namespace, 'deployment/cart', '--timeout=300s');
+  await kubectl('rollout', 'status', '-n', namespace, 'deployment', '--timeout=300s');
   const healthyAt = new Date().toISOString();
   const tokenFile = join(directory, namespace);
   writeFileSync(tokenFile, repository.token);
@@ -134,9 +171,9 @@ async function releaseBadCommit(namespace: string, checksumOf: string) {
     async () => ((await history?.getReadTime('prod')) ?? '') > healthyAt,
   );
 
-  const bad = await repository.push(values('streaming'), 'Stream prices');
+  const bad = await repository.push(broken, 'Stream prices');
   await argo.refresh(namespace, bad);
-  if (checksumOf !== 'mode') await kubectl('delete', 'pods', '--all', '-n', namespace);
+  if (needsRestart) await kubectl('delete', 'pods', '--all', '-n', namespace);
   const restarts = '-o=jsonpath={.items[0].status.containerStatuses[0].restartCount}';
   await waitFor('a crash loop', async () => Number(await kubectl('get', 'pods', '-n', namespace, restarts)) >= 2);
   const labels = { alertname: 'KubeDeploymentReplicasMismatch', namespace, deployment: 'cart', severity: 'critical' };
@@ -159,27 +196,43 @@ const waitForRequest = (namespace: string, kind: string) =>
     ),
   );
 
+const getIncident = (incident: string) => api.call('get-incident', { params: { incident } });
+const waitForOutcome = (incident: string) =>
+  waitFor('an outcome', async () =>
+    (await getIncident(incident)).remediations.find(({ status }) => status === 'ended'),
+  );
+
 describe.skipIf(nodeDirectory === undefined).concurrent('a bad commit under Argo CD', () => {
   beforeAll(startServers);
   afterAll(() => cleanups.disposeAsync());
 
   test.for([
-    ["the chart's checksum", 'mode', 'git.change'],
-    ['Mendgate', 'database', 'kubernetes.patch'],
-  ] as const)('is fixed by one pull request, and %s restarts the pods', async ([, checksumOf, restart]) => {
-    const namespace = getNamespace(checksumOf);
-    const { repository, good, bad, mergeNext } = await releaseBadCommit(namespace, checksumOf);
+    [
+      'the sync',
+      'release',
+      kustomizeRelease,
+      'reverts commit',
+      [{ committedBy: 0 }, { committedBy: 0 }, { committedBy: 0 }],
+    ],
+    [
+      'Mendgate',
+      'database',
+      helmRelease('database'),
+      'reverts the relevant lines of commit',
+      [{ type: 'kubernetes.patch' }],
+    ],
+  ] as const)('is fixed by one pull request, and %s restarts the pods', async ([, name, release, reverts, steps]) => {
+    const namespace = getNamespace(name);
+    const { repository, good, bad, mergeNext } = await releaseBadCommit(namespace, release);
     const { plan, code, incident } = await waitForRequest(namespace, 'plan_approval');
-    expect(plan.solution).toContain(`reverts the relevant lines of commit ${bad.slice(0, 7)}`);
+    expect(plan.solution).toContain(`${reverts} ${bad.slice(0, 7)}`);
     expect(plan.solution + plan.preview).not.toMatch(/No pull request|checksum/);
-    expect(plan.steps).toMatchObject([{ pullRequest: { repository: repository.url } }, { type: restart }]);
+    expect(plan.steps).toMatchObject([{ pullRequest: { repository: repository.url } }, ...steps]);
     expect(await repository.listPullRequests('all')).toEqual([]);
 
     await mendgate('approve', code, '--yes');
     await mergeNext();
-    const ended = await waitFor('an outcome', async () =>
-      (await api.call('get-incident', { params: { incident } })).remediations.find(({ status }) => status === 'ended'),
-    );
+    const ended = await waitForOutcome(incident);
     expect(ended, ended.reason).toMatchObject({ outcome: 'recovered' });
     expect(await kubectl('exec', '-n', namespace, 'deployment/cart', '--', 'env')).toContain('MODE=cached');
     expect(await repository.git('diff', good)).toBe('');
@@ -189,15 +242,36 @@ describe.skipIf(nodeDirectory === undefined).concurrent('a bad commit under Argo
     );
   });
 
-  test('gets a decision, and does not wait for a commit, if the merged fix does not help', async () => {
+  test('stays reverted if that does not help, and the next investigation does not undo the fix', async () => {
     const namespace = getNamespace('useless');
-    const { repository, mergeNext } = await releaseBadCommit(namespace, 'mode');
-    const { code } = await waitForRequest(namespace, 'plan_approval');
+    const { repository, mergeNext } = await releaseBadCommit(namespace, helmRelease('mode'));
+    const { plan, code, incident } = await waitForRequest(namespace, 'plan_approval');
+    expect(plan.steps).toMatchObject([{ pullRequest: {} }, { type: 'git.change', changes: [] }]);
     await repository.push(values('streaming', 'down'));
     await mendgate('approve', code, '--yes');
     await mergeNext();
-    const { incident } = await waitForRequest(namespace, 'confirmation');
-    const { operations } = await api.call('get-incident', { params: { incident } });
-    expect(operations).toMatchObject([{ outcome: 'done' }, { outcome: 'done' }]);
+    const ended = await waitForOutcome(incident);
+    expect(ended, ended.reason).toMatchObject({ outcome: 'kept' });
+    const next = await waitFor('the next investigation', async () => {
+      const details = await getIncident(incident);
+      return (details.incident.status === 'escalated' || details.proposals.length > 1) && details;
+    });
+    expect(next.proposals.map((item) => item.plan.title)).toEqual([plan.title]);
+    expect(await repository.listPullRequests('all')).toHaveLength(1);
+  });
+
+  test('is put back by one pull request if its revert makes things worse', async () => {
+    const namespace = getNamespace('worse');
+    const { repository, mergeNext } = await releaseBadCommit(namespace, kustomizeRelease);
+    const { code, incident } = await waitForRequest(namespace, 'plan_approval');
+    const before = await repository.push(secret('down'));
+    await mendgate('approve', code, '--yes');
+    await mergeNext();
+    await mendgate('approve', (await waitForRequest(namespace, 'confirmation')).code, '--yes');
+    await mergeNext();
+    const ended = await waitForOutcome(incident);
+    expect(ended, ended.reason).toMatchObject({ outcome: 'rolled_back' });
+    expect(await repository.git('diff', before)).toBe('');
+    expect(await repository.listPullRequests('all')).toMatchObject([{ merged: true }, { merged: true }]);
   });
 });
