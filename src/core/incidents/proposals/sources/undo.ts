@@ -135,9 +135,9 @@ function invertWrites(
     const edited = { refused: `${name} was edited after the fix, and that edit would be lost` };
     if (step.type === 'kubernetes.create') {
       const { contentHash } = record.output;
-      if (!isCreatedByPlan(found.object, { proposal }) || typeof contentHash !== 'string') return edited;
       const manager = findResourceManager(object);
       if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
+      if (!isCreatedByPlan(found.object, { proposal }) || typeof contentHash !== 'string') return edited;
       writes.push({ verb: 'delete', object, contentHash });
     } else {
       const changes = planned.type === 'git.change' ? invertCommit(object, planned) : invertPatch(object, step);
