@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { addPeriod } from '../common/text.ts';
-import { type StopRequest } from '../remediation/remediation.ts';
+import type { StopRequest } from '../remediation/remediation.ts';
 
 /** Something that an approver can ask for now. It is derived from the incident's records, and never stored. */
 export const Control = z.strictObject({

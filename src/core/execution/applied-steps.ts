@@ -1,4 +1,4 @@
-import { type OperationRecord, type Proposal } from '../../contracts/remediation/remediation.ts';
+import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
 import { listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import { hasSucceeded, mayHaveChanged } from './operations.ts';
 

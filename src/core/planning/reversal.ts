@@ -1,9 +1,8 @@
 // How a plan relates to the changes that preceded the failure.
 
-import { changeCause } from '../../contracts/changes/revert.ts';
 import { join } from 'shlex';
 import type { ReleasePart } from '../../contracts/changes/revert.ts';
-import { type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
+import { changeCause, type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
 import { listBlamed, listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
@@ -117,7 +116,8 @@ export function restoresHealthyState(analysis: AnalysisResult, call: SourcedCall
   const [blamed] = listBlamed(analysis);
   const undone = findSuspect(analysis, call);
   if (undone) return !undone.isPartial;
-  if (blamed === undefined) return call.source === 'history' && ['workload.roll-back', 'workload.scale'].includes(call.id);
+  if (blamed === undefined)
+    return call.source === 'history' && ['workload.roll-back', 'workload.scale'].includes(call.id);
   const isUndone = ({ object, fields }: ReleasePart) =>
     (fields ?? []).every((field) => overwrites(draft.writes, { object, fields: [field] }));
   return call.source === 'history' && overwrites(draft.writes, blamed) && listParts(blamed).every(isUndone);

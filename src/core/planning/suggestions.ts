@@ -1,4 +1,3 @@
-import { hasServed } from '../diagnosis/causes/changes/suspect-change.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -12,6 +11,7 @@ import { diffFields, findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
+import { hasServed } from '../diagnosis/causes/changes/suspect-change.ts';
 import { deriveActionCalls, type FindingContext, listOptionalCalls } from '../diagnosis/causes/derive.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';

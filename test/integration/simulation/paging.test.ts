@@ -1,5 +1,5 @@
 // @module-tag slow
-import { twoFaults } from './simulate.ts';
+
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
@@ -9,7 +9,7 @@ import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import type { Wait } from '../../../src/core/incidents/waits.ts';
 import type { Ports } from '../../../src/core/platform/ports/ports.ts';
 import { withExecutor, withSteps } from '../../support/server/plans.ts';
-import { type SimulationOptions, simulate } from './simulate.ts';
+import { type SimulationOptions, simulate, twoFaults } from './simulate.ts';
 
 const defaultConfig = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
 const deny = () => Promise.reject(new MendgateError('Unprocessable', 'denied', 'Injected by the simulation.'));

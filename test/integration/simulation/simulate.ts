@@ -1,5 +1,4 @@
-import { type Scenario, scenarios } from '../../../src/adapters/demo/index.ts';
-import { openDemoCluster } from '../../../src/adapters/demo/index.ts';
+import { openDemoCluster, type Scenario, scenarios } from '../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../../../src/adapters/secrets/aes-encryptor.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
@@ -55,7 +54,11 @@ export const twoFaults: Scenario = {
   ...revision,
   workloads: revision.workloads.map((workload) =>
     workload.name === 'cart'
-      ? { ...workload, spec: { strategy: { type: 'Recreate' } }, requirements: { ...workload.requirements, memory: '300Mi', sinceSecondsAgo: 600 } }
+      ? {
+          ...workload,
+          spec: { strategy: { type: 'Recreate' } },
+          requirements: { ...workload.requirements, memory: '300Mi', sinceSecondsAgo: 600 },
+        }
       : workload,
   ),
 };
@@ -354,7 +357,8 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
       }
     }
     if (posts === 0 && incident && isEnded(incident) && (await isIdle(server, store, incident))) break;
-    const crashesEarly = config.firstFault || config.scenario === twoFaults ? isRequested : config.lastStep === undefined && !isTeam;
+    const crashesEarly =
+      config.firstFault || config.scenario === twoFaults ? isRequested : config.lastStep === undefined && !isTeam;
     const mayCrash = config.control ? isControlled : hasUserActed || crashesEarly;
     if (mayCrash && crashes < config.crashes && random.chance(0.12))
       injector.crashAt(1 + random.below(3), random.chance(0.5) ? 'before' : 'after');

@@ -1,9 +1,9 @@
 // @module-tag slow
-import { twoFaults } from './simulate.ts';
+
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { disturbanceKinds } from './disturbances.ts';
-import { type SimulationOptions, type SimulationResult, simulate } from './simulate.ts';
+import { type SimulationOptions, type SimulationResult, simulate, twoFaults } from './simulate.ts';
 
 const defaultConfig = fileURLToPath(new URL('../../../layers/default-config', import.meta.url));
 const simulations: Record<string, Omit<SimulationOptions, 'defaultConfig'>> = {

@@ -1,4 +1,3 @@
-import { hasServed } from './changes/suspect-change.ts';
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
@@ -7,7 +6,7 @@ import { applyChanges } from '../../actions/edit.ts';
 import { findAction } from '../../actions/registry.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';
-import { suspectChange, toUndoCall } from './changes/suspect-change.ts';
+import { hasServed, suspectChange, toUndoCall } from './changes/suspect-change.ts';
 import type { FixContext, FixValues } from './fix.ts';
 import { causes, getCause, isSymptom } from './registry.ts';
 

@@ -1,5 +1,3 @@
-import { hasServed } from '../causes/changes/suspect-change.ts';
-import { releaseDegraded } from '../causes/metrics/release-regression.ts';
 import { describeFieldDiff } from '../../../contracts/changes/change.ts';
 import { likelySuspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
@@ -15,8 +13,9 @@ import { toTarget } from '../../evidence/finding.ts';
 import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-path.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { suspectChange } from '../causes/changes/suspect-change.ts';
+import { hasServed, suspectChange } from '../causes/changes/suspect-change.ts';
 import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../causes/derive.ts';
+import { releaseDegraded } from '../causes/metrics/release-regression.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
@@ -175,6 +174,7 @@ const explainResult = memoizeByState((cluster, analysis: AnalysisResult) => {
   const found = explain(cluster, ['object' in object ? object.object : target], {
     text,
     knownCause: classifyCause(analysis),
+    isInferred: isInferred(analysis),
     isAboutDependency: isAboutDependency(analysis),
   });
   // Errors in the log of a ready workload may be noise that has always been there.
@@ -183,6 +183,8 @@ const explainResult = memoizeByState((cluster, analysis: AnalysisResult) => {
   const [{ release }] = found.changes;
   return { release, analysis: toFinding(cluster, found, analysis), lines: describeChanges(cluster, found) };
 });
+
+const isInferred = ({ analyzer }: AnalysisResult): boolean => getCause(analyzer)?.yieldsToOtherCauses === 'always';
 
 const isAboutDependency = (analysis: AnalysisResult): boolean => 'dependency' in analysis.facts && !isSymptom(analysis);
 
@@ -214,6 +216,7 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     isSevere:
       subjects.some(({ entry }) => entry?.isFailing) ||
       firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
+    isInferred: strong.every(({ analysis }) => isSymptom(analysis) || isInferred(analysis)),
     isAboutDependency: strong.some(({ analysis }) => isAboutDependency(analysis)),
     knownCause: strong.flatMap(({ analysis }) => classifyCause(analysis) ?? [])[0],
   });

@@ -1,6 +1,3 @@
-import { findLastNormalTime } from '../../evidence/metrics/changes.ts';
-import { isLatencyNoise } from '../../evidence/metrics/degradation.ts';
-import { getDegradation } from '../../evidence/metrics/degradation.ts';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
@@ -18,6 +15,8 @@ import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workl
 import type { Evidence } from '../../evidence/finding.ts';
 import { readContainerLogs } from '../../evidence/logs/container-log.ts';
 import { findNovelLogs } from '../../evidence/logs/novelty.ts';
+import { findLastNormalTime } from '../../evidence/metrics/changes.ts';
+import { getDegradation, isLatencyNoise } from '../../evidence/metrics/degradation.ts';
 import { listKnownEvents } from '../../evidence/state/events.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';

@@ -1,4 +1,3 @@
-import { repeatsError } from './failures.ts';
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
@@ -10,7 +9,7 @@ import { asRecord, parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { type Difference, isOwnFix } from './differences.ts';
 import { usesField, weighLink } from './exposure.ts';
-import { describeFailure, type Failure, hasStarted, readUsualLines } from './failures.ts';
+import { describeFailure, type Failure, hasStarted, readUsualLines, repeatsError } from './failures.ts';
 import { findMention, hasWord, listSelectedLabels, toWords, weighField } from './field-weight.ts';
 import { breaksAddress, canActLate, findReason, type Reason, routingKinds } from './reasons.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './releases.ts';
@@ -24,6 +23,8 @@ export interface Clues {
   isSevere?: boolean;
   /** Set if a rule finds fault with a call to a dependency. */
   isAboutDependency?: boolean;
+  /** Set if the rule only infers its cause from the lack of another, and so rules no change out. */
+  isInferred?: boolean;
   /** What rules say about it. */
   text: string;
   /** Set if a rule names a cause: one that a `release` can bring, or one that comes from `elsewhere`. */
@@ -194,7 +195,7 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
     // Images are released so often that one at the onset may well be chance.
     isAtOnset: !isNewVersion && onsets.some((at) => compare(at) === 'at-onset'),
     hasServed,
-    isExplainedElsewhere: (knownCause !== undefined && !place.isAccused) || place.isCleared,
+    isExplainedElsewhere: (knownCause !== undefined && !context.isInferred && !place.isAccused) || place.isCleared,
   });
   const weight = link * place.weight * time.weight * top.weight;
   return { difference, hop, fields, mention: top.mention, reason, hasServed: hasServed && !reason, weight };

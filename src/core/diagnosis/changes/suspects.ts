@@ -1,10 +1,9 @@
 // What it takes to undo a release.
-import { maxGapSeconds } from './releases.ts';
-import { changeCause } from '../../../contracts/changes/revert.ts';
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
-import { listDifferences } from './differences.ts';
+
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
+import { changeCause } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
@@ -13,10 +12,11 @@ import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { addCoupledFields } from './coupled-fields.ts';
 import type { Difference } from './differences.ts';
+import { listDifferences } from './differences.ts';
 import { describeFailure } from './failures.ts';
 import { hasEffect, listSelectedLabels } from './field-weight.ts';
 import type { RankedRelease } from './rank-releases.ts';
-import { refersTo } from './releases.ts';
+import { maxGapSeconds, refersTo } from './releases.ts';
 
 /** Keeps a finding well within the size limit of a stored item. */
 const maxSuspectLength = 24_000;

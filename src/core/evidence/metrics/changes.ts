@@ -1,5 +1,4 @@
-import { toInstant } from '../../../contracts/common/time.ts';
-import { type Instant } from '../../../contracts/common/time.ts';
+import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import { type MetricName, metricDefinitions } from './definitions.ts';
 import type { Metric } from './metric.ts';
 

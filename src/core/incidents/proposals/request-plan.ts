@@ -1,4 +1,4 @@
-import { type Principal } from '../../../contracts/auth/principal.ts';
+import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { PlanRequest } from '../../../contracts/incidents/control.ts';

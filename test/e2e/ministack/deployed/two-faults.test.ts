@@ -1,9 +1,8 @@
-import { createWorkloadClient } from '../../../../tools/k8s/workloads.ts';
-import { healthyDeployment } from '../../../support/cluster/faults.ts';
-import { pollUntil } from '../../../../tools/k8s/kube.ts';
-import { type IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { expect, inject, test } from 'vitest';
-import { faults } from '../../../support/cluster/faults.ts';
+import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { pollUntil } from '../../../../tools/k8s/kube.ts';
+import { createWorkloadClient } from '../../../../tools/k8s/workloads.ts';
+import { faults, healthyDeployment } from '../../../support/cluster/faults.ts';
 import { buildAlertPayload, deployWithFault, patchDeployment } from '../../../support/cluster/helpers.ts';
 import { createDeploymentClient } from './client.ts';
 

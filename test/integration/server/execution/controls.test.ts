@@ -7,7 +7,7 @@ import type { Json } from '../../../../src/contracts/common/json.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
 import type { Control } from '../../../../src/contracts/incidents/control.ts';
-import { type ObjectRef } from '../../../../src/contracts/kubernetes/core.ts';
+import type { ObjectRef } from '../../../../src/contracts/kubernetes/core.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';

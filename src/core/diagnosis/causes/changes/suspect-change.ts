@@ -1,8 +1,7 @@
-import { listParts } from '../../../../contracts/changes/suspect.ts';
 import * as z from 'zod';
 import { FieldDiff } from '../../../../contracts/changes/change.ts';
 import { isRevertAction, revertActionIds } from '../../../../contracts/changes/revert.ts';
-import { likelySuspect, type Suspect } from '../../../../contracts/changes/suspect.ts';
+import { likelySuspect, listParts, type Suspect } from '../../../../contracts/changes/suspect.ts';
 import { Json } from '../../../../contracts/common/json.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
 import { type ActionCall, type Precondition, Target } from '../../../../contracts/remediation/plan.ts';

@@ -14,7 +14,11 @@ import { getNamespaceHealth } from './namespace-health.ts';
 import { getRolloutStatus } from './rollout.ts';
 
 /** The size of a workload just before execution, which verification compares against. */
-export const Baseline = z.strictObject({ desired: z.int(), readyEndpoints: z.int(), healthyPods: z.int().exactOptional() });
+export const Baseline = z.strictObject({
+  desired: z.int(),
+  readyEndpoints: z.int(),
+  healthyPods: z.int().exactOptional(),
+});
 export type Baseline = z.infer<typeof Baseline>;
 
 /**

@@ -7,12 +7,7 @@ import { formatUtcMinute } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
-import {
-  type FieldChange,
-  type GitStep,
-  type PatchStep,
-  type PlanStep,
-} from '../../../../contracts/remediation/step.ts';
+import type { FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
 import { applyChanges, describeTarget, editObject, findTarget } from '../../../actions/edit.ts';
