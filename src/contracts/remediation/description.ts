@@ -133,7 +133,7 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
-    [reverses?.reason ? 'warning' : 'info', 'Reverses a change', reverses && describeAuthor(reverses)],
+    ['warning', 'Reverses a change', reverses && describeAuthor(reverses)],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
     ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],

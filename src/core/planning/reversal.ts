@@ -100,7 +100,7 @@ const replacesPods = (id: string): boolean => restoresHistory(id) || id === 'wor
 export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, { writes }: ActionDraft) {
   const [blamed] = listBlamed(analysis);
   const isLeft = blamed && writes.length > 0 && !overwrites(writes, blamed);
-  if (isLeft && !findSuspect(analysis, call) && (replacesPods(call.id) || call.source === 'estimate'))
+  if (isLeft && !findSuspect({ suspects: listBlamed(analysis) }, call) && (replacesPods(call.id) || call.source === 'estimate'))
     return `the suspected change to ${blamed.object.kind} ${blamed.object.name} stays in place`;
   const isSameSpec = writes.every(
     (write) => write.verb !== 'patch' || write.changes.every(({ path }) => path.includes('/metadata/')),
@@ -115,7 +115,7 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
 export function restoresHealthyState(analysis: AnalysisResult, call: SourcedCall, draft: ActionDraft): boolean {
   const [blamed] = listBlamed(analysis);
   const undone = findSuspect(analysis, call);
-  if (undone) return !undone.isPartial;
+  if (undone) return undone.omitted === undefined && draft.omitted === undefined;
   if (blamed === undefined)
     return call.source === 'history' && ['workload.roll-back', 'workload.scale'].includes(call.id);
   const isUndone = ({ object, fields }: ReleasePart) =>

@@ -1,10 +1,11 @@
 // The two actions that undo a release. They differ in what it did to their target.
+
 import * as z from 'zod';
 import { FieldDiff } from '../../../contracts/changes/change.ts';
 import { ReleasePart, revertActionIds } from '../../../contracts/changes/revert.ts';
 import { Instant } from '../../../contracts/common/time.ts';
 import { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { toObjectKey } from '../../evidence/format.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
 import { toDraft } from '../objects/define.ts';
 import { templateKinds } from '../workloads/workload.ts';
@@ -63,16 +64,20 @@ function draftRelease(
   if (others.length === 0) return main;
   const restored = [{ ...own, object: context.target }];
   const writes = [...main.writes];
-  const omitted: string[] = [];
+  const manual = new Map<string, string>();
   for (const part of others) {
     const draft = draftPart(part, context);
     if ('writes' in draft) {
       // A new checksum or restart time only made the pods read the other changes.
       if (!part.fields?.every(({ path }) => path.includes('annotations'))) restored.push(part);
       writes.push(...draft.writes);
-    } else if (draft.isManual) omitted.push(`${formatName(part)} is not restored, because ${draft.refused}`);
+    } else if (draft.isManual)
+      manual.set(toTargetKey(part.object), `${formatName(part)} is not restored, because ${draft.refused}`);
     else return draft;
   }
+  const [mixed] = writes.flatMap(({ object }) => manual.get(toObjectKey(object)) ?? []);
+  if (mixed !== undefined) return { refused: `it would restart pods with half of a release: ${mixed}` };
+  const omitted = [...manual.values()];
   const names = restored.map(formatName);
   const changes = restored.map(
     (part) => `${formatName(part)}: ${part.fields ? describeFields(part.fields) : 'deleted'}.`,

@@ -95,6 +95,8 @@ export function draftRevert(
     title: `Revert ${names.length > 2 ? `${names.length} fields` : names.join(' and ')} of ${target.kind} ${target.name}`,
     solution: `Undo this change: ${describeFields(fields)}.`,
   };
+  if (asRecord(after.spec).paused === true && fields.some(({ path }) => path.includes('template')))
+    return { ...refusePaused(target), isManual: true };
   if (target.kind === 'ConfigMap') return draftConfigMap(context, summary, { object, after, fields });
   return draftPatch(context, summary, object, after);
 }

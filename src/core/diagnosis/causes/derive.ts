@@ -1,5 +1,5 @@
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
-import { likelySuspect, listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts';
+import { listBlamed, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
 import { applyChanges } from '../../actions/edit.ts';

@@ -28,6 +28,8 @@ export interface Difference
   hasWorked?: boolean;
   /** Set if it spans several revisions, none of which has served: when the last was made. */
   lastAt?: Instant;
+  /** The fields whose present value is from another author, with that author. */
+  laterAuthors?: ReadonlyMap<FieldDiff, string>;
 }
 
 /** An older change is not blamed, unless its rollout has not finished. */
@@ -54,9 +56,19 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
         .flatMap((field) => latest.get(toKey(item, field)) ?? [])
         .sort((a, b) => compareStrings(a.at, b.at));
       const { at = item.at, by, revision, commit, wasHealthy } = same ?? {};
+      const authors = item.fields.map((field) => [field, latest.get(toKey(item, field))?.by ?? ''] as const);
+      const laterAuthors = new Map(authors.filter(([, author]) => author !== '' && author !== by));
       // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped.
       const isMisdated = at < item.at || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;
-      return { ...item, by, revision, commit, wasHealthy: item.wasHealthy ?? wasHealthy, ...(isMisdated && { at }) };
+      return {
+        ...item,
+        laterAuthors,
+        by,
+        revision,
+        commit,
+        wasHealthy: item.wasHealthy ?? wasHealthy,
+        ...(isMisdated && { at }),
+      };
     }),
   );
   const seen = new Set<unknown>();
@@ -89,21 +101,24 @@ const provenSeconds = 600;
  */
 function joinEdits(edits: readonly Difference[]): Difference[] {
   /** By a value that a field had: the edit that replaced it, extended to the present. */
-  const next = new Map<unknown, { field: FieldDiff; at: Instant }>();
+  const next = new Map<unknown, { field: FieldDiff } & Pick<Difference, 'at' | 'by'>>();
   const unproven = new Set<FieldDiff>();
   const joined = edits.toReversed().map((item) => {
     const toState = ({ path }: FieldDiff, value: unknown) =>
       canonicalize([toTargetKey(item.target), path, value ?? null]);
+    const laterAuthors = new Map(item.laterAuthors);
     const fields = item.fields.map((field) => {
       const later = next.get(toState(field, field.after));
       const isJoined = later !== undefined && !isJsonEqual(field.before, later.field.after);
       const { before: _, ...end } = later?.field ?? field;
       const extended = isJoined ? { ...end, ...(field.before !== undefined && { before: field.before }) } : field;
       if (isJoined && secondsBetween(item.at, later.at) <= provenSeconds) unproven.add(later.field);
-      next.set(toState(field, field.before), { field: extended, at: item.at });
+      const by = isJoined ? later.by : item.by;
+      if (by !== undefined && by !== item.by) laterAuthors.set(extended, by);
+      next.set(toState(field, field.before), { field: extended, at: item.at, by });
       return extended;
     });
-    return { ...item, fields };
+    return { ...item, fields, laterAuthors };
   });
   return joined.map((item) => ({ ...item, fields: item.fields.filter((field) => !unproven.has(field)) }));
 }

@@ -11,7 +11,7 @@ import { type Difference, isOwnFix } from './differences.ts';
 import { usesField, weighLink } from './exposure.ts';
 import { describeFailure, type Failure, hasStarted, readUsualLines, repeatsError } from './failures.ts';
 import { findMention, hasWord, listSelectedLabels, toWords, weighField } from './field-weight.ts';
-import { breaksAddress, canActLate, findReason, type Reason, routingKinds } from './reasons.ts';
+import { breaksAddress, canActLate, findReason, type Reason, routingKinds, type Signs } from './reasons.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './releases.ts';
 import { compareWithOnset, weighTime } from './timing.ts';
 
@@ -161,7 +161,7 @@ function createContext(
 }
 
 function weighChange(difference: Difference, hop: Hop, context: Context): Fit | undefined {
-  const { cluster, knownCause } = context;
+  const { cluster } = context;
   const failure = context.failures.get(hop);
   const link = weighLink(cluster, difference, hop, failure, context.errors);
   if (link === 0) return undefined;
@@ -172,33 +172,51 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
   if (top === undefined) return undefined;
   const fields = [top, ...rest].flatMap(({ field, weight }) => (field && weight >= top.weight / 2 ? field : []));
   const place = locateFault(hop, context);
-  // Connections that are open survive a change of routing, so it can take effect at any time.
-  const isRouting = routingKinds.includes(difference.target.kind);
-  const compare = (at: Instant | undefined) =>
-    failure && !isRouting ? compareWithOnset(difference, failure, at) : undefined;
-  const hasServed =
-    compare(context.workedUntil) === 'served' && !fields.some((field) => failure && canActLate(field, failure));
-  const isNewVersion = fields.length > 0 && fields.every(({ path }) => path.at(-1) === 'image');
-  const isSilent = failure?.shows === 'nothing' && !(place.isAccused && repeatsError(cluster, failure.view));
-  // New code is at fault only if it fails itself. Addresses and credentials are settings, so it does not explain a refused
-  // call either, unless the old code still works.
-  const isBystander =
-    isNewVersion && (isSilent || (context.isAboutDependency && !failure?.view.olderPods.some(isReady)));
-  const onsets = [context.workedUntil, context.seenAt, context.isSevere ? context.onset : undefined];
-  const reason = findReason({
-    isDangling: top.isDangling,
-    // Logs print the running version, and the names of settings, whatever is wrong.
-    isNamed: top.mention !== undefined && !isNewVersion && (top.isValue || !hasServed),
-    isFailing: place.isSource && !isBystander,
-    // A container that crashes has its reason in its log, which would name what it cannot reach.
-    isRouting: isRouting && [...context.failures.values()].every((item) => !item?.stages.has('crash')),
-    // Images are released so often that one at the onset may well be chance.
-    isAtOnset: !isNewVersion && onsets.some((at) => compare(at) === 'at-onset'),
-    hasServed,
-    isExplainedElsewhere: (knownCause !== undefined && !context.isInferred && !place.isAccused) || place.isCleared,
-  });
+  const signs = collectSigns({ ...top, difference, hop, fields }, place, context);
+  const reason = findReason(signs);
   const weight = link * place.weight * time.weight * top.weight;
-  return { difference, hop, fields, mention: top.mention, reason, hasServed: hasServed && !reason, weight };
+  return { difference, hop, fields, mention: top.mention, reason, hasServed: signs.hasServed && !reason, weight };
+}
+
+/** Open connections survive a change of routing, so it can take this long to show. */
+const connectionSeconds = 300;
+/** A shorter value, such as `UTC`, occurs in errors by chance. */
+const distinctiveLength = 6;
+
+function collectSigns(
+  change: Pick<Fit, 'difference' | 'hop' | 'fields' | 'mention'> & {
+    isValue: boolean | undefined;
+    isDangling: boolean;
+  },
+  place: ReturnType<typeof locateFault>,
+  context: Context,
+): Signs {
+  const { difference, fields, mention = '', isValue = false, isDangling } = change;
+  const { cluster, failures, workedUntil } = context;
+  const failure = failures.get(change.hop);
+  const isRouting = routingKinds.includes(difference.target.kind);
+  const compare = (at: Instant | undefined) => failure && compareWithOnset(difference, failure, at);
+  const hasServed = isRouting
+    ? secondsBetween(difference.at, workedUntil ?? difference.at) > connectionSeconds
+    : compare(workedUntil) === 'served' && !fields.some((field) => failure && canActLate(field, failure));
+  const onsets = [workedUntil, context.seenAt, context.isSevere ? context.onset : undefined];
+  const signs: Signs = {
+    isDangling,
+    hasServed,
+    isNamed: hasServed ? isValue && mention.length >= distinctiveLength : mention !== '',
+    isFailing: place.isSource,
+    // A container that crashes has its reason in its log, which would name what it cannot reach.
+    isRouting: isRouting && [...failures.values()].every((item) => !item?.stages.has('crash')),
+    isAtOnset: !isRouting && onsets.some((at) => compare(at) === 'at-onset'),
+    isExplainedElsewhere:
+      place.isCleared || (context.knownCause !== undefined && !context.isInferred && !place.isAccused),
+  };
+  if (failure === undefined || fields.length === 0 || fields.some(({ path }) => path.at(-1) !== 'image')) return signs;
+  // Images are released often, and logs print their version whatever is wrong. So new code must itself fail.
+  const fails = failure.shows !== 'nothing' || (place.isAccused && repeatsError(cluster, failure.view));
+  // Addresses and credentials are settings, so it does not explain a refused call unless the old code still works.
+  const isRefused = context.isAboutDependency && !failure.view.olderPods.some(isReady);
+  return { ...signs, isNamed: false, isAtOnset: false, isFailing: signs.isFailing && fails && !isRefused };
 }
 
 /** Weighs each field of an update, best first. A creation or deletion has one entry without a field. */

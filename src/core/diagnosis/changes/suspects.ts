@@ -1,13 +1,14 @@
 // What it takes to undo a release.
 
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
+import { formatFieldName, formatFieldPath } from '../../../contracts/changes/change.ts';
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
 import { changeCause } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { addCoupledFields } from './coupled-fields.ts';
@@ -42,7 +43,6 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
     ...(stopReason !== undefined && { stopReason }),
     confidence,
     ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
-    ...(by !== undefined && { by }),
     ...(revision !== undefined && { revision }),
     ...(commit !== undefined && { commit }),
     ...(hasServed && { hasServed }),
@@ -50,16 +50,36 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
   const all = listChangedParts(cluster, ranked);
   const [main = { object: target }, ...others] = all.filter((part) => isRestored(cluster, part, all, ranked));
   const left = all.filter((part) => part !== main && !others.includes(part));
+  const restored = [main, ...others].flatMap(({ fields = [] }) => fields);
+  const { undone = [], kept = [] } = Object.groupBy(
+    ranked.release.flatMap(({ laterAuthors = [] }) => [...laterAuthors]),
+    ([field]) => (restored.includes(field) ? 'undone' : 'kept'),
+  );
+  const authors = [...new Set([by ?? [], undone.map(([, author]) => author)].flat())].join(' and ');
+  const stays = [
+    ...(left.length > 0 ? [describeOmitted(left)] : []),
+    ...kept
+      .slice(0, maxOmittedNames)
+      .map(([{ path }, author]) => `the later edit of ${formatFieldName(path)} by ${author} stays`),
+  ];
   const whole = {
+    ...(authors && { by: authors }),
     ...main,
     ...origin,
     ...(others.length > 0 && { others }),
-    ...(left.length > 0 && { omitted: [describeOmitted(left)] }),
+    ...(stays.length > 0 && { omitted: stays }),
   };
   const fields = addCoupledFields(ranked.fields, main.fields ?? []);
   const isNarrower = fields.length > 0 && (others.length > 0 || fields.length < (main.fields?.length ?? 0));
   const omitted = ['the rest of the release stays, which makes a state that has never run'];
-  const partial: Suspect = { object: target, fields, ...origin, omitted, isPartial: true };
+  const partial: Suspect = {
+    object: target,
+    fields,
+    ...origin,
+    ...(authors && { by: authors }),
+    omitted,
+    isPartial: true,
+  };
   return [whole, ...(isNarrower && canUndoPart(cluster, ranked) ? [partial] : [])].filter(
     (suspect) => JSON.stringify(suspect).length <= maxSuspectLength,
   );
@@ -97,7 +117,12 @@ function listChangedParts(
     // Nothing reads a new ConfigMap once its consumers are restored.
     if (type === 'created' && object.kind === 'ConfigMap') return [];
     if (type !== 'updated') return [{ object, ...(manifest && { manifest }) }];
-    const all = mergeFields(changes);
+    // Someone else's newer value stays, unless nothing else is suspected or it has never been rolled out.
+    const isNewer = (field: FieldDiff) =>
+      changes.some(({ laterAuthors, lastAt }) => !lastAt && laterAuthors?.has(field));
+    const all = mergeFields(changes).filter(
+      (field) => !isNewer(field) || (blamed.includes(field) && blamed.every(isNewer)),
+    );
     const effective = all.filter((field) => blamed.includes(field) || hasEffect(field, object.kind, selectedLabels));
     // With its labels and checksums, a pod template is that of an earlier revision again, whose pods can stay.
     const restoresTemplate =
@@ -124,7 +149,13 @@ function isRestored(cluster: ClusterState, part: ReleasePart, all: readonly Rele
   if (part === all[0]) return true;
   if (part.fields === undefined && part.manifest === undefined) return false;
   const isPart = ({ target }: Pick<Difference, 'target'>) => toTargetKey(target) === toTargetKey(part.object);
-  if (all.length > maxObjects && !ranked.linked.some(isPart)) return false;
+  // A consumer of a restored ConfigMap is restarted anyway, and must not start with half of the release.
+  const isNeeded = ranked.linked.some(
+    (linked) => isPart(linked) || ranked.release.some((change) => isPart(change) && refersTo(change, linked)),
+  );
+  // A deletion has no author, so someone may have stopped this workload on purpose at the same time.
+  const isDoubtful = part.manifest !== undefined && isWorkloadKind(part.object.kind);
+  if (!isNeeded && (all.length > maxObjects || isDoubtful)) return false;
   // A dead address explains the failure by itself, so other workloads that are healthy keep their new version.
   const { object } = ranked.release.find(isPart) ?? {};
   const isBystander = object && !isPart(ranked.hop) && describeFailure(cluster, object)?.shows === 'nothing';

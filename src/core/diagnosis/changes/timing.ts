@@ -1,11 +1,13 @@
 // How well the time of a change fits the time of a failure.
 
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Difference } from './differences.ts';
 import { listUses } from './exposure.ts';
 import type { Failure } from './failures.ts';
+import { routingKinds } from './reasons.ts';
 
 /** Clocks differ, and Kubernetes rounds times down to a second. */
 const clockSeconds = 3;
@@ -29,7 +31,10 @@ export function weighTime(difference: Difference, failure: Failure | undefined, 
   // The edits of one author between two reads are recorded as one change, with the time of the last.
   const mayBeEarlier = hasWorked === undefined && difference.fields.length > 1 && lateSeconds <= readIntervalSeconds;
   if (lateSeconds > clockSeconds && !mayBeEarlier) return { weight: 0.04, isClose: false };
-  const isOwn = failure === undefined || toTargetKey(difference.target) === toTargetKey(failure.view);
+  const isOwn =
+    failure === undefined ||
+    routingKinds.includes(difference.target.kind) ||
+    toTargetKey(difference.target) === toTargetKey(failure.view);
   const { effectiveAt, weight } = isOwn ? { effectiveAt: at, weight: 1 } : weighLoading(difference, failure, onset);
   const delay = secondsBetween(effectiveAt, onset);
   const factors = [
@@ -68,6 +73,8 @@ function weighLoading(difference: Difference, failure: Failure, onset: Instant) 
 
 /** Old pods finish their requests, and callers reconnect, for about this long after new pods are ready. */
 const handoverSeconds = 40;
+/** Pods that start later than this after a change have replaced others that ran with it. */
+const maxRolloutSeconds = 1800;
 /** The kubelet updates a mounted ConfigMap within about this time. */
 const propagationSeconds = 90;
 
@@ -86,18 +93,27 @@ export function compareWithOnset(
   // Earlier pods that are still ready have exactly the changes that work.
   if (shows === 'pods' && view.olderPods.some(isReady)) return hasWorked ? 'served' : undefined;
   if (workedUntil === undefined || secondsBetween(workedUntil, notBefore) > clockSeconds) return undefined;
+  const sinceChange = secondsBetween(lastAt, workedUntil);
+  if (toTargetKey(difference.target) === toTargetKey(view) && sinceChange > maxRolloutSeconds) return 'served';
   // A pod that started after the failure began says nothing about the time before.
-  const starts = view.pods
-    .filter(({ metadata }) => (parseInstant(metadata.creationTimestamp) ?? '') <= workedUntil)
-    .flatMap((pod) => [
-      isReady(pod) ? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime : undefined,
-      ...listContainers(pod).map(({ status }) => status.state?.running?.startedAt),
-      pod.metadata.creationTimestamp,
-    ])
-    .flatMap((time) => parseInstant(time) ?? []);
-  const [lastStart = lastAt] = [lastAt, ...starts].sort().reverse();
-  if (starts.length === 0 && secondsBetween(lastAt, workedUntil) > handoverSeconds) return undefined;
-  const isReloaded = lastStart === lastAt && difference.target.kind === 'ConfigMap';
-  const delay = secondsBetween(lastStart, workedUntil) - (isReloaded ? propagationSeconds : 0);
+  const earlier = view.pods.filter(({ metadata }) => (parseInstant(metadata.creationTimestamp) ?? '') <= workedUntil);
+  if (earlier.length === 0 && sinceChange > handoverSeconds) return undefined;
+  const [firstStart] = earlier
+    .map(getStartTime)
+    .filter((time) => time > lastAt)
+    .sort();
+  const isReloaded = firstStart === undefined && difference.target.kind === 'ConfigMap';
+  const delay = secondsBetween(firstStart ?? lastAt, workedUntil) - (isReloaded ? propagationSeconds : 0);
   return delay > handoverSeconds ? 'served' : 'at-onset';
 }
+
+/** Returns when a pod last began to work. */
+const getStartTime = (pod: Pod): Instant =>
+  [
+    isReady(pod) ? findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime : undefined,
+    ...listContainers(pod).map(({ status }) => status.state?.running?.startedAt),
+    pod.metadata.creationTimestamp,
+  ]
+    .flatMap((time) => parseInstant(time) ?? [])
+    .sort()
+    .at(-1) ?? '';

@@ -15,7 +15,7 @@ const patience = { worseSeconds: 15, loggedSeconds: 50, podSeconds: 75, deadline
 /** A failure that goes on for this long after a fix has taken effect is not ended by it. */
 const creditSeconds = 40;
 /** Pods that failed this share of their requests were of no use, so losing them makes nothing worse. */
-const outageShare = 0.5;
+const outageShare = 0.9;
 
 const listFailures = ({ symptoms, otherFix }: Observation) =>
   (symptoms?.statuses ?? [])
@@ -70,7 +70,11 @@ export function compareWithBefore(
     loggedBy !== undefined && check.repaired?.includes(toTargetKey(loggedBy));
   if (failures.some(isRepaired)) return 'same';
   const hasEndedFinding = check.repaired !== undefined && !before?.wasHealthy;
-  const hasEndedSymptom = !symptoms?.isPending && symptoms?.statuses.some(({ is }) => is === 'ended');
+  // An error also disappears if the application now fails earlier.
+  const hasEndedSymptom =
+    failures.every(({ loggedBy }) => loggedBy === undefined) &&
+    !symptoms?.isPending &&
+    symptoms?.statuses.some(({ is }) => is === 'ended');
   return hasEndedFinding || hasEndedSymptom ? 'better' : 'same';
 }
 

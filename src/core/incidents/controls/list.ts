@@ -1,5 +1,5 @@
 import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
-import { undoActionId } from '../../../contracts/changes/revert.ts';
+import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { Control, PlanRequest, StopVerificationRequest } from '../../../contracts/incidents/control.ts';
@@ -59,9 +59,17 @@ function listProposalControls({ remediations, operations }: Records, proposal: P
   return !hasUndo && applied.some(canUndo) ? ['undo'] : [];
 }
 
-/** Lists the calls of the current diagnosis that are planned only on request. An ID changes with the call's values. */
+/** Lists the calls of the current diagnosis that are planned if a user asks. An ID changes with the call's values. */
 export function listRequestableCalls({ incident, findings, remediations, proposals, operations }: Records) {
-  if (hasEnded(incident.status)) return [];
+  const current = remediations.filter(({ id }) => incident.remediations.includes(id));
+  const isMitigated = incident.status === 'recovered' && current.some(({ recovery }) => recovery === 'mitigated');
+  if (hasEnded(incident.status) && !isMitigated) return [];
+  // If another plan was chosen instead, the revert of the blamed release stays on offer.
+  const isIdle = isMitigated || incident.status === 'escalated';
+  const listCalls = ({ actions, onRequest = [] }: Records['findings'][number]) => [
+    ...actions.filter(({ id, inputs }) => isIdle && isRevertAction(id) && inputs === undefined),
+    ...(isMitigated ? [] : onRequest),
+  ];
   const identify = ({ id, target, params }: ActionCall, object: Target) =>
     deriveId(id, toTargetKey(target ?? object), hashJson(params));
   const isPending = ({ id }: Proposal) => remediations.some((item) => item.proposal === id && item.status !== 'ended');
@@ -72,9 +80,9 @@ export function listRequestableCalls({ incident, findings, remediations, proposa
     findings
       .filter((record) => isRecordOf(record, finding))
       .flatMap((record) =>
-        (record.onRequest ?? []).flatMap((call) => {
+        listCalls(record).flatMap((call) => {
           const id = identify(call, finding.object);
-          const shown = finding.actions.find((action) => action.onRequest && identify(action, finding.object) === id);
+          const shown = finding.actions.find((action) => identify(action, finding.object) === id);
           return shown && !planned.includes(id) ? [{ id, title: shown.message ?? call.id, record, call }] : [];
         }),
       ),

@@ -49,6 +49,10 @@ export function describeHandover(facts: OverviewFacts) {
     ...listInspections(incident),
   ];
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');
+  if (unverified?.remediation.source.type === 'undo') {
+    const text = 'The problem may return. Investigate again for another fix, or close the incident.';
+    return { state: 'escalated', label: 'Fix undone', text, commands } as const;
+  }
   if (unverified) {
     const text = 'Check that the problem is over, then close the incident.';
     const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';

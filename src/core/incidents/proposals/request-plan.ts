@@ -2,10 +2,12 @@ import type { Principal } from '../../../contracts/auth/principal.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { PlanRequest } from '../../../contracts/incidents/control.ts';
+import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { PlanSource } from '../../../contracts/remediation/remediation.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
+import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
 import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
 import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
@@ -90,5 +92,10 @@ async function draftCall(
     guardrails: (await ports.settings.read(incident.tenant, 'guardrails')).value,
   });
   if ('refused' in built) return built;
-  return { proposal: await attachPullRequests(ports, createProposal(options, { ...built, demo }), 'request') };
+  // After a mitigation nothing fails, so the plan depends only on the release still being in effect.
+  const changes = built.plan.preconditions
+    .filter(({ cause }) => cause === suspectChange.id)
+    .map(({ facts: { failing: _, ...facts }, ...change }) => ({ ...change, facts }));
+  const plan = hasEnded(incident.status) ? { ...built.plan, preconditions: changes } : built.plan;
+  return { proposal: await attachPullRequests(ports, createProposal(options, { plan, demo }), 'request') };
 }

@@ -249,6 +249,15 @@ test('a change that is only context is planned on request, in place of the pendi
   expect(await readCheckout()).toContain('1.4.3');
   await server.approve();
   expect(await readCheckout()).not.toContain('1.4.3');
+
+  // Only pods from before the faulty edit remain, so its revert stays on offer.
+  await server.reach('recovered');
+  expect((await server.details()).overview.label).toBe('Mitigated');
+  expect((await server.ask('plan')).status).toBe(202);
+  await server.approve();
+  await server.reach('recovered');
+  expect((await server.details()).overview.label).toBe('Recovered');
+  expect(JSON.stringify(await server.demo.cluster('reader').list('ConfigMap', 'shop-config'))).not.toContain('captrue');
 });
 
 test('with a read-only connection, the next step has the command and the permission group', async () => {

@@ -443,6 +443,41 @@ describe('a release', () => {
     expect(investigate({ objects: silent, changes, reads: [frontErrors] }).fixes).toHaveLength(count);
   });
 
+  it("leaves someone else's newer value, and then claims no state that has worked", () => {
+    const released = configMap('settings', { POOL_SIZE: '0', RETRIES: '7' });
+    const changes = [
+      updated(released, 610, ({ data }) => Object.assign(data, { POOL_SIZE: '10', RETRIES: '1' })),
+      { ...updated(settings, 100, ({ data }) => Object.assign(data, { RETRIES: '7' })), by: 'kubectl-edit' },
+    ];
+    const { plan } = investigate({ ...broken, changes });
+    expect(plan?.title).toBe('Revert data.POOL_SIZE of ConfigMap settings');
+    expect(plan?.reverses?.omitted).toEqual(['the later edit of data.RETRIES by kubectl-edit stays']);
+    expect(plan?.isRestore).toBeUndefined();
+  });
+
+  it('restores every workload that it restarts, however many there are', () => {
+    const others = [...'abcdefg'].flatMap((name) => app(name, readsSettings));
+    const images = others.filter(({ kind }) => kind === 'Deployment').map((item) => updated(item, 610, oldImage));
+    const { plan } = investigate({
+      ...broken,
+      objects: [...broken.objects, ...others],
+      changes: [poolChange(610), ...images],
+    });
+    expect(plan?.action.params.others).toHaveLength(7);
+  });
+
+  it('is undone without a paused bystander, or a workload that was deleted meanwhile', () => {
+    const wiki = app('wiki', { spec: { paused: true } });
+    const changes = [workload, find(wiki, 'Deployment', 'wiki')].map((item) => ({
+      ...updated(item, 610, oldImage),
+      revision: 'Helm',
+    }));
+    const miner = deleted(find(app('miner'), 'Deployment', 'miner'), 608);
+    expect(listSteps({ ...broken, objects: [...broken.objects, ...wiki], changes: [...changes, miner] })).toEqual([
+      'kubernetes.patch prices',
+    ]);
+  });
+
   it("is never one of Mendgate's own fixes", () => {
     const changes = [{ ...updated(workload, 610, oldImage), by: 'mendgate-1a2b' }];
     expect(investigate({ ...broken, changes }).fixes).toEqual([]);

@@ -16,6 +16,7 @@ const fields: Record<string, unknown> = {
   clusterState: 'w',
   token: 't',
   state: {},
+  check: { since: '2026-03-01T08:00:00.000Z', sharedBy: 1 },
   id: 'i',
   error: 'E',
   cause: 'c',

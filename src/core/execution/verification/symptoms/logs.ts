@@ -68,8 +68,8 @@ function toTemplate({ texts: [text = ''] }: LogEntry, match: LogMatch | undefine
     .slice(0, 100);
 }
 
-/** A smaller rise in the share of failed requests may be chance. */
-const worseShare = 0.3;
+/** Whether a rise in the share of failed requests is more than chance. The more requests there are, the less it takes. */
+const isClearRise = (rise: number, requests: number): boolean => rise >= 0.3 || (rise >= 0.15 && rise * requests >= 10);
 
 const getFailedShare = ({ requests, failedRequests }: LogSummary): number => failedRequests / Math.max(1, requests);
 /** A usual share above a half is an outage that began long before its alert. */
@@ -165,7 +165,7 @@ export function assessRequests(
   const message = `${log.failedRequests} of the last ${log.requests} requests to ${name} failed`;
   const before = symptom?.share ?? (hadRequests ? 0 : 1);
   if (log.failedRequests < minOccurrences || usualFailedShare >= unchangedShare * share) return toOpen(message);
-  if (share >= before + worseShare) return { is: 'worse', message, loggedBy: object };
+  if (isClearRise(share - before, log.requests)) return { is: 'worse', message, loggedBy: object };
   const isUnchanged = share >= 0.9 || (symptom && share >= unchangedShare * before);
   return isUnchanged ? { is: 'unchanged', message, loggedBy: object } : toOpen(message);
 }

@@ -62,7 +62,7 @@ export async function observeSymptoms(
 ): Promise<SymptomStatus[]> {
   const relevant = symptoms.filter((symptom) => symptom.type !== 'log_error' || symptom.isNew || !isMonitored);
   const logs = await Promise.all(
-    watched.map((workload) => observeLogs(reader, workload, relevant, timing, isMonitored)),
+    watched.map((workload) => observeLogs(reader, workload, relevant, timing, { skipOtherErrors: isMonitored })),
   );
   const others = await Promise.all(
     relevant.map((symptom) =>
@@ -80,7 +80,11 @@ export async function observeRequests(
 ): Promise<SymptomStatus[]> {
   const symptoms = record.symptoms.filter(({ type }) => type === 'failed_requests');
   const serving = record.watched.filter(({ hadRequests }) => hadRequests);
-  return (await Promise.all(serving.map((workload) => observeLogs(reader, workload, symptoms, timing, true)))).flat();
+  return (
+    await Promise.all(
+      serving.map((workload) => observeLogs(reader, workload, symptoms, timing, { skipOtherErrors: true })),
+    )
+  ).flat();
 }
 
 /** Returns undefined for the symptoms that are assessed from logs. */
@@ -127,7 +131,7 @@ async function observeLogs(
   workload: WatchedWorkload,
   symptoms: readonly Symptom[],
   { stableSeconds, gapFactor }: Timing,
-  isMonitored: boolean,
+  { skipOtherErrors }: { skipOtherErrors: boolean },
 ): Promise<SymptomStatus[]> {
   const own = symptoms.filter(({ object }) => toTargetKey(object) === toTargetKey(workload.object));
   const errors = own.filter((symptom) => symptom.type === 'log_error');
@@ -139,7 +143,7 @@ async function observeLogs(
   const known = errors.map(({ template }) => template);
   const found = [
     ...(requests ? [] : [assessRequests(workload, undefined, log)]),
-    ...(isMonitored ? [] : [assessOtherErrors(workload, known, log)]),
+    ...(skipOtherErrors ? [] : [assessOtherErrors(workload, known, log)]),
   ];
   return [
     ...(requests ? [assessRequests(workload, requests, log)] : []),

@@ -135,7 +135,7 @@ function invertWrites(
       if (!isCreatedByPlan(found.object, { proposal }) || typeof contentHash !== 'string') return edited;
       writes.push({ verb: 'delete', object, contentHash });
     } else {
-      const changes = planned.type === 'git.change' ? invertCommit(object, planned) : invertPatch(object, step);
+      const changes = planned.type === 'git.change' ? invertCommit(object, step, planned) : invertPatch(object, step);
       if (changes === undefined) return edited;
       if (changes.length === 0) continue;
       patched.set(name, applyChanges(object, changes));
@@ -154,7 +154,7 @@ function invertPatch(object: KubeObject, step: PatchStep): FieldChange[] | undef
 }
 
 /** A sync applies only part of the equivalent patch, such as no restart annotation. So only the committed fields must match. */
-function invertCommit(object: KubeObject, { equivalent, changes }: GitStep): FieldChange[] | undefined {
+function invertCommit(object: KubeObject, equivalent: PatchStep, { changes }: GitStep): FieldChange[] | undefined {
   const inverse = equivalent.changes
     .filter((change) => isPatchApplied(object, { ...equivalent, changes: [change] }, 'forward'))
     .map(({ path, before, after }) => ({ path, before: after, after: before }));
