@@ -74,7 +74,7 @@ const openHelm: OpenPipeline = async ({ cluster, directory }, namespace) => {
 };
 
 /** Returns the files of a kustomization in which every ConfigMap is generated. */
-export function buildKustomization(manifests: readonly Manifest[]): Record<string, string> {
+function buildKustomization(manifests: readonly Manifest[]): Record<string, string> {
   const contents: Record<string, string> = {};
   const addFile = (path: string, content: Json): string => {
     contents[path] = String(content);

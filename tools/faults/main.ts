@@ -37,7 +37,7 @@ const Flags = z.object({
   ),
   again: z.boolean().optional(),
   quiet: z.coerce.number().int().min(0).max(480),
-  concurrency: z.coerce.number().int().min(1).max(32),
+  concurrency: z.coerce.number().int().min(1).max(24),
   dir: z.string(),
   format: z.enum(['text', 'json']),
   baseline: z.array(z.enum(Object.keys(baselines) as (keyof typeof baselines)[])).optional(),
@@ -58,7 +58,7 @@ const program = new Command('npm run score:faults --')
   .option('--only <cases...>', 'only these cases, such as compound-007')
   .addOption(new Option('--again', 'also run the cases that have a result').conflicts(['report', 'replay']))
   .option('--quiet <seconds>', 'how long a trial waits for a later plan while the application is unhealthy', '210')
-  .option('--concurrency <cases>', 'cases that run at once', '16')
+  .option('--concurrency <cases>', 'cases that run at once', '22')
   .option(
     '--dir <directory>',
     'holds a folder per seed, from which a run continues',

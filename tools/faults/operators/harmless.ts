@@ -11,11 +11,12 @@ function listRoutineEdits(manifest: Manifest): Change[] {
   const container = getPodSpec(manifest)?.containers[0];
   if (container === undefined || !isServer(manifest)) return edits;
   const path = getContainerPath(manifest);
+  const millicores = Number.parseInt(container.resources?.requests?.cpu ?? '0', 10);
   const variable = { name: 'DEPLOY_REGION', value: 'eu-west-1' };
   return [
     ...edits,
     setTo(manifest, ['spec', 'template', 'metadata', 'labels', 'cost-center'], 'retail'),
-    setTo(manifest, [...path, 'resources', 'requests', 'cpu'], '15m'),
+    setTo(manifest, [...path, 'resources', 'requests', 'cpu'], `${millicores + 5}m`),
     container.env
       ? setTo(manifest, [...path, 'env', variable.name], variable)
       : setTo(manifest, [...path, 'env'], [variable]),

@@ -114,6 +114,6 @@ spec:
           env: [{ name: WORDPRESS_DB_PASSWORD, valueFrom: { secretKeyRef: { name: mariadb-auth, key: password } } }]
           ports: [{ name: http, containerPort: 8080 }]
           readinessProbe: { tcpSocket: { port: http }, periodSeconds: 5, timeoutSeconds: 5 }
-          resources: { requests: { cpu: 10m, memory: 64Mi }, limits: { memory: 320Mi } }
+          resources: { requests: { cpu: 40m, memory: 64Mi }, limits: { memory: 320Mi } }
           volumeMounts: [{ name: site, mountPath: /etc/site }]
       volumes: [{ name: site, configMap: { name: wordpress-site } }]
