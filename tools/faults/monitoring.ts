@@ -115,7 +115,8 @@ function buildRules() {
   const rules = alertDelays.flatMap((seconds, tier) => [
     {
       alert: 'RequestsFailing',
-      expr: `avg_over_time(probe_success{tier="${tier}"}[30s]) < 0.8`,
+      // In a short window, a partial outage has good moments that would restart a long delay.
+      expr: `avg_over_time(probe_success{tier="${tier}"}[${Math.max(30, seconds / 2)}s]) < 0.8`,
       for: `${seconds}s`,
       labels: { tier: String(tier) },
       annotations: { summary: 'End-to-end checks of {{ $labels.service }} are failing' },
