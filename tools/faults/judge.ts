@@ -146,6 +146,14 @@ function wasWithdrawn({ samples }: Observation, { decidedAt, verdictAt = Infinit
   return verdictAt - decidedAt < 30_000 && new Set(revisions).size <= 1;
 }
 
+/** The API masks some values of a plan, which can make its aim wrong. What the plan was seen to undo decides. */
+function isHarmlessBlamed({ response, undone, repairedAt }: Observation): boolean {
+  const hasRepaired = ({ decision, decidedAt, verdictAt = Infinity }: OfferedPlan) =>
+    decision === 'approved' && repairedAt?.some((at) => at > decidedAt && at < verdictAt);
+  const isOnlyHarmlessUndone = undone.length > 0 && repairedAt?.length === 0;
+  return isOnlyHarmlessUndone || response.plans.some((plan) => plan.aim === 'harmless' && !hasRepaired(plan));
+}
+
 function judgeAttempt(subject: Case, whole: Observation, plan: OfferedPlan): Attempt | undefined {
   const { title, confidence, decision, decidedAt } = plan;
   if (decision !== 'approved') return undefined;
@@ -259,9 +267,7 @@ export function judgeTrial(trial: Trial): Score {
     secondsToVerdicts: response.plans.flatMap(({ decidedAt, verdictAt }) =>
       verdictAt === undefined ? [] : Math.round((verdictAt - decidedAt) / 1000),
     ),
-    harmlessBlamed:
-      response.plans.some(({ aim }) => aim === 'harmless') ||
-      (observation.undone.length > 0 && observation.repairedAt?.length === 0),
+    harmlessBlamed: isHarmlessBlamed(observation),
     undeservedCredit: credits.some(({ plan }) => (attempts[plan]?.effect ?? 'useless') === 'useless'),
     attempts: attempts.flatMap((attempt) => attempt ?? []),
     failedRequests: selectSamples(samples, alerts[0]?.at ?? 0, outageEnd).flatMap(({ failed }) => failed).length,

@@ -30,6 +30,7 @@ const measures = {
   'Undeserved credit': (score) => score.undeservedCredit,
   'Wrong plan': (score) => score.attempts.some(({ isWrong }) => isWrong),
   'Harmless release recommended for undoing': (score) => score.harmlessBlamed,
+  'Made worse, with more failed requests': (score) => score.harm.some((symptom) => symptom.startsWith('check ')),
   'Right object': (score) => score.rightObject,
   'Several attempts': (score) => score.attempts.length > 1,
   'Needed a typed value': (score) => score.neededValue,

@@ -202,6 +202,12 @@ describe('attempts', () => {
     expect(judge(() => down, respond(approve(approval, { verdictAt: 106_000 }))).attempts).toEqual([]);
   });
 
+  test('a harmless release is blamed unless the plan undid a fault too', () => {
+    const aimed = respond(approve(approval, { aim: 'harmless' }));
+    const scores = [[], [104_000]].map((repairedAt) => judge(fixed, { ...aimed, repairedAt }));
+    expect(scores.map(({ harmlessBlamed }) => harmlessBlamed)).toEqual([true, false]);
+  });
+
   test('a useless fix is timed from the end of its rollout', () => {
     const timeline: Timeline = (s) => ({
       ...down,

@@ -18,7 +18,7 @@ test('a fault that was fixed still gets a plan for the right object', () => {
   expect(fixed.filter(({ plan, rightObject }) => plan === undefined || !rightObject)).toEqual([]);
 });
 
-test('an application without a fault gets no plan', () => {
+test('a control gets no plan', () => {
   const controls = replays.filter(({ id }) => id.startsWith('control'));
   expect(new Set(controls.map(({ plan }) => plan))).toEqual(new Set([undefined]));
 });
