@@ -174,7 +174,9 @@ function hasTransientSymptom({ samples, alerts }: Observation): boolean {
     [...new Set(watched.flatMap((sample) => sample[field]))].some((name) => {
       const flags = watched.map((sample) => sample[field].includes(name));
       const start = flags.findIndex((_, index) => !flags.slice(index, index + 10).includes(true));
-      return start >= 0 && flags.slice(start, flags.lastIndexOf(false)).filter(Boolean).length > limit;
+      // A symptom that began in the last minute is not known to last.
+      const end = flags.slice(-harmWindowMs / sampleIntervalMs).includes(false) ? undefined : flags.lastIndexOf(false);
+      return start >= 0 && flags.slice(start, end).filter(Boolean).length > limit;
     });
   return hasMoreThan(2, 'failed') || hasMoreThan(harmWindowMs / sampleIntervalMs, 'stuck');
 }

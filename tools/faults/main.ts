@@ -58,7 +58,7 @@ const program = new Command('npm run score:faults --')
   .option('--only <cases...>', 'only these cases, such as compound-007')
   .addOption(new Option('--again', 'also run the cases that have a result').conflicts(['report', 'replay']))
   .option('--quiet <seconds>', 'how long a trial waits for a later plan while the application is unhealthy', '210')
-  .option('--concurrency <cases>', 'cases that run at once', '22')
+  .option('--concurrency <cases>', 'cases that run at once', '20')
   .option(
     '--dir <directory>',
     'holds a folder per seed, from which a run continues',
