@@ -73,7 +73,7 @@ export const submissionRoutes = defineRoutes(
       errors: ['NotFound', 'Unprocessable'],
     },
     'request-plan': {
-      endpoint: 'POST /api/v1/incidents/:incident/plans',
+      endpoint: 'POST /api/v1/proposals/incidents/:incident',
       summary: 'Ask for a plan that undoes a fix or runs a suggested action',
       description:
         'The plan replaces any that wait for approval, and reopens an ended incident. It passes the dry run and policy, and needs approval. If it cannot be built, nothing is stored.',

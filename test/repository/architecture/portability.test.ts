@@ -10,8 +10,11 @@ test.each([
     /registry\.(?:npmj[s]|yarnpk[g])|proxy\.golan[g]\.org|maven\.apach[e]\.org|artifactor[y]|\bpypi\.or[g]|"resolve[d]": "http/i,
   ],
   ['a marker for unfinished work', /\b(?:T[O]DO|F[I]XME|X[X]X|HAC[K])\b/],
-])('no file contains %s', (_description, pattern) => {
+])('no file contains %s', (description, pattern) => {
   const files = listFiles('**', '.ci/*').filter((path) => !/\.(png|ico|gz|zip|db|bin)$/.test(path));
   expect(files).toEqual(expect.arrayContaining(['README.md', '.ci/run']));
-  expect(files.filter((path) => pattern.test(readText(path)))).toEqual([]);
+  // These run in containers, each of which has a temporary folder of its own.
+  const isExempt = (path: string) =>
+    description === 'a fixed temporary path' && /^(?:tools\/faults\/applications|test\/fixtures\/faults)\//.test(path);
+  expect(files.filter((path) => !isExempt(path) && pattern.test(readText(path)))).toEqual([]);
 });

@@ -213,9 +213,8 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
     since: firing
       .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
       .sort()[0],
-    isSevere:
-      subjects.some(({ entry }) => entry?.isFailing) ||
-      firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
+    isEntryFailing: subjects.some(({ entry }) => entry?.isFailing),
+    isSevere: firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
     isInferred: strong.every(({ analysis }) => isSymptom(analysis) || isInferred(analysis)),
     isAboutDependency: strong.some(({ analysis }) => isAboutDependency(analysis)),
     knownCause: strong.flatMap(({ analysis }) => classifyCause(analysis) ?? [])[0],

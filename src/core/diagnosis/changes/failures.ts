@@ -166,11 +166,3 @@ export const readUsualLines = memoizeByState((cluster, view: WorkloadView): stri
     .join('\n')
     .toLowerCase(),
 );
-
-const minRepeats = 5;
-
-/** Whether a workload keeps logging an error. Pods that have done so from their start have no earlier log that lacks it. */
-export const repeatsError = (cluster: ClusterState, view: WorkloadView): boolean =>
-  readContainerLogs(cluster, view).some(({ templates }) =>
-    [...templates.values()].some((lines) => lines.length >= minRepeats && lines[0]?.level === 'error'),
-  );

@@ -1,15 +1,16 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
-import { secondsBetween } from '../../../contracts/common/time.ts';
+import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import { getServiceSelector, listServicePods } from '../../evidence/cluster/network/services.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Hop } from '../../evidence/graph/dependency-path.ts';
+import { listRepeatedErrors } from '../../evidence/logs/novelty.ts';
 import { asRecord, parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { type Difference, isOwnFix } from './differences.ts';
 import { usesField, weighLink } from './exposure.ts';
-import { describeFailure, type Failure, hasStarted, readUsualLines, repeatsError } from './failures.ts';
+import { describeFailure, type Failure, hasStarted, readUsualLines } from './failures.ts';
 import { findMention, hasWord, listSelectedLabels, toWords, weighField } from './field-weight.ts';
 import { breaksAddress, canActLate, findReason, type Reason, routingKinds, type Signs } from './reasons.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './releases.ts';
@@ -21,6 +22,8 @@ export interface Clues {
   since?: Instant | undefined;
   /** Set if a severe alert shows that users are affected, even if nothing in the cluster does. */
   isSevere?: boolean;
+  /** Set if a load balancer reports errors from the start of the path. */
+  isEntryFailing?: boolean;
   /** Set if a rule finds fault with a call to a dependency. */
   isAboutDependency?: boolean;
   /** Set if the rule only infers its cause from the lack of another, and so rules no change out. */
@@ -98,15 +101,23 @@ export function rankReleases(cluster: ClusterState, path: ReadonlyMap<string, Ho
   );
   const ranked = [...distinct.values()].flatMap(([first]) => first ?? []);
   return ranked.map(({ weight, ...item }, index) => {
-    // A rule that finds fault with a Service or route agrees with a change to it.
-    const isConfirmed = item.hop.distance === 0 && context.failures.get(item.hop) === undefined;
     const total = ranked.reduce(
       (sum, other, position) => sum + other.weight * (position <= index ? 1 : other.reason ? rivalShare : 0),
-      noChangeWeight[isConfirmed ? 'unknown' : (clues.knownCause ?? 'unknown')],
+      noChangeWeight[isConfirmed(item, context) ? 'unknown' : (clues.knownCause ?? 'unknown')],
     );
     const confidence = Math.min(weight / total, maxConfidence[item.reason ?? 'none']);
     return { ...item, onset: context.onset, confidence: Math.floor(100 * confidence) / 100 };
   });
+}
+
+/** Whether a change is to blame whatever cause a rule names. */
+function isConfirmed({ hop, difference }: Omit<Fit, 'weight'>, { cluster, failures }: Context): boolean {
+  const failure = failures.get(hop);
+  // A rule that finds fault with a Service or route agrees with a change to it.
+  if (failure === undefined) return hop.distance === 0;
+  // The pods without the change work in the same surroundings, and those with it crash.
+  const isCompared = difference.lastAt !== undefined && failure.stages.has('crash');
+  return isCompared && listRepeatedErrors(cluster, { ...failure.view, pods: [] }).length === 0;
 }
 
 const compareFits = (a: Pick<Fit, 'reason' | 'weight'>, b: typeof a): number =>
@@ -199,7 +210,8 @@ function collectSigns(
   const hasServed = isRouting
     ? secondsBetween(difference.at, workedUntil ?? difference.at) > connectionSeconds
     : compare(workedUntil) === 'served' && !fields.some((field) => failure && canActLate(field, failure));
-  const onsets = [workedUntil, context.seenAt, context.isSevere ? context.onset : undefined];
+  const alerted = context.isSevere && context.onset ? [context.onset, addSeconds(context.onset, -spreadSeconds)] : [];
+  const onsets = [workedUntil, context.seenAt, ...alerted];
   const signs: Signs = {
     isDangling,
     hasServed,
@@ -213,10 +225,21 @@ function collectSigns(
   };
   if (failure === undefined || fields.length === 0 || fields.some(({ path }) => path.at(-1) !== 'image')) return signs;
   // Images are released often, and logs print their version whatever is wrong. So new code must itself fail.
-  const fails = failure.shows !== 'nothing' || (place.isAccused && repeatsError(cluster, failure.view));
+  const fails =
+    failure.shows !== 'nothing' || (place.isAccused && logsOwnError(cluster, change.hop, failure)) || place.isEntry;
   // Addresses and credentials are settings, so it does not explain a refused call unless the old code still works.
   const isRefused = context.isAboutDependency && !failure.view.olderPods.some(isReady);
   return { ...signs, isNamed: false, isAtOnset: false, isFailing: signs.isFailing && fails && !isRefused };
+}
+
+/** Pods that have failed from their start have no earlier log, so their errors do not count as new. */
+function logsOwnError(cluster: ClusterState, { dependencies }: Hop, { view }: Failure): boolean {
+  const errors = listRepeatedErrors(cluster, view).filter(({ level }) => level === 'error');
+  const text = errors
+    .flatMap(({ texts }) => texts)
+    .join('\n')
+    .toLowerCase();
+  return errors.length > 0 && !dependencies.some(({ target }) => hasWord(text, target.name));
 }
 
 /** Weighs each field of an update, best first. A creation or deletion has one entry without a field. */
@@ -272,12 +295,16 @@ function locateFault(hop: Hop, context: Context) {
   const weight = { pods: 1, errors: 0.8, nothing: isAccused ? 0.8 : isCalledInVain ? 0.45 : 0.3 }[own];
   // A server logs errors about a client that is at fault, but it does not go down because of one.
   const needsFailedPods = canBeVictim && dependencies.some((next) => hasGoneDown(next, hop, context));
+  const isEntry = context.isEntryFailing === true && hop.distance <= 1 && !isVictim;
   const isBehindAccused = (item: Hop): boolean =>
     accused.includes(item) || item.callers.some((caller) => caller.distance < item.distance && isBehindAccused(caller));
   return {
     weight: weight * (isVictim ? 0.35 : blamesOther ? 0.5 : 1) * 0.95 ** hop.distance,
-    isSource: (own !== 'nothing' || isAccused || (hop.distance === 0 && knownCause !== undefined)) && !needsFailedPods,
+    isSource:
+      (own !== 'nothing' || isAccused || isEntry || (hop.distance === 0 && knownCause !== undefined)) &&
+      !needsFailedPods,
     isAccused,
+    isEntry,
     isCleared: needsFailedPods || (accused.length > 0 && !isBehindAccused(hop)),
   };
 }

@@ -47,6 +47,10 @@ export function findSettingAddresses<S extends Setting>(settings: readonly S[]):
     if (value.length < 2 || words.some((word) => ownAddressWords.has(word) || word === 'image')) return [];
     const explicit = parseAddresses(value);
     if (explicit.length > 0) return explicit.map((address) => ({ setting, address }));
+    // A connection string of keywords, as in libpq and ADO.NET. Its port is left out, because no fix can edit it.
+    const [, text = ''] = /(?:^|[\s;])(?:host|server)=([\w.-]+)(?:$|[\s;,])/i.exec(value) ?? [];
+    const named = /\b(?:dbname|database|port)=/i.test(value) ? parseBareHost(text) : undefined;
+    if (named !== undefined) return [{ setting, address: { text, host: named } }];
     const host = isRemoteAddressName(words) ? parseBareHost(value) : undefined;
     if (host === undefined) return [];
     const port = findPortSetting(settings, position, words.slice(0, -1));

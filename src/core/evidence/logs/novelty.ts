@@ -80,6 +80,14 @@ export const findNovelLogs = memoizeByState((cluster, view: WorkloadView): reado
     .slice(0, limits.results);
 });
 
+/** Lists one line for each error or warning that a workload keeps logging, whether or not it is known to be new. */
+export const listRepeatedErrors = (cluster: ClusterState, view: WorkloadView): LogLine[] =>
+  readContainerLogs(cluster, view).flatMap((log) =>
+    [...log.templates.values()]
+      .filter((lines) => lines.length >= minOccurrences && isOngoing(cluster, log, lines))
+      .flatMap(([line]) => (line?.level === 'error' || line?.level === 'warn' ? line : [])),
+  );
+
 /** Quotes a message as evidence. */
 export const toNovelEvidence = ({ from, sample, count, since }: NovelLog): Evidence => ({
   from,

@@ -42,8 +42,9 @@ async function start(options: TestServerOptions = {}, outage?: 'config') {
     setKillSwitch: (stopped: boolean) => server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped } }),
     ask(type: Control['type'], fields = {}, as: TestUserName = 'bob') {
       server.advance(1);
-      const path = type === 'undo' || type === 'plan' ? 'plans' : 'stop-verification';
-      return server.send('POST', `/api/v1/incidents/${id}/${path}`, { as, body: { type, ...fields } });
+      const path =
+        type === 'undo' || type === 'plan' ? `proposals/incidents/${id}` : `incidents/${id}/stop-verification`;
+      return server.send('POST', `/api/v1/${path}`, { as, body: { type, ...fields } });
     },
     async approve() {
       const request = await pending();

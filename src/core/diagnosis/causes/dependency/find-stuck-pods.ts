@@ -11,7 +11,7 @@ import type { Evidence } from '../../../evidence/finding.ts';
 import { hasClientImpact } from '../../../evidence/graph/client-errors.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { getActivity, readContainerLogs } from '../../../evidence/logs/container-log.ts';
-import { findNovelLogs, type NovelLog, toNovelEvidence } from '../../../evidence/logs/novelty.ts';
+import { findNovelLogs, listRepeatedErrors, type NovelLog, toNovelEvidence } from '../../../evidence/logs/novelty.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { type CallingWorkload, type FailedCall, listCallingWorkloads } from './failed-calls.ts';
 
@@ -302,12 +302,19 @@ function findInternalFailure(context: Context): Suspicion | undefined {
 /** Whether a workload's errors may be those of another: it reports a gateway status, or a dependency is not seen to work. */
 function mayBeRelaying(context: Context): boolean {
   const { cluster, object, view, callees, others } = context;
+  // A pooler or proxy looks healthy while the server behind it, or its own queue, is in trouble.
+  const reached = new Set(callees);
+  for (const callee of reached)
+    for (const next of others.find((other) => other.object === callee)?.callees ?? []) reached.add(next);
+  const logsTrouble = (other: CallingWorkload) =>
+    reached.has(other.object) &&
+    listNewErrors(cluster, other.view).length + listRepeatedErrors(cluster, other.view).length > 0;
   const isSeenToWork = (other: CallingWorkload) =>
-    listNewErrors(cluster, other.view).length === 0 &&
     other.view.pods.every((pod) => getActivity(cluster, other.view, pod).is === 'working');
   return (
     listNewErrors(cluster, view).some(({ sample }) => /(?<![\w./:-])50[234](?![\w./-])/.test(sample)) ||
     getDependencyEdges(cluster, object).some(({ destination }) => destination.to !== 'service') ||
+    others.some(logsTrouble) ||
     !others.filter((other) => callees.includes(other.object)).every(isSeenToWork)
   );
 }
