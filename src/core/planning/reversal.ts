@@ -100,7 +100,11 @@ const replacesPods = (id: string): boolean => restoresHistory(id) || id === 'wor
 export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, { writes }: ActionDraft) {
   const [blamed] = listBlamed(analysis);
   const isLeft = blamed && writes.length > 0 && !overwrites(writes, blamed);
-  if (isLeft && !findSuspect({ suspects: listBlamed(analysis) }, call) && (replacesPods(call.id) || call.source === 'estimate'))
+  if (
+    isLeft &&
+    !findSuspect({ suspects: listBlamed(analysis) }, call) &&
+    (replacesPods(call.id) || call.source === 'estimate')
+  )
     return `the suspected change to ${blamed.object.kind} ${blamed.object.name} stays in place`;
   const isSameSpec = writes.every(
     (write) => write.verb !== 'patch' || write.changes.every(({ path }) => path.includes('/metadata/')),
