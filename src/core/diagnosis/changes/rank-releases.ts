@@ -260,8 +260,10 @@ function weighFields(difference: Difference, hop: Hop, errors: string, { cluster
     selectedLabels: listSelectedLabels(cluster, hop.target.namespace),
   };
   const usual = [hop.target.name, hop.target.namespace, failure && readUsualLines(cluster, failure.view)].join('\n');
+  // A pod template has no effect while there are no pods.
+  const isStopped = asRecord(difference.object?.spec).replicas === 0;
   return difference.fields
-    .filter((field) => usesField(difference, field, failure))
+    .filter((field) => usesField(difference, field, failure) && !(isStopped && field.path.includes('template')))
     .map((field) => {
       const values = [field, ...compareReplacedConfigMap(cluster, difference, field)];
       const [mention] = values.flatMap((item) => findMention(item, errors, usual) ?? []);
