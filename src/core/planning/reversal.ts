@@ -91,7 +91,8 @@ function formatSourceCommand(
 /** These actions relieve a fault and leave its cause in place. */
 const mitigations = new Set(['node.drain', 'pvc.expand', 'rds.grow-storage']);
 /** These replace pods, which can hide a change that is read only at the start. */
-const replacesPods = (id: string): boolean => restoresHistory(id) || id === 'workload.restart' || id === 'pod.delete';
+const replacesPods = (id: string): boolean =>
+  restoresHistory(id) || ['workload.restart', 'pod.delete', 'pod.evict'].includes(id);
 
 /**
  * Says in a clause what would still be wrong if a draft ended the symptom. A fix that makes a release work, as by
@@ -111,7 +112,7 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
   );
   if (call.id === 'workload.roll-back' && isSameSpec && !(blamed && overwrites(writes, blamed)))
     return 'the earlier revision has the same pod spec, so its pods may fail too when they are next replaced';
-  const isRelief = mitigations.has(call.id) || (call.id === 'workload.restart' && call.source === 'estimate');
+  const isRelief = mitigations.has(call.id) || (replacesPods(call.id) && call.source === 'estimate');
   return isRelief ? `what led to "${analysis.cause.title}" is not removed` : undefined;
 }
 

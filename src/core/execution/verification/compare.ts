@@ -80,6 +80,7 @@ export function compareWithBefore(
 
 /** Says why an incident has ended. A plan that repaired no object is credited only if the symptoms ended as it took effect. */
 export function explainRecovery(plan: Plan, { symptoms, hasPersisted }: Verification): Recovery {
-  if (symptoms?.wasHealthy && (hasPersisted || symptoms.hadEnded)) return 'unrelated';
+  const wasReady = symptoms?.symptoms.every(({ type }) => type !== 'unready_pods' && type !== 'no_endpoints');
+  if (wasReady && (hasPersisted || symptoms?.hadEnded)) return 'unrelated';
   return plan.remainingCause === undefined ? 'fixed' : 'mitigated';
 }

@@ -167,7 +167,7 @@ export function assessRequests(
   if (log.failedRequests < minOccurrences || usualFailedShare >= unchangedShare * share) return toOpen(message);
   if (isClearRise(share - before, log.requests)) return { is: 'worse', message, loggedBy: object };
   const isUnchanged = share >= 0.9 || (symptom && share >= unchangedShare * before);
-  return isUnchanged ? { is: 'unchanged', message, loggedBy: object } : toOpen(message);
+  return { is: isUnchanged ? 'unchanged' : 'open', message, loggedBy: object };
 }
 
 /** Returns for how long an error must be absent. A rare error needs longer than a frequent one. */

@@ -15,7 +15,7 @@ export type SymptomStatus =
   | {
       is: 'open' | 'unchanged' | 'worse' | 'unobservable';
       message: string;
-      /** Set if the log of this workload shows it undiminished. Unlike a metric, a log does not lag. */
+      /** Set if the log of this workload shows that it goes on. Unlike a metric, a log does not lag. */
       loggedBy?: Resource;
     };
 

@@ -88,7 +88,7 @@ test.for<[string, Attempt, string]>([
     { symptom: (seconds) => (seconds < 150 ? { ...unchanged, is: 'open' } : ended) },
     'unrelated',
   ],
-  ['errors ended before the fix', { before: { hadEnded: true } }, 'unrelated'],
+  ['errors ended before the fix', { before: { hadEnded: true, wasHealthy: false } }, 'unrelated'],
 ])('a recovery in which %s', ([, attempt, recovery]) => {
   expect(verify(attempt)).toMatchObject({ update: { outcome: 'recovered', recovery } });
 });
