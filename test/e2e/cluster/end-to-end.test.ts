@@ -203,7 +203,7 @@ describe('end to end on a real control plane', () => {
     },
   );
 
-  test('rolls back an ineffective plan and preserves a concurrent edit', async () => {
+  test('keeps a restored limit, rolls back an ineffective one and preserves a concurrent edit', async () => {
     const namespace = 'shop-rollback';
     // The container needs more than its previous limit, so restoring that limit does not help.
     await deployWithFault(admin, namespace, faults.oom, 'search', [
@@ -211,10 +211,12 @@ describe('end to end on a real control plane', () => {
     ]);
     expect(await server.sendAlert(buildAlertPayload(namespace, 'search'))).toBe(202);
     expect(await approve(await waitForApprovalRequest(namespace))).toMatchObject({ status: 200 });
+    // The restored 256Mi stays, and the next plan doubles it.
+    expect(await approve(await waitForApprovalRequest(namespace))).toMatchObject({ status: 200 });
     const kube = createWorkloadClient(admin, namespace);
     await pollUntil(
       'the plan has run',
-      async () => getAppContainer(await kube.deployment('search'))?.resources?.limits?.memory === '256Mi',
+      async () => getAppContainer(await kube.deployment('search'))?.resources?.limits?.memory === '512Mi',
       { timeoutMs: 120_000 },
     );
     // Another client edits different fields of the same object.
@@ -223,9 +225,9 @@ describe('end to end on a real control plane', () => {
       { op: 'add', path: '/metadata/labels', value: { team: 'search' } },
     ]);
     const retry = await waitForApprovalRequest(namespace);
-    expect(retry.plan.title, server.output()).toContain('512Mi');
+    expect(retry.plan.title, server.output()).toContain('1Gi');
     const after = await kube.deployment('search');
-    expect(getAppContainer(after)?.resources?.limits?.memory).toBe('64Mi');
+    expect(getAppContainer(after)?.resources?.limits?.memory).toBe('256Mi');
     expect(after.spec?.minReadySeconds).toBe(1);
     expect(after.metadata?.labels).toEqual({ team: 'search' });
   });

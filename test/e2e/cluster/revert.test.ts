@@ -8,6 +8,7 @@ import { type Kind, type KubeObject, kinds, type ObjectRef } from '../../../src/
 import type { Plan, SourcedCall } from '../../../src/contracts/remediation/plan.ts';
 import { listRollbackOrder, type StepOutput } from '../../../src/contracts/remediation/step.ts';
 import { findAction } from '../../../src/core/actions/registry.ts';
+import { assessRisk } from '../../../src/core/actions/risk.ts';
 import { checkSafety } from '../../../src/core/actions/safety/check-safety.ts';
 import { getDesiredState } from '../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../src/core/evidence/changes/diff.ts';
@@ -157,7 +158,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
   const verification = { type: 'kubernetes', affected } as const;
   const steps = draft.writes.map(toStep);
   const plan = {
-    action: call,
+    action: { ...call, risk: assessRisk(action, steps) },
     sources: { fields: 'history' },
     target,
     steps,
