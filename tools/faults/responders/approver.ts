@@ -167,8 +167,8 @@ export async function approvePlans(
   function isOver(): boolean {
     const now = Date.now();
     const idleMs = now - Math.max(activeAt, response.claims.at(-1)?.at ?? 0);
-    const isWell = isHealthy(selectSamples(samples, now - (watchMs * 2) / 3));
-    return idleMs > (isWell || now > start + timeLimitMs ? watchMs : Math.max(watchMs, quietMs));
+    const staysHealthy = isHealthy(selectSamples(samples, now - (watchMs * 2) / 3));
+    return idleMs > (staysHealthy || now > start + timeLimitMs ? watchMs : Math.max(watchMs, quietMs));
   }
   while (!isOver()) {
     await setTimeout(pollIntervalMs);
