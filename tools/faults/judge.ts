@@ -125,8 +125,8 @@ function judgeEffect({ faults, isOutageIntended }: Case, observation: Observatio
     ? observation.samples
     : observation.samples.map(ignoreCronJobs);
   const wasBroken = (faults.length > 0 || isOutageIntended) && !hasEndedBy(observation, actedAt);
-  const isWellAt = (at: number) => isHealthy(selectSamples(samples, Math.max(actedAt, at - 20_000), at));
-  if (wasBroken && isWellAt(endedAt) && isWellAt(Math.min(endedAt, faultEndedAt))) return 'cured';
+  const isHealthyAt = (at: number) => isHealthy(selectSamples(samples, Math.max(actedAt, at - 20_000), at));
+  if (wasBroken && isHealthyAt(endedAt) && isHealthyAt(Math.min(endedAt, faultEndedAt))) return 'cured';
   return repairedAt.some((at) => at > actedAt && at <= endedAt) ? 'helped' : 'useless';
 }
 
