@@ -66,6 +66,7 @@ export function createEvidenceClient(name: string, config: EvidenceConfig, acces
         return items;
       }),
     queryMetrics: (query) => call(query.budget, (reader) => reader.queryMetrics(query)),
+    countRequests: (query) => call(query.budget, (reader) => reader.countRequests(query)),
     findAlertRule: (query) => call(query.budget, (reader) => reader.findAlertRule(query)),
     searchLogs: (query) => call(query.budget, (reader) => reader.searchLogs(query)),
     listTools: (query) => call(query.budget, (reader) => reader.listTools(query)),

@@ -380,7 +380,7 @@ export const Verification = z.strictObject({
   restartsHash: z.string().optional(),
   /** Since when every check has shown that the fix did not help. */
   failingSince: Instant.optional(),
-  /** Set if a logged symptom went on well after the fix had taken effect. */
+  /** Set if the failure went on well after the fix had taken effect. */
   hasPersisted: z.literal(true).optional(),
   /** Set with the verdict `not_recovered`: how the state compares with that before the fix. */
   effect: z.enum(['better', 'same', 'worse']).optional(),

@@ -166,19 +166,15 @@ const requestMetrics: readonly RequestMetric[] = [
 /** Below this rate, a single slow or failed request distorts the result. */
 const minRequestsPerSecond = 0.05;
 
-function buildRequestQueries({
-  duration,
-  milliseconds,
-  selector,
-  errorSelector,
-  owner,
-  perPod,
-}: RequestMetric): MetricQuery[] {
+function buildRequestQueries(
+  { duration, milliseconds, selector, errorSelector, owner, perPod }: RequestMetric,
+  range: string,
+): MetricQuery[] {
   const by = perPod ? 'namespace, pod' : Object.values(owner).join(', ');
   const aggregate = (query: string, extraLabels = '') => (perPod ? byWorkload('sum', query, extraLabels) : query);
   const count = (extraSelector = '') =>
-    aggregate(`sum by (${by}) (rate(${duration}_count{${selector}${extraSelector}}${rate}))`);
-  const buckets = aggregate(`sum by (le, ${by}) (rate(${duration}_bucket{${selector}}${rate}))`, 'le, ');
+    aggregate(`sum by (${by}) (rate(${duration}_count{${selector}${extraSelector}}${range}))`);
+  const buckets = aggregate(`sum by (le, ${by}) (rate(${duration}_bucket{${selector}}${range}))`, 'le, ');
   const trafficFilter = `and ${count()} > ${minRequestsPerSecond}`;
   return [
     {
@@ -196,11 +192,12 @@ function buildRequestQueries({
   ];
 }
 
+/** Lists the queries for the rate, success and latency of requests over a range such as `[30s]`. */
+export const listRequestQueries = (range: string): MetricQuery[] =>
+  requestMetrics.flatMap((metric) => buildRequestQueries(metric, range));
+
 /** Queries for request and resource metrics. A metric that is not exported returns no series. */
-export const metricQueries: readonly MetricQuery[] = [
-  ...requestMetrics.flatMap(buildRequestQueries),
-  ...resourceQueries,
-];
+export const metricQueries: readonly MetricQuery[] = [...listRequestQueries(rate), ...resourceQueries];
 
 /** Queries for call rates from service meshes and trace collectors. Each returns one series per caller and callee. */
 export const callQueries: readonly { query: string; from: string; to: string; namespace?: string }[] = [

@@ -2,9 +2,14 @@ import pMap from 'p-map';
 import { type MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { toMillis } from '../../../contracts/common/time.ts';
 import type { MetricSeries, SignalItem, TraceEdge } from '../../../contracts/diagnosis/signals.ts';
-import type { SignalQuery, SignalSource } from '../../../core/platform/ports/evidence-sources.ts';
+import type {
+  EvidenceReader,
+  RequestCounts,
+  RequestsQuery,
+  SignalQuery,
+} from '../../../core/platform/ports/evidence-sources.ts';
 import { openApi, type PrometheusApi, type PrometheusEndpoint } from './api.ts';
-import { callQueries, type MetricQuery, metricQueries } from './queries.ts';
+import { callQueries, listRequestQueries, type MetricQuery, metricQueries } from './queries.ts';
 import { type PrometheusSeries, parsePrometheusResponse } from './response.ts';
 
 /** Long enough to include a baseline, with few enough samples for thousands of workloads. */
@@ -17,7 +22,10 @@ const maxConcurrency = 4;
  * Reads metrics and service calls from a Prometheus-compatible API. The number of queries does not depend on cluster
  * size, and a failed query omits only its own metric.
  */
-export function createPrometheusSignals(endpoint: PrometheusEndpoint, fetch: typeof globalThis.fetch): SignalSource {
+export function createPrometheusSignals(
+  endpoint: PrometheusEndpoint,
+  fetch: typeof globalThis.fetch,
+): Pick<EvidenceReader, 'read' | 'countRequests'> {
   return {
     async read(signal, request) {
       if (signal !== 'metrics' && signal !== 'calls') return undefined;
@@ -25,6 +33,8 @@ export function createPrometheusSignals(endpoint: PrometheusEndpoint, fetch: typ
       const items = signal === 'metrics' ? await readMetrics(runQuery, request) : await readCalls(runQuery);
       return items as SignalItem<typeof signal>[];
     },
+    countRequests: (request) =>
+      countRequests(createQueryRunner(openApi(endpoint, fetch, request.budget), request), request),
   };
 }
 
@@ -44,6 +54,24 @@ function createQueryRunner(api: PrometheusApi, { at, namespace = '.+' }: SignalQ
 async function readMetrics(runQuery: QueryRunner, { namespace }: SignalQuery): Promise<MetricSeries[]> {
   const results = await runQueries(metricQueries, ({ query }) => runQuery('query_range', query));
   return results.flatMap(([query, series]) => series.flatMap((item) => toSeries(query, item, namespace)));
+}
+
+/** A workload may have several histograms, such as those of a mesh and a library. The worst values count. */
+async function countRequests(runQuery: QueryRunner, { namespace, seconds }: RequestsQuery): Promise<RequestCounts[]> {
+  const results = await runQueries(listRequestQueries(`[${seconds}s]`), ({ query }) => runQuery('query', query));
+  const all = results.flatMap(([query, series]) => series.flatMap((item) => toSeries(query, item, namespace)));
+  return [...Map.groupBy(all, ({ labels }) => labels.workload ?? '')].flatMap(([workload, series]) => {
+    const list = (name: string) => series.flatMap((item) => (item.name === name ? (item.values?.[0]?.[1] ?? []) : []));
+    const [successes, latencies] = [list('request_success_percent'), list('request_latency_p90_milliseconds')];
+    if (successes.length === 0) return [];
+    const requests = seconds * Math.max(0, ...list('requests_per_second'));
+    return {
+      workload,
+      requests,
+      failedRequests: requests * (1 - Math.min(...successes) / 100),
+      p90Milliseconds: latencies.length > 0 ? Math.max(...latencies) : undefined,
+    };
+  });
 }
 
 function toSeries(

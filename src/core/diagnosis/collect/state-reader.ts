@@ -15,13 +15,14 @@ import type { ClusterState, LogQuery } from '../../evidence/types.ts';
 import { collectedNamespaces } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
+import type { RequestCounts } from '../../platform/ports/evidence-sources.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listUnreadLogs } from '../stored-logs/requests.ts';
 import { listCalledNamespaces } from './called-namespaces.ts';
 import { mergeChanges } from './changes.ts';
 import { planFollowUpQueries } from './follow-up-queries.ts';
 import { type CheckScope, trackLookups } from './lookups.ts';
-import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
+import { createLogQueryResolver, type QueryContext, runQueries, signalBudget } from './run-queries.ts';
 
 /** What may be read for a check. */
 export interface ReadScope extends CheckScope {
@@ -46,6 +47,8 @@ export interface StateReader {
   evaluate<T>(scope: ReadScope, check: (cluster: ClusterState) => T): Promise<T>;
   /** Reads a period of the logs of pods that a check has found. They are not added to the state. */
   readLogs(queries: readonly LogQuery[], period: LogPeriod): Promise<RecordedQuery[]>;
+  /** Counts a namespace's requests in the last `seconds`, with the sources that can. One that fails adds nothing. */
+  countRequests(namespace: string, seconds: number): Promise<RequestCounts[]>;
   /** Whether a check has run `withAllLogs`. */
   hasReadAllLogs(): boolean;
   /** Returns what checks have read, if anything. It adds the workloads, whose secrets a stored event must not repeat. */
@@ -75,6 +78,7 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
   let record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source, at, reads: [] };
   const changes: Change[] = [];
   const requested = new Set<string>();
+  const requestCounts = new Map<string, Promise<RequestCounts[]>>();
   const counts = { logs: 0, others: 0 };
   let hasReadAllLogs = false;
   let opened: ReturnType<typeof openContext> | undefined;
@@ -148,6 +152,13 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     }
   }
 
+  async function countRequests(namespace: string, seconds: number): Promise<RequestCounts[]> {
+    const { cluster, settings } = await getContext();
+    const query = { namespace, at, seconds, budget: settings.signals ?? signalBudget };
+    const sources = cluster.evidenceSources ?? [];
+    return (await Promise.all(sources.map((item) => item.countRequests?.(query).catch(() => []) ?? []))).flat();
+  }
+
   // Checks take turns, so that none takes a read that is under way for one that has failed.
   const inTurn = pLimit(1);
   return {
@@ -155,6 +166,12 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     async readLogs(queries, logPeriod) {
       const logs = queries.map((query) => ({ verb: 'logs', ...query }) as const);
       return runQueries({ ...(await getContext()), logPeriod }, logs, {});
+    },
+    countRequests(namespace, seconds) {
+      const key = `${namespace} ${seconds}`;
+      const counted = requestCounts.get(key) ?? countRequests(namespace, seconds);
+      requestCounts.set(key, counted);
+      return counted;
     },
     hasReadAllLogs: () => hasReadAllLogs,
     async exportRecord() {

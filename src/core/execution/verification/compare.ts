@@ -11,7 +11,7 @@ import type { Observation } from './verifier.ts';
  * For how long a failure must go on after a fix has taken effect. Callers need time to reconnect, and a metric lags by
  * minutes, so that limit is a share of the deadline.
  */
-const patience = { worseSeconds: 15, loggedSeconds: 50, podSeconds: 75, deadlineShare: 0.4 };
+const patience = { worseSeconds: 15, requestSeconds: 45, podSeconds: 75, deadlineShare: 0.4 };
 /** A failure that goes on for this long after a fix has taken effect is not ended by it. */
 const creditSeconds = 40;
 /** Pods that failed this share of their requests were of no use, so losing them makes nothing worse. */
@@ -25,36 +25,55 @@ const listFailures = ({ symptoms, otherFix }: Observation) =>
 
 /** Tracks for how long the symptoms have shown that a fix did not end them. An alert never does, because it lags. */
 export function trackFailure(
-  { failingSince, stableSince, hasPersisted }: Verification,
+  previous: Verification,
   observation: Observation,
 ): Pick<Verification, 'failingSince' | 'hasPersisted'> {
-  const { symptoms, otherFix, now } = observation;
-  const goesOn = (status: SymptomStatus) => status.is !== 'ended' && status.loggedBy !== undefined;
-  const isLate = otherFix === undefined && secondsBetween(stableSince ?? now, now) >= creditSeconds;
+  const { failingSince, hasPersisted } = previous;
+  const { symptoms, now } = observation;
   // A finding that comes and goes restarts the window, in which most symptoms are not assessed. That is no improvement.
   const paused: Instant | undefined = symptoms?.isPending && symptoms.statuses.length === 0 ? failingSince : undefined;
   return {
     failingSince: listFailures(observation).length > 0 ? (failingSince ?? now) : paused,
-    hasPersisted: hasPersisted ?? ((isLate && symptoms?.statuses.some(goesOn)) || undefined),
+    hasPersisted: hasPersisted ?? (outlastsFix(previous, observation) || undefined),
   };
 }
+
+/** Whether the failure that a fix was for still shows, although the fix has had its time. */
+function outlastsFix(verification: Verification, observation: Observation): boolean {
+  const { symptoms, otherFix, now } = observation;
+  if (otherFix !== undefined) return false;
+  if (getStalledSeconds(verification, observation) >= creditSeconds) return true;
+  const goesOn = (status: SymptomStatus) => status.is !== 'ended' && status.shownBy !== undefined;
+  const isLate = secondsBetween(getEffectTime(verification, now), now) >= creditSeconds;
+  return isLate && wereReady(verification) && symptoms?.statuses.some(goesOn) === true;
+}
+
+/** Returns when a fix took effect. While its finding remains there is no stable period, so the end of the rollout counts. */
+export const getEffectTime = ({ stableSince, progressAt, firstCheckAt }: Verification, now: Instant): Instant =>
+  stableSince ?? progressAt ?? firstCheckAt ?? now;
+
+/** A fix that made pods ready or gave a Service endpoints has done something, whatever the requests show. */
+const wereReady = ({ symptoms }: Verification): boolean =>
+  symptoms?.symptoms.every(({ type }) => type !== 'unready_pods' && type !== 'no_endpoints') === true;
+
+/** Returns for how long pods have failed after the last progress of a rollout. */
+const getStalledSeconds = ({ progressAt, firstCheckAt }: Verification, { check, now }: Observation): number =>
+  check.is === 'waiting' && check.failedAt ? secondsBetween(progressAt ?? firstCheckAt ?? now, check.failedAt) : 0;
 
 /** Whether the symptoms have gone on for long enough to stop waiting. */
 export function haveSymptomsPersisted({ failingSince }: Verification, observation: Observation): boolean {
   const { settings, now } = observation;
   const seconds = secondsBetween(failingSince ?? now, now);
   return listFailures(observation).some(
-    ({ is, loggedBy }) =>
+    ({ is, shownBy }) =>
       seconds >= patience.deadlineShare * settings.deadlineSeconds ||
-      (loggedBy !== undefined && seconds >= (is === 'worse' ? patience.worseSeconds : patience.loggedSeconds)),
+      (shownBy !== undefined && seconds >= (is === 'worse' ? patience.worseSeconds : patience.requestSeconds)),
   );
 }
 
 /** Whether pods have failed well after the last progress of a rollout. */
-export const havePodsStalled = ({ progressAt, firstCheckAt }: Verification, { check, now }: Observation): boolean =>
-  check.is === 'waiting' &&
-  check.failedAt !== undefined &&
-  secondsBetween(progressAt ?? firstCheckAt ?? now, check.failedAt) >= patience.podSeconds;
+export const havePodsStalled = (verification: Verification, observation: Observation): boolean =>
+  getStalledSeconds(verification, observation) >= patience.podSeconds;
 
 /** Says what a fix that did not end the incident has done. */
 export function compareWithBefore(
@@ -66,21 +85,21 @@ export function compareWithBefore(
   const wasDown = before?.symptoms.some((item) => item.type === 'failed_requests' && item.share >= outageShare);
   if (failures.some(({ is }) => is === 'worse') || (check.hasLostPods && !wasDown)) return 'worse';
   // Pods that only became ready, and fail their requests, are not repaired.
-  const isRepaired = ({ loggedBy }: (typeof failures)[number]) =>
-    loggedBy !== undefined && check.repaired?.includes(toTargetKey(loggedBy));
+  const isRepaired = ({ shownBy }: (typeof failures)[number]) =>
+    shownBy !== undefined && check.repaired?.includes(toTargetKey(shownBy));
   if (failures.some(isRepaired)) return 'same';
   const hasEndedFinding = check.repaired !== undefined && !before?.wasHealthy;
   // An error also disappears if the application now fails earlier.
   const hasEndedSymptom =
-    failures.every(({ loggedBy }) => loggedBy === undefined) &&
+    failures.every(({ shownBy }) => shownBy === undefined) &&
     !symptoms?.isPending &&
     symptoms?.statuses.some(({ is }) => is === 'ended');
   return hasEndedFinding || hasEndedSymptom ? 'better' : 'same';
 }
 
-/** Says why an incident has ended. A plan that repaired no object is credited only if the symptoms ended as it took effect. */
-export function explainRecovery(plan: Plan, { symptoms, hasPersisted }: Verification): Recovery {
-  const wasReady = symptoms?.symptoms.every(({ type }) => type !== 'unready_pods' && type !== 'no_endpoints');
-  if (wasReady && (hasPersisted || symptoms?.hadEnded)) return 'unrelated';
+/** Says why an incident has ended. A plan is credited only if the failure ended as it took effect. */
+export function explainRecovery(plan: Plan, verification: Verification): Recovery {
+  const { symptoms, hasPersisted } = verification;
+  if (hasPersisted || (symptoms?.hadEnded && wereReady(verification))) return 'unrelated';
   return plan.remainingCause === undefined ? 'fixed' : 'mitigated';
 }

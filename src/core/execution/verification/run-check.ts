@@ -9,6 +9,7 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
+import { getEffectTime } from './compare.ts';
 import { listExtraProbes } from './probes.ts';
 import { getVerifier } from './registry.ts';
 import { isInterimCheck } from './schedule.ts';
@@ -31,9 +32,7 @@ export async function observeRecovery(
     const isInterim = isInterimCheck(previous, settings, now);
     const check = await getVerifier(spec).check(spec, { ...context, baseline, startedAt, isInterim });
     if (check.is !== 'passed' && !(check.is === 'waiting' && check.isReady)) return { check, settings, now };
-    const next = updateVerification({ previous, check, settings, now });
-    // While a finding remains there is no stable period, so the time counts from the end of the rollout.
-    const stableSince = next.stableSince ?? next.progressAt ?? next.firstCheckAt ?? now;
+    const stableSince = getEffectTime(updateVerification({ previous, check, settings, now }), now);
     const alerts = (await loadAlerts(ports.store, proposal)).filter(({ alert }) => sendsResolveEvent(alert));
     const quietSeconds = getStabilityWindow(settings, previous.longestGapSeconds);
     const queries = await checkAlertQueries(context, incident, alerts, { stableSince, quietSeconds });

@@ -10,8 +10,8 @@ const maxChecksPerWindow = 200;
 const elapsedShare = 0.02;
 /** The longer nothing has changed, the less likely it is to change now. */
 const backoff = { share: 0.25, maxSeconds: 60 };
-/** A verdict is near while the logs show that a fix has not helped. */
-const failingIntervalSeconds = 18;
+/** A verdict is near while requests or logs show that a fix has not helped. */
+const failingIntervalSeconds = 15;
 /** Enough samples for the trend of a usage. */
 const checksPerWindow = 3;
 /** The target is still checked this often if an alert's query has a longer period. */
@@ -46,7 +46,7 @@ export function scheduleCheck(
     return { seconds: Math.ceil(Math.max(floor, Math.min(seconds, backoff.maxSeconds))), awaitsAlert };
   };
   if (
-    symptoms?.statuses.some((status) => status.is !== 'ended' && status.is !== 'open' && status.loggedBy) &&
+    symptoms?.statuses.some((status) => status.is !== 'ended' && status.is !== 'open' && status.shownBy) &&
     verification.failingSince
   )
     return {

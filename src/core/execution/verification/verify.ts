@@ -49,12 +49,11 @@ export function updateVerification({
   if (previous.verdict !== 'verifying' && previous.verdict !== 'timed_out') return previous;
   const { check, now } = observation;
   const current = previous.verdict === 'timed_out' ? extend(previous, now) : previous;
+  const advanced = { ...current, ...trackProgress(current, check, now), ...trackStability(current, check, now) };
   const next: Verification = {
-    ...current,
-    ...trackProgress(current, check, now),
-    ...trackStability(current, check, now),
+    ...advanced,
     symptoms: observation.symptoms?.record ?? current.symptoms,
-    ...trackFailure(current, observation),
+    ...trackFailure(advanced, observation),
     firstCheckAt: current.firstCheckAt ?? now,
     nextCheckAt: undefined,
     checks: current.checks + 1,
@@ -87,11 +86,12 @@ function discountDelay(
 }
 
 const extend = (
-  { baseline, longestGapSeconds, startedAt, checks, symptoms }: Verification,
+  { baseline, longestGapSeconds, startedAt, checks, symptoms, hasPersisted }: Verification,
   now: Instant,
 ): Verification => ({
   ...startVerification(baseline, longestGapSeconds, startedAt),
   symptoms,
+  hasPersisted,
   checks,
   firstCheckAt: now,
   isExtended: true,

@@ -93,6 +93,8 @@ export interface EvidenceScope {
  */
 export interface EvidenceReader extends SignalSource {
   queryMetrics(query: MetricsQuery): Promise<MetricsResult>;
+  /** Counts the requests to a namespace's workloads. It leaves out those with too few samples in so short a period. */
+  countRequests(query: RequestsQuery): Promise<RequestCounts[]>;
   /** Returns the rule behind an alert, for `queryMetrics`. Undefined if this source cannot run it. */
   findAlertRule(query: { alert: Alert; budget: SignalBudget }): Promise<AlertRule | undefined>;
   searchLogs(query: LogSearch): Promise<LogSearchResult>;
@@ -142,6 +144,23 @@ export interface MetricsQuery {
 /** The series of a query. `values` are `[epoch seconds, number]` pairs, oldest first. */
 export interface MetricsResult extends EvidenceResult {
   series: { labels: Record<string, string>; values: [number, number][]; unit?: string | undefined }[];
+}
+
+/** Selects the requests of the `seconds` before `at`. */
+export interface RequestsQuery {
+  namespace: string;
+  at: Instant;
+  seconds: number;
+  budget: SignalBudget;
+}
+
+/** The requests that one workload received. The counts are estimates, and need not be whole. */
+export interface RequestCounts {
+  workload: string;
+  requests: number;
+  /** Those with a 5xx status or no response. */
+  failedRequests: number;
+  p90Milliseconds?: number | undefined;
 }
 
 /** A search of stored logs. A line must match every field that is given. */

@@ -6,6 +6,7 @@ import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toMillis } from '../../../../src/contracts/common/time.ts';
 import type { MetricSeries, SignalItem, SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 
@@ -16,6 +17,8 @@ interface Surroundings {
   logs?: Record<string, Partial<Record<Phase, string[] | 'forbidden'>>>;
   /** Further series. `seconds` counts from the approval, and is 0 before it. */
   metrics?: (seconds: number, now: number) => MetricSeries[];
+  /** The share of requests to `web` that fail at a time, as a source counts them. Seconds count from the approval. */
+  failedShare?: (seconds: number) => number;
   /** Whether an external check of the Service `cart` passes. Without a value, it is not reported. */
   check?: { before: boolean; after?: boolean };
   /** For how long the plan waits for approval. */
@@ -29,6 +32,7 @@ interface Surroundings {
 
 async function applyFix(surroundings: Surroundings) {
   const { logs = {}, metrics, check, hasRequestAlert, isDiagnosed, waitSeconds = 0, resolves = true } = surroundings;
+  const { failedShare } = surroundings;
   const getPhase = () => (server.appliedCount() > 0 ? 'after' : 'before');
   let approvedAt: number | undefined;
   const getNow = () => toMillis(server.now()) / 1000;
@@ -56,6 +60,17 @@ async function applyFix(surroundings: Surroundings) {
       },
     },
   });
+  const counter: EvidenceClient = {
+    name: 'metrics',
+    type: 'prometheus',
+    async countRequests({ seconds }) {
+      const shares = Array.from(
+        { length: seconds },
+        (_, age) => failedShare?.(getNow() - (approvedAt ?? 0) - age) ?? 0,
+      );
+      return [{ workload: 'web', requests: seconds, failedRequests: shares.reduce((sum, share) => sum + share, 0) }];
+    },
+  };
   const server = await startTestServer({
     usersWithEmail: ['bob'],
     config: (config) => ({
@@ -64,6 +79,7 @@ async function applyFix(surroundings: Surroundings) {
     }),
     wrapPorts: (ports) => ({
       ...ports,
+      ...(failedShare && { evidence: { open: async () => [counter] } }),
       clusters: { ...ports.clusters, open: async (...args) => observe(await ports.clusters.open(...args)) },
     }),
   });
@@ -175,6 +191,17 @@ const series = (name: string, now: number, values: number[], labels: object): Me
 });
 const successRate = (now: number, latest: number) =>
   series('request_success_percent', now, [...Array(20).fill(100), 40, 40, 40, 40, latest], { service: 'web' });
+
+describe('counted requests overrule a success rate that lags', () => {
+  const metrics: Surroundings['metrics'] = (_, now) => [successRate(now, 40)];
+
+  test.each<[string, (seconds: number) => number, object]>([
+    ['succeed after the fix', (seconds) => (seconds > 5 ? 0 : 0.6), { verdict: 'recovered' }],
+    ['fail as before', () => 0.6, { verdict: 'not_recovered', message: expect.stringContaining('success rate 40') }],
+  ])('if they %s', async (_, failedShare, verdict) => {
+    expect((await applyFix({ metrics, failedShare })).result).toMatchObject(verdict);
+  });
+});
 
 describe('applied, not verified', () => {
   test.each<[string, Surroundings, RegExp]>([

@@ -177,6 +177,9 @@ function checkSubject({ object: target, baseline }: Subject, context: SubjectCon
   if (baseline !== undefined) return checkWorkload({ ...options, target, baseline, revalidation });
   const lookup = findObject(clusterState, target);
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
+  // A generated ConfigMap with the fault is pruned once its readers are back on its predecessor.
+  const isReplaced = target.kind === 'ConfigMap' && !proposal.plan.steps.some(({ ref }) => isSameObject(ref, target));
+  if (lookup.is === 'absent' && isReplaced && isRevertAction(proposal.plan.action.id)) return { is: 'passed' };
   if (lookup.is === 'absent') return { is: 'waiting', message: `${formatName(target)} does not exist` };
   return combineChecks([checkObject(lookup.object, options), toFindingCheck(revalidation)]);
 }

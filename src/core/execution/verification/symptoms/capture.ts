@@ -21,19 +21,22 @@ import { toTargetKey } from '../../../evidence/format.ts';
 import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
 import { detectGrowth } from '../../../evidence/metrics/memory.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
 import { listPlanObjects } from '../kubernetes/subjects.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
-import type { SymptomReader } from './evidence.ts';
+import { findView, type SymptomReader } from './evidence.ts';
 import { fullVolumePercent, getMemoryLimit } from './growth.ts';
 import { findLogSymptoms, hasFailures, summarizeLogs } from './logs.ts';
 import { assessEndpoints, hasReadyPods } from './observe.ts';
-import { findCheckSymptoms, findMetricSymptoms, measureVolume } from './signals.ts';
+import { assessCounts, findCheckSymptoms, findMetricSymptoms, measureVolume } from './signals.ts';
 import { listUpstreamCallers, resolveServices, resolveWorkloads } from './subjects.ts';
 
 /** These limit the reads of each check, and the size of the stored record. */
 const limits = { namespaces: 3, resources: 50, workloads: 8, symptoms: 60 };
 /** The log that shows the symptoms starts just before the first alert, within these bounds. */
 const recentLog = { leadSeconds: 60, minSeconds: 120, maxSeconds: 600, latestSeconds: 20 };
+/** A count needs two samples, so the shortest period that has one depends on the scrape interval. */
+const latestCountSeconds = [15, 30, 60];
 /** A failure can precede its alert by 15 minutes or more, so what is usual is read from before that. */
 const earlierLog = { sinceSeconds: 3600, untilSeconds: 1800 };
 
@@ -70,24 +73,25 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
   const callers = await expandWorkloads(named, listUpstreamCallers);
   const workloads = dedupe([...reported, ...others, ...callers]).slice(0, limits.workloads);
   const logs = await Promise.all(workloads.map((view) => captureLogs(reader, view, subject)));
+  const metrics = await Promise.all(workloads.map((view) => captureMetrics(reader, view)));
   const services = (await expand(named, resolveServices)).map(toTarget);
   const symptoms: Symptom[] = [
     ...(await expandWorkloads(planned, (cluster, view) => findResourceSymptoms(cluster, view, subject))),
     ...(await expand(planned, findFullVolume)),
     ...logs.flatMap((log) => log.symptoms),
-    ...(await expandWorkloads(workloads, findMetricSymptoms)),
+    ...metrics.flatMap((item) => item.symptoms),
     ...(await expand(dedupe([...named, ...services]), findCheckSymptoms)),
     ...(await expand(services, findMissingEndpoints)),
     ...reported
       .filter((view) => !hasReadyPods(view))
       .map((view) => ({ type: 'unready_pods', object: toTarget(view) }) as const),
   ];
-  const failing = logs.filter((log) => log.symptoms.length > 0);
+  const endings = [...logs, ...metrics].flatMap(({ hadEnded }) => hadEnded ?? []);
   const distinct = new Map(symptoms.map((symptom) => [JSON.stringify(symptom), symptom]));
   return {
     symptoms: [...distinct.values()].slice(0, limits.symptoms),
     watched: logs.map((log) => log.watched),
-    ...(failing.length > 0 && failing.every((log) => log.hadEnded) && { hadEnded: true }),
+    ...(endings.length > 0 && !endings.includes(false) && { hadEnded: true }),
     wasHealthy: isAlreadyHealthy(plan, reported),
   };
 }
@@ -131,6 +135,18 @@ async function captureLogs(reader: SymptomReader, view: WorkloadView, { plan, si
     earlier,
     evidence: summarizeLogs(cited, sinceSeconds, now),
   });
+}
+
+/** `hadEnded` is undefined if the latest requests cannot show any of the symptoms. */
+async function captureMetrics(reader: SymptomReader, view: WorkloadView) {
+  let latest: RequestCounts | undefined;
+  for (const seconds of latestCountSeconds) latest ??= await reader.countRequests(toTarget(view), seconds);
+  const symptoms = await reader.evaluate(view.namespace, (cluster) => {
+    const current = findView(cluster, toTarget(view));
+    return current ? findMetricSymptoms(cluster, current, latest) : [];
+  });
+  const statuses = symptoms.flatMap((symptom) => assessCounts(symptom, latest) ?? []);
+  return { symptoms, hadEnded: statuses.length > 0 ? statuses.every(({ is }) => is === 'ended') : undefined };
 }
 
 /** Finds what a workload ran out of, and otherwise how long its failure took to appear. */

@@ -4,6 +4,7 @@ import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { LogPeriod } from '../../../platform/ports/cluster.ts';
+import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
 import type { CheckContext } from '../verifier.ts';
 import { type LogReading, summarizeLogs } from './logs.ts';
 
@@ -13,6 +14,8 @@ export interface SymptomReader {
   evaluate<T>(namespace: string | undefined, check: (cluster: ClusterState) => T): Promise<T>;
   /** Reads what a sample of a workload's ready pods logged in a period. */
   readLogs(view: WorkloadView, period: LogPeriod): Promise<LogReading>;
+  /** Counts a workload's requests in the last whole `seconds`. Undefined if no metrics source can. */
+  countRequests(workload: Resource, seconds: number): Promise<RequestCounts | undefined>;
 }
 
 const maxPods = 2;
@@ -47,5 +50,10 @@ export function createSymptomReader({ cluster, now: at }: Pick<CheckContext, 'cl
     }
     return summarizeLogs(logs, period.sinceSeconds - (period.untilSeconds ?? 0), at);
   }
-  return { evaluate: (namespace, check) => cluster.evaluate({ namespace, logsOf: [] }, check), readLogs };
+  return {
+    evaluate: (namespace, check) => cluster.evaluate({ namespace, logsOf: [] }, check),
+    readLogs,
+    countRequests: async ({ namespace = '', name }, seconds) =>
+      (await cluster.countRequests(namespace, seconds)).find(({ workload }) => workload === name),
+  };
 }

@@ -93,11 +93,11 @@ interface LogPeriods {
   evidence: LogSummary;
 }
 
-/** Finds the symptoms in a workload's log. */
+/** Finds the symptoms in a workload's log. `hadEnded` says whether its requests no longer fail, if the log shows that. */
 export function findLogSymptoms(
   object: Resource,
   { recent, latest = recent, opening, earlier, evidence }: LogPeriods,
-): { symptoms: Symptom[]; watched: WatchedWorkload; hadEnded: boolean } {
+): { symptoms: Symptom[]; watched: WatchedWorkload; hadEnded: boolean | undefined } {
   // An error that was rare and is now frequent is as good as new.
   const earlierErrors = [...(earlier?.errors ?? [])]
     .filter(([, { count }]) => count > (residualErrorShare / 2) * (earlier?.entries ?? 0))
@@ -131,9 +131,11 @@ export function findLogSymptoms(
       share: latest.failedRequests >= minOccurrences ? getFailedShare(latest) : share,
     });
   const hadRequests = latest.requests > 0;
+  const isFailing = symptoms[0]?.type === 'failed_requests';
+  const isTelling = latest.failedRequests > 0 || share * latest.requests >= minOccurrences;
   return {
     symptoms,
-    hadEnded: latest.failedRequests === 0 && share * latest.requests >= minOccurrences,
+    hadEnded: isFailing && isTelling ? latest.failedRequests === 0 : undefined,
     watched: { object, usualErrors: usualErrors.slice(0, maxUsualErrors), usualFailedShare, hadRequests },
   };
 }
@@ -165,9 +167,9 @@ export function assessRequests(
   const message = `${log.failedRequests} of the last ${log.requests} requests to ${name} failed`;
   const before = symptom?.share ?? (hadRequests ? 0 : 1);
   if (log.failedRequests < minOccurrences || usualFailedShare >= unchangedShare * share) return toOpen(message);
-  if (isClearRise(share - before, log.requests)) return { is: 'worse', message, loggedBy: object };
+  if (isClearRise(share - before, log.requests)) return { is: 'worse', message, shownBy: object };
   const isUnchanged = share >= 0.9 || (symptom && share >= unchangedShare * before);
-  return { is: isUnchanged ? 'unchanged' : 'open', message, loggedBy: object };
+  return { is: isUnchanged ? 'unchanged' : 'open', message, shownBy: object };
 }
 
 /** Returns for how long an error must be absent. A rare error needs longer than a frequent one. */
@@ -186,7 +188,7 @@ export function assessLogError(symptom: SymptomOf<'log_error'>, log: LogReading,
     return {
       is: isUnchanged && symptom.isNew ? 'unchanged' : 'open',
       message: `${name} still logs "${line}"`,
-      ...(isUnchanged && { loggedBy: symptom.object }),
+      ...(isUnchanged && { shownBy: symptom.object }),
     };
   }
   const quietSeconds = getQuietSeconds(symptom, gapFactor);

@@ -8,11 +8,11 @@ import { countReadyEndpoints } from '../kubernetes/namespace-health.ts';
 import { findView, type SymptomReader } from './evidence.ts';
 import { addSample, assessMemory, assessVolume, getMemoryLimit } from './growth.ts';
 import { assessLogError, assessOtherErrors, assessRequests, getQuietSeconds } from './logs.ts';
-import { assessCheck, assessMetric, measureMemory, measureVolume } from './signals.ts';
+import { assessCheck, assessCounts, assessMetric, measureMemory, measureVolume } from './signals.ts';
 import { ended, type SymptomStatus, type Timing, toOpen } from './status.ts';
 
-/** A workload with little traffic must have time to log a request. */
-const maxLogSeconds = 300;
+/** A workload with little traffic must have time to receive a request. */
+const maxRecentSeconds = 300;
 
 /** Whether a workload has the pods that it should, and all of them are ready. */
 export const hasReadyPods = ({ pods, unready, object }: WorkloadView): boolean =>
@@ -65,14 +65,16 @@ export async function observeSymptoms(
     watched.map((workload) => observeLogs(reader, workload, relevant, timing, { skipOtherErrors: isMonitored })),
   );
   const others = await Promise.all(
-    relevant.map((symptom) =>
-      reader.evaluate(symptom.object.namespace, (cluster) => assess(symptom, cluster, timing) ?? []),
+    relevant.map(
+      async (symptom) =>
+        (await observeCounts(reader, symptom, timing)) ??
+        reader.evaluate(symptom.object.namespace, (cluster) => assess(symptom, cluster, timing) ?? []),
     ),
   );
   return [...logs.flat(), ...others.flat()];
 }
 
-/** Assesses only the requests of the workloads that log them, which show within seconds that a fix is useless or harmful. */
+/** Assesses only the requests that are logged or counted, which show within seconds that a fix is useless or harmful. */
 export async function observeRequests(
   reader: SymptomReader,
   record: SymptomRecord,
@@ -80,12 +82,22 @@ export async function observeRequests(
 ): Promise<SymptomStatus[]> {
   const symptoms = record.symptoms.filter(({ type }) => type === 'failed_requests');
   const serving = record.watched.filter(({ hadRequests }) => hadRequests);
-  return (
-    await Promise.all(
-      serving.map((workload) => observeLogs(reader, workload, symptoms, timing, { skipOtherErrors: true })),
-    )
-  ).flat();
+  const statuses = await Promise.all([
+    ...serving.map((workload) => observeLogs(reader, workload, symptoms, timing, { skipOtherErrors: true })),
+    ...record.symptoms.map(async (symptom) => (await observeCounts(reader, symptom, timing)) ?? []),
+  ]);
+  return statuses.flat();
 }
+
+/** The later half of the stable period, because callers take a moment to notice that a dependency is back. */
+const getRecentSeconds = (stableSeconds: number): number =>
+  Math.ceil(Math.max(1, Math.min(stableSeconds / 2, maxRecentSeconds)));
+
+/** Returns undefined unless the symptom is a metric that the recent requests can show. */
+const observeCounts = async (reader: SymptomReader, symptom: Symptom, { stableSeconds }: Timing) =>
+  symptom.type === 'metric'
+    ? assessCounts(symptom, await reader.countRequests(symptom.object, getRecentSeconds(stableSeconds)))
+    : undefined;
 
 /** Returns undefined for the symptoms that are assessed from logs. */
 function assess(symptom: Symptom, cluster: ClusterState, timing: Timing): SymptomStatus | undefined {
@@ -125,7 +137,6 @@ function assess(symptom: Symptom, cluster: ClusterState, timing: Timing): Sympto
   }
 }
 
-/** Reads the later half of the stable period, because callers take a moment to notice that a dependency is back. */
 async function observeLogs(
   reader: SymptomReader,
   workload: WatchedWorkload,
@@ -137,7 +148,7 @@ async function observeLogs(
   const errors = own.filter((symptom) => symptom.type === 'log_error');
   const requests = own.find((symptom) => symptom.type === 'failed_requests');
   const quietSeconds = errors.map((error) => Math.min(stableSeconds, getQuietSeconds(error, gapFactor)));
-  const sinceSeconds = Math.ceil(Math.max(1, Math.min(stableSeconds / 2, maxLogSeconds), ...quietSeconds));
+  const sinceSeconds = Math.ceil(Math.max(getRecentSeconds(stableSeconds), ...quietSeconds));
   const view = await reader.evaluate(workload.object.namespace, (cluster) => findView(cluster, workload.object));
   const log = view === undefined ? { reason: 'it has no pods' } : await reader.readLogs(view, { sinceSeconds });
   const known = errors.map(({ template }) => template);

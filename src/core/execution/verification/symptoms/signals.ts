@@ -10,6 +10,7 @@ import { getDegradation, isLatencyNoise } from '../../../evidence/metrics/degrad
 import { getPvcMetrics, getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
 import type { Metric } from '../../../evidence/metrics/metric.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
+import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
 import { ended, type SymptomStatus, toOpen, unchangedShare } from './status.ts';
 
 /** `current` is smoothed over minutes, so it would still show the time before the fix. */
@@ -23,30 +24,88 @@ const listLiveMetrics = (cluster: ClusterState, view: WorkloadView, name: string
       metric.name === name && (pod === undefined || view.pods.some(({ metadata }) => metadata.name === pod)),
   );
 
-/** Finds a workload's error rates and latencies that are worse than usual. */
-export function findMetricSymptoms(cluster: ClusterState, view: WorkloadView): Symptom[] {
+/** Fewer failed requests are chance, and fewer requests have no meaningful 90th percentile. */
+const minCounts = { failed: 3, timed: 20 };
+/** A symptom with less than this share of its size left is fading, which says nothing against the fix. */
+const fadingShare = 0.25;
+
+const getSuccessPercent = ({ requests, failedRequests }: RequestCounts): number =>
+  100 * (1 - failedRequests / requests);
+
+/**
+ * Finds a workload's error rates and latencies that are worse than usual.
+ *
+ * @param latest - Its last requests. They show the full size of a failure that began within the window of a metric.
+ */
+export function findMetricSymptoms(
+  cluster: ClusterState,
+  view: WorkloadView,
+  latest: RequestCounts | undefined,
+): SymptomOf<'metric'>[] {
   const { symptoms } = getDegradation(cluster, view);
-  if (isLatencyNoise(cluster, view.namespace, symptoms)) return [];
-  return [...Map.groupBy(symptoms, ({ metric }) => metric.name)].flatMap(([name, [worst]]): Symptom[] => {
+  const sudden =
+    latest && latest.failedRequests >= minCounts.failed
+      ? listLiveMetrics(cluster, view, 'request_success_percent')
+          .flatMap((metric) => detectMetricChange({ ...metric, current: getSuccessPercent(latest) }) ?? [])
+          .filter(({ direction }) => direction === 'down')
+      : [];
+  const changes = [...sudden, ...(isLatencyNoise(cluster, view.namespace, symptoms) ? [] : symptoms)];
+  return [...Map.groupBy(changes, ({ metric }) => metric.name)].flatMap(([name, [worst]]) => {
     const { baseline, current: value } = worst?.metric ?? {};
     if (baseline === undefined || value === undefined) return [];
-    return [{ type: 'metric', object: toTarget(view), name, usual: baseline.median, spread: baseline.spread, value }];
+    return { type: 'metric', object: toTarget(view), name, usual: baseline.median, spread: baseline.spread, value };
   });
 }
 
-/** Compares a metric with its usual value as recorded before the fix, because a long outage becomes the baseline. */
+/**
+ * Assesses an error rate or a latency by the latest requests, which do not lag as a metric's window does.
+ *
+ * @returns Undefined if there are too few of them to show the symptom.
+ */
+export function assessCounts(
+  symptom: SymptomOf<'metric'>,
+  counts: RequestCounts | undefined,
+): SymptomStatus | undefined {
+  const { object, name, usual, value } = symptom;
+  if (counts === undefined) return undefined;
+  const { requests, p90Milliseconds } = counts;
+  const assessValue = (measured: Pick<Metric, 'name' | 'current'>) =>
+    compareWithUsual(
+      symptom,
+      [{ ...measured, labels: {}, baseline: undefined, baselineSource: 'past', samples: [] }],
+      object,
+    );
+  if (name === 'request_success_percent' && (requests * (usual - value)) / 100 >= minCounts.failed)
+    return assessValue({ name, current: getSuccessPercent(counts) });
+  if (name === 'request_latency_p90_milliseconds' && requests >= minCounts.timed && p90Milliseconds !== undefined)
+    return assessValue({ name, current: p90Milliseconds });
+  return undefined;
+}
+
+/** Assesses an error rate or a latency by the last sample of its series. */
 export function assessMetric(symptom: SymptomOf<'metric'>, cluster: ClusterState, view: WorkloadView): SymptomStatus {
-  const { object, name, usual, spread, value } = symptom;
+  const { object, name } = symptom;
   const metrics = listLiveMetrics(cluster, view, name)
-    .map((metric): Metric => ({ ...metric, baseline: { median: usual, spread }, current: getLatest(metric) }))
+    .map((metric): Metric => ({ ...metric, current: getLatest(metric) }))
     .filter(({ current }) => current !== undefined);
   const label = isKnownMetric(name) ? metricDefinitions[name].label : name;
   if (metrics.length === 0) return toOpen(`the ${label} of ${formatResource(object)} is no longer reported`);
-  const change = metrics.map(detectMetricChange).find((found) => found?.direction === (value > usual ? 'up' : 'down'));
+  return compareWithUsual(symptom, metrics);
+}
+
+/** Uses the usual value as recorded before the fix, because a long outage becomes the baseline. */
+function compareWithUsual(symptom: SymptomOf<'metric'>, metrics: readonly Metric[], shownBy?: Resource): SymptomStatus {
+  const { object, usual, spread, value } = symptom;
+  const change = metrics
+    .map((metric) => detectMetricChange({ ...metric, baseline: { median: usual, spread } }))
+    .find((found) => found?.direction === (value > usual ? 'up' : 'down'));
   if (change === undefined) return ended;
   const remaining = ((change.metric.current ?? usual) - usual) / (value - usual);
-  const message = `${formatResource(object)} still has ${formatMetricChange(change)}`;
-  return { is: remaining >= unchangedShare ? 'unchanged' : 'open', message };
+  return {
+    is: remaining >= unchangedShare ? 'unchanged' : 'open',
+    message: `${formatResource(object)} still has ${formatMetricChange(change)}`,
+    ...(shownBy && remaining >= fadingShare && { shownBy }),
+  };
 }
 
 const describeCheck = ({ type, target: { port } }: ExternalCheck): string => (port ? `${type}/${port}` : type);

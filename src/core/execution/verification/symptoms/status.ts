@@ -15,15 +15,15 @@ export type SymptomStatus =
   | {
       is: 'open' | 'unchanged' | 'worse' | 'unobservable';
       message: string;
-      /** Set if the log of this workload shows that it goes on. Unlike a metric, a log does not lag. */
-      loggedBy?: Resource;
+      /** Set if this workload's log or latest requests show that it goes on. Unlike a metric's window, those do not lag. */
+      shownBy?: Resource;
     };
 
 /** The symptoms at one check. */
 export interface SymptomCheck {
   record: SymptomRecord | undefined;
   statuses: SymptomStatus[];
-  /** Set until the stability window has passed. `statuses` then has only what the logs show of requests. */
+  /** Set until the stability window has passed. `statuses` then has only what is known of recent requests. */
   isPending?: true;
 }
 

@@ -29,6 +29,20 @@ describe('Prometheus signals', () => {
     }
   });
 
+  test('counts the requests of a short period', async () => {
+    const { url, requests } = await startFakePrometheus([], ({ query }, response) => {
+      const value = query.includes('histogram_quantile') ? '120' : query.startsWith('100 *') ? '75' : '2';
+      const metric = { destination_workload_namespace: 'shop', destination_workload: 'cart' };
+      const result = query.includes('istio') ? [{ metric, value: [1, value] }] : [];
+      return Boolean(response.end(JSON.stringify({ status: 'success', data: { resultType: 'vector', result } })));
+    });
+    const query = { ...signalsQuery, namespace: 'shop', seconds: 30 };
+    expect(await createPrometheusSignals({ url }, fetch).countRequests(query)).toEqual([
+      { workload: 'cart', requests: 60, failedRequests: 15, p90Milliseconds: 120 },
+    ]);
+    expect(new Set(requests.flatMap((request) => request.query.match(/\[\d+[sm]\]/g)))).toEqual(new Set(['[30s]']));
+  });
+
   test('every query has balanced brackets and quotes', () => {
     for (const { query } of [...metricQueries, ...callQueries]) {
       const bare = query.replaceAll(/"[^"]*"/g, '');

@@ -11,8 +11,8 @@ import { startVerification, updateVerification } from '../../../../../src/core/e
 import { at } from './fixtures.ts';
 
 const settings = readDefaultConfig('layers/default-config', 'layers/default-config').config.recovery;
-const loggedBy = { kind: 'Deployment', namespace: 'shop', name: 'web' };
-const unchanged: SymptomStatus = { is: 'unchanged', message: 'requests fail', loggedBy };
+const shownBy = { kind: 'Deployment', namespace: 'shop', name: 'web' };
+const unchanged: SymptomStatus = { is: 'unchanged', message: 'requests fail', shownBy };
 
 interface Attempt {
   plan?: Partial<Plan>;
@@ -86,6 +86,11 @@ test.for<[string, Attempt, string]>([
   [
     'errors outlast the fix',
     { symptom: (seconds) => (seconds < 150 ? { ...unchanged, is: 'open' } : ended) },
+    'unrelated',
+  ],
+  [
+    'pods go on failing after the rollout',
+    { check: (seconds) => (seconds < 60 ? failing(seconds) : { is: 'passed' }) },
     'unrelated',
   ],
   ['errors ended before the fix', { before: { hadEnded: true, wasHealthy: false } }, 'unrelated'],

@@ -1,18 +1,27 @@
 import { describe, expect, test } from 'vitest';
 import type { Alert } from '../../../../../src/contracts/alerts/alert.ts';
 import type { Json } from '../../../../../src/contracts/common/json.ts';
+import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { SymptomRecord } from '../../../../../src/contracts/remediation/symptom.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { captureSymptoms } from '../../../../../src/core/execution/verification/symptoms/capture.ts';
 import type { SymptomReader } from '../../../../../src/core/execution/verification/symptoms/evidence.ts';
 import { observeSymptoms } from '../../../../../src/core/execution/verification/symptoms/observe.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
+import type { RequestCounts } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
 import { at, buildTarget, record, type Shop, shop } from './fixtures.ts';
 
-const readerOf = (state: Partial<Shop>, seconds: number): SymptomReader => ({
-  evaluate: async (_, check) => check(createClusterState(record(shop(state), seconds))),
+/** `latest` gives `cart` a success rate of 50 % over minutes, and these counts for its last requests. */
+const readerOf = (state: Partial<Shop>, seconds: number, latest?: Omit<RequestCounts, 'workload'>): SymptomReader => ({
+  async evaluate(_, check) {
+    const { reads, ...rest } = record(shop(state), seconds);
+    const items = [{ name: 'request_success_percent', labels: { namespace: 'shop', workload: 'cart' }, value: 50 }];
+    const metrics: RecordedQuery = { query: { verb: 'signals', of: 'metrics' }, result: { is: 'metrics', items } };
+    return check(createClusterState({ ...rest, reads: latest ? [...reads, metrics] : reads }));
+  },
   readLogs: async () => ({ reason: 'forbidden' }),
+  countRequests: async () => latest && { workload: 'cart', ...latest },
 });
 
 interface Before {
@@ -21,12 +30,13 @@ interface Before {
   alertSeconds?: number;
   action?: [id: string, params: Record<string, Json>];
   longestGapSeconds?: number;
+  latest?: Omit<RequestCounts, 'workload'>;
 }
 
 async function capture(before: Before): Promise<SymptomRecord> {
   const { state = {}, alertSeconds = 602, longestGapSeconds = 0 } = before;
   const [id, params] = before.action ?? ['workload.scale', { replicas: 3 }];
-  const reader = readerOf(state, alertSeconds + 60);
+  const reader = readerOf(state, alertSeconds + 60, before.latest);
   const analysis = createEmptyAnalysis(buildTarget(), { id: 'any', title: 'Any' });
   const built = buildPlan({
     analysis: { ...analysis, failureStats: { restarts: 0, longestGapSeconds } },
@@ -85,4 +95,13 @@ describe('a failure that took a while to appear', () => {
   ])('does not delay the verdict on %s', async (_, before) => {
     expect((await capture(before)).symptoms).toEqual([]);
   });
+});
+
+test.each([
+  ['succeed', { requests: 30, failedRequests: 0 }, true],
+  ['fail', { requests: 30, failedRequests: 15 }, undefined],
+  ['are too few to tell', { requests: 4, failedRequests: 0 }, undefined],
+])('a failure has ended before the fix only if the latest requests show that: they %s', async (_, latest, hadEnded) => {
+  const recorded = await capture({ latest });
+  expect([recorded.symptoms.map(({ type }) => type), recorded.hadEnded]).toEqual([['metric'], hadEnded]);
 });
