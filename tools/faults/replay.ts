@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { loadSnapshot } from '../../src/adapters/snapshot/reader.ts';
 import { signalFiles } from '../../src/adapters/snapshot/signals.ts';
 import { AlertQuery } from '../../src/contracts/alerts/query.ts';
+import { BlameReason, listBlamed } from '../../src/contracts/changes/suspect.ts';
 import { type Instant, toInstant } from '../../src/contracts/common/time.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
@@ -32,6 +33,8 @@ export interface Replay {
   plan: string | undefined;
   confidence: number | undefined;
   aim: PlanAim | 'none';
+  /** Why the plan's finding blames a release. */
+  reason: BlameReason | undefined;
   /** The title of the first plan in the trial, and whether the trial recovered. */
   recorded: { plan: string | undefined; recovered: boolean };
 }
@@ -141,6 +144,7 @@ export async function replayTrials(
       plan: plan?.title,
       confidence: plan?.confidence,
       aim: plan ? classifyPlan(trial.case, plan, objects) : 'none',
+      reason: plan && finding ? listBlamed(finding.analysis)[0]?.reason : undefined,
       recorded: { plan: trial.observation?.response.plans[0]?.title, recovered },
     });
   }
@@ -165,5 +169,15 @@ export function formatReplays(replays: readonly Replay[]): string {
     family,
     ...aims.map((aim) => replays.filter((replay) => replay.family === family && replay.aim === aim).length),
   ]);
-  return `${formatTable([header, ...rows])}\n\n${formatTable([['First plan', ...aims], ...totals])}`;
+  const reasons = BlameReason.options.map((reason) => {
+    const blamed = replays.filter((replay) => replay.reason === reason);
+    return [reason, blamed.length, blamed.filter(({ aim }) => aim === 'right').length];
+  });
+  return [
+    [header, ...rows],
+    [['First plan', ...aims], ...totals],
+    [['Reason to blame', 'Plans', 'Right'], ...reasons],
+  ]
+    .map(formatTable)
+    .join('\n\n');
 }

@@ -3,6 +3,18 @@ import { Instant } from '../common/time.ts';
 import { ReleasePart } from './revert.ts';
 
 /**
+ * What links a change to a failure, other than being recent and nearby.
+ *
+ * - `dangling`: it removed something that is still referred to, or refers to something that does not exist.
+ * - `named`: the errors contain its new value, or the name of its setting.
+ * - `failing`: what it changed fails, or its callers say so, and it has not worked since.
+ * - `routing`: it decides where requests go. Requests that do not arrive leave no errors.
+ * - `onset`: the failure began at the moment when it took effect.
+ */
+export const BlameReason = z.enum(['dangling', 'named', 'failing', 'routing', 'onset']);
+export type BlameReason = z.infer<typeof BlameReason>;
+
+/**
  * A release that may have caused a failure, with what it takes to undo it. `object` is the part that fits the failure
  * best, and `others` are the parts that were applied with it.
  */
@@ -11,6 +23,8 @@ export const Suspect = z.strictObject({
   others: z.array(ReleasePart).min(1).optional(),
   /** The probability that undoing it ends the failure. */
   confidence: z.number().min(0).max(1),
+  /** Without one, it is only context. */
+  reason: BlameReason.optional(),
   at: Instant.optional(),
   by: z.string().optional(),
   /** The Helm, Argo CD or Flux revision, for display. */
@@ -18,6 +32,8 @@ export const Suspect = z.strictObject({
   /** Set if the same tool has made a later release in the namespace. */
   hasSuccessor: z.literal(true).optional(),
   commit: z.string().optional(),
+  /** Set if later commits changed the same fields: the last of them. */
+  lastCommit: z.string().optional(),
   /** A clause for each part of the release that undoing it leaves in place. */
   omitted: z.array(z.string()).min(1).optional(),
   /** Set if it worked for a while before the failure began. */

@@ -46,8 +46,13 @@ const Release = z.strictObject({
 });
 export type Release = z.infer<typeof Release>;
 
-/** A commit, its first parent, and some of the files in which they differ. */
-const CommitFiles = z.strictObject({ commit: z.string(), parent: z.string(), files: z.array(z.string()) });
+/** A commit, its first parent, and some of the files in which they differ. With `from`, `parent` is that earlier commit's. */
+const CommitFiles = z.strictObject({
+  from: z.string().optional(),
+  commit: z.string(),
+  parent: z.string(),
+  files: z.array(z.string()),
+});
 export type CommitFiles = z.infer<typeof CommitFiles>;
 
 /** Changes to an object, and the directory that it is rendered from. All paths are relative to the repository root. */

@@ -1,5 +1,6 @@
 // Which series belong to an alert, and when they violate its rule.
-import type { AlertRule, AlertSeries, Threshold } from '../../../contracts/alerts/query.ts';
+import type { AlertQueryResult, AlertRule, AlertSeries, Threshold } from '../../../contracts/alerts/query.ts';
+import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { inferWorkloadName } from '../../alerts/workload-names.ts';
 
 type Labels = AlertSeries['labels'];
@@ -94,4 +95,26 @@ export function findViolationPeriod(times: readonly number[], alertStart: number
   }
   const getDistance = ({ from, to }: (typeof periods)[number]) => Math.max(0, from - alertStart, alertStart - to);
   return periods.sort((a, b) => getDistance(a) - getDistance(b))[0];
+}
+
+/** A value that has moved less than this share of the way to its threshold is normal. */
+const normalShare = 0.1;
+/** A sample can be one scrape old. Source: Prometheus's advice that a range covers at least four scrapes. */
+const scrapesPerWindow = 4;
+
+/**
+ * Returns a time at which an alert's signal was still normal, just before it failed. Undefined if the result does not
+ * show that, or if the value drifted to its threshold, because the cause of a drift can be much older.
+ */
+export function findLastHealthyTime({ rule, series, violation }: AlertQueryResult): Instant | undefined {
+  const { measures, windowSeconds, isObjectStatus } = rule;
+  const threshold = measures[0]?.threshold;
+  if (!violation || violation.beganEarlier || !threshold || windowSeconds === 0 || isObjectStatus) return undefined;
+  const from = toMillis(violation.from) / 1000;
+  const earlier = series[0]?.values.filter(([time]) => time < from) ?? [];
+  const usual = getMedian(earlier.map(([, value]) => value)) ?? threshold.value;
+  const [time] =
+    earlier.findLast(([, value]) => value === usual || (value - usual) / (threshold.value - usual) < normalShare) ?? [];
+  if (time === undefined || from - time > windowSeconds + (getSpacing(series) ?? 0)) return undefined;
+  return toInstant(1000 * (time - windowSeconds / scrapesPerWindow));
 }

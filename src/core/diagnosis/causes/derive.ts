@@ -29,12 +29,10 @@ export const hasFixes = ({ analyzer }: AnalysisResult): boolean => listDerivable
 
 /**
  * Whether a likely change replaces a result: one that only restates a failure, or that is inferred from the lack of
- * another cause and is not about a release itself.
+ * another cause.
  */
 export const yieldsToChange = (analysis: AnalysisResult): boolean =>
-  getCause(analysis.analyzer)?.yieldsToOtherCauses === 'always'
-    ? !listDerivableActions(analysis.analyzer).includes('workload.roll-back')
-    : isSymptom(analysis) && !hasFixes(analysis);
+  getCause(analysis.analyzer)?.yieldsToOtherCauses === 'always' || (isSymptom(analysis) && !hasFixes(analysis));
 
 /** Lists the ids of the causes that an action can be proposed for. */
 export const listCausesFixedBy = (action: string): string[] =>

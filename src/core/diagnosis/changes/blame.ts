@@ -13,15 +13,16 @@ import { toTarget } from '../../evidence/finding.ts';
 import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-path.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
-import { hasServed, suspectChange } from '../causes/changes/suspect-change.ts';
+import { findLastHealthyTime } from '../alert-query/series.ts';
+import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../causes/derive.ts';
-import { releaseDegraded } from '../causes/metrics/release-regression.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
-import { type Alerting, isLinked } from '../symptoms.ts';
+import { type Alerting, isLinked, type ObservedAlert } from '../symptoms.ts';
+import { listReaders } from './exposure.ts';
 import { describeFailure, hasStarted } from './failures.ts';
-import { type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
+import { type AlertTimes, type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
 import { compareReplacedConfigMap, type Release } from './releases.ts';
 import { toSuspects } from './suspects.ts';
 
@@ -93,7 +94,7 @@ function findBlames(cluster: ClusterState, hypotheses: readonly Hypothesis[], al
   const blames = [...linked, ...others]
     .filter(canHaveSuspects)
     .slice(0, maxHypotheses)
-    .flatMap((item) => blameFailure(cluster, item) ?? []);
+    .flatMap((item) => blameFailure(cluster, item, linked.includes(item) ? alerting?.firing : []) ?? []);
   const explainsAlerts = blames.some(
     (blame) => isLikely(blame) && blame.hypotheses.some((item) => linked.includes(item) && !isCircumstantial(item)),
   );
@@ -109,12 +110,7 @@ interface Assignment extends Blame {
 }
 
 function assignBlame(blame: Blame): Assignment {
-  // A rule that goes only by the time of a rollout is wrong if that rollout has served.
-  const isRefuted = ({ analyzer, object }: AnalysisResult) =>
-    analyzer === releaseDegraded.id && hasServed(blame.change.analysis, object);
-  const effects = blame.hypotheses.filter(
-    ({ analysis }) => (isLikely(blame) && yieldsToChange(analysis)) || isRefuted(analysis),
-  );
+  const effects = blame.hypotheses.filter(({ analysis }) => isLikely(blame) && yieldsToChange(analysis));
   return { ...blame, effects, cause: blame.hypotheses.find((item) => !effects.includes(item)) };
 }
 
@@ -160,29 +156,54 @@ function addEffects(hypothesis: Hypothesis, group: readonly Assignment[] | undef
 const canHaveSuspects = ({ analysis }: Hypothesis): boolean =>
   getCause(analysis.analyzer) !== undefined && !(deletedPodFact in analysis.facts);
 
-function blameFailure(cluster: ClusterState, hypothesis: Hypothesis): Blame | undefined {
-  const found = explainResult(cluster, hypothesis.analysis);
-  return found && { ...found, change: { analysis: found.analysis, affected: [] }, hypotheses: [hypothesis] };
+/** @param firing - The alerts that the hypothesis is linked to. */
+function blameFailure(
+  cluster: ClusterState,
+  hypothesis: Hypothesis,
+  firing: readonly ObservedAlert[] = [],
+): Blame | undefined {
+  const { analysis, affected } = hypothesis;
+  const found =
+    firing.length > 0 ? explainResult(cluster, analysis, dateAlerts(firing)) : explainUnlinked(cluster, analysis);
+  // Errors in the log of a ready workload may always have been there. That is unlikely if a release can bring them, or
+  // if they reach an alerting caller.
+  const isSuspicious = classifyCause(analysis) === 'release' || (firing.length > 0 && affected.length > 0);
+  const mayBeNoise = isSymptom(analysis) || (isWorkloadKind(analysis.object.kind) && !isSuspicious);
+  if (found === undefined || (!found.isShown && mayBeNoise)) return undefined;
+  const { release, lines } = found;
+  return { release, lines, change: { analysis: found.analysis, affected: [] }, hypotheses: [hypothesis] };
 }
 
-/** It depends on no alert, so the incidents of a storm share it. */
-const explainResult = memoizeByState((cluster, analysis: AnalysisResult) => {
+/** The earliest alert dates the failure. An alert starts only after its rule has been violated for a while. */
+function dateAlerts(firing: readonly ObservedAlert[]): AlertTimes {
+  const results = firing.flatMap(({ query }) => query?.result ?? []);
+  const starts = [...firing.map(({ startedAt }) => startedAt), ...results.map(({ violation }) => violation?.from)];
+  // `sort` puts undefined last.
+  return { alertedAt: starts.sort()[0], healthyUntil: results.map(findLastHealthyTime).sort()[0] };
+}
+
+/** The incidents of a storm share the results for the hypotheses that are not linked to their alerts. */
+const explainUnlinked = memoizeByState((cluster, analysis: AnalysisResult) => explainResult(cluster, analysis, {}));
+
+function explainResult(cluster: ClusterState, analysis: AnalysisResult, times: AlertTimes) {
   const target = toTarget({ namespace: undefined, ...analysis.object });
   const object = findTarget({ cluster, target });
   // Evidence from a revision lists changes, which would then seem to be mentioned.
   const text = analysis.evidence.map(({ ref, message }) => (isOfKind(ref, 'ReplicaSet') ? '' : message)).join('\n');
-  const found = explain(cluster, ['object' in object ? object.object : target], {
+  // A ConfigMap has its effect through the workloads that read it, and a generator may have replaced it in a release.
+  const readers = target.kind === 'ConfigMap' ? listReaders(cluster, target) : [];
+  const found = explain(cluster, ['object' in object ? object.object : target, ...readers], {
+    ...times,
     text,
     knownCause: classifyCause(analysis),
     isInferred: isInferred(analysis),
     isAboutDependency: isAboutDependency(analysis),
   });
-  // Errors in the log of a ready workload may be noise that has always been there.
-  if (found === undefined || (found.failing.length === 0 && (isSymptom(analysis) || isWorkloadKind(target.kind))))
-    return undefined;
+  if (found === undefined) return undefined;
   const [{ release }] = found.changes;
-  return { release, analysis: toFinding(cluster, found, analysis), lines: describeChanges(cluster, found) };
-});
+  const isShown = found.failing.length > 0;
+  return { release, isShown, analysis: toFinding(cluster, found, analysis), lines: describeChanges(cluster, found) };
+}
 
 const isInferred = ({ analyzer }: AnalysisResult): boolean => getCause(analyzer)?.yieldsToOtherCauses === 'always';
 
@@ -207,12 +228,11 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
       deletedPodFact in analysis.facts || (!isSymptom(analysis) && analysis.confidence >= certainConfidence),
   );
   if (firing.length === 0 || isExplained) return [];
+  const times = dateAlerts(firing);
   const found = explain(cluster, [...objects, ...subjects.flatMap(({ deleted = [] }) => deleted)], {
     text: '',
-    // An alert starts only after its rule has been violated for a while.
-    since: firing
-      .flatMap(({ startedAt, query }) => [startedAt ?? [], query?.result?.violation?.from ?? []].flat())
-      .sort()[0],
+    ...times,
+    since: times.alertedAt,
     isEntryFailing: subjects.some(({ entry }) => entry?.isFailing),
     isSevere: firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
     isInferred: strong.every(({ analysis }) => isSymptom(analysis) || isInferred(analysis)),

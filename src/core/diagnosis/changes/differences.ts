@@ -28,6 +28,12 @@ export interface Difference
   hasWorked?: boolean;
   /** Set if it spans several revisions, none of which has served: when the last was made. */
   lastAt?: Instant;
+  /** Set if later commits changed the same fields: the last of them. */
+  lastCommit?: string;
+  /** For a deleted object, if the history has its creation. */
+  createdAt?: Instant | undefined;
+  /** Set if it only takes back an earlier change. */
+  isRevert?: boolean | undefined;
   /** The fields whose present value is from another author, with that author. */
   laterAuthors?: ReadonlyMap<FieldDiff, string>;
 }
@@ -47,33 +53,36 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
   const recorded = listRecorded(cluster, namespace);
   // The rollback of a failed revert repeats a change, which keeps its own time. Otherwise the latest repetition counts.
   const { repeats = [], edits = [] } = Object.groupBy(recorded, (item) => (isOwnFix(item) ? 'repeats' : 'edits'));
+  const joined = joinEdits(edits);
   const latest = new Map(
-    [...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
+    [...joined, ...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
   );
   const revised = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
     compareRevisions(cluster, object).map((item) => {
       const [same] = item.fields
         .flatMap((field) => latest.get(toKey(item, field)) ?? [])
         .sort((a, b) => compareStrings(a.at, b.at));
-      const { at = item.at, by, revision, commit, wasHealthy } = same ?? {};
+      const { at = item.at, by, revision, commit, wasHealthy, isRevert } = same ?? {};
       const authors = item.fields.map((field) => [field, latest.get(toKey(item, field))?.by ?? ''] as const);
       const laterAuthors = new Map(authors.filter(([, author]) => author !== '' && author !== by));
-      // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped.
-      const isMisdated = at < item.at || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;
+      // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped. A revert reuses one.
+      const isMisdated = at < item.at || isRevert || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;
       return {
         ...item,
         laterAuthors,
         by,
         revision,
         commit,
+        isRevert,
         wasHealthy: item.wasHealthy ?? wasHealthy,
         ...(isMisdated && { at }),
       };
     }),
   );
+  const lastEdits = new Map(edits.flatMap((item) => item.fields.map((field) => [toPathKey(item, field), item])));
   const seen = new Set<unknown>();
   const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
-  return [...joinEdits(revised), ...joinEdits(edits), ...repeats]
+  return [...joinEdits(revised), ...joined, ...repeats]
     .map((item) => ({
       ...item,
       fields: item.fields.filter(
@@ -81,13 +90,21 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
       ),
     }))
     .filter(({ type, target, fields }) => (type === 'updated' ? fields.length > 0 : isFirst(toTargetKey(target))))
+    .map((item) => {
+      const lastCommit = item.fields
+        .flatMap((field) => lastEdits.get(toPathKey(item, field)) ?? [])
+        .sort((a, b) => compareStrings(a.at, b.at))
+        .at(-1)?.commit;
+      return lastCommit && item.commit && lastCommit !== item.commit ? { ...item, lastCommit } : item;
+    })
     .sort((a, b) => compareStrings(a.at, b.at));
 });
 
-/** Whether Mendgate made a change. Verification judges such a change, and a user can undo it, so it is never blamed. */
+/** Whether Mendgate wrote a change to the cluster. */
 export const isOwnFix = ({ by }: Difference): boolean => by?.startsWith('mendgate-') === true;
 
-const toKey = ({ target }: Difference, { path, before, after }: FieldDiff) =>
+const toPathKey = ({ target }: Difference, { path }: FieldDiff) => canonicalize([toTargetKey(target), path]);
+const toKey = ({ target }: Pick<Difference, 'target'>, { path, before, after }: FieldDiff) =>
   canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
 
 /** A value that was replaced again this soon is not known to have worked. */
@@ -129,6 +146,10 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
     .filter(({ type, at }) => type !== undefined && (ageSeconds(at, cluster.at) ?? 0) <= maxAgeSeconds)
     .toSorted((a, b) => compareStrings(a.at, b.at));
   const latest = new Map(compared.map((change) => [toTargetKey(change.object), change]));
+  const creations = new Map(
+    compared.filter(({ type }) => type === 'created').map(({ object, at }) => [toTargetKey(object), at]),
+  );
+  const inverses = new Set<unknown>();
   return compared.flatMap((change): Difference[] => {
     const { type = 'updated', diff = [], at, notBefore, by, revision, commit, wasHealthy, manifest } = change;
     const target = toTarget({ namespace: undefined, ...change.object });
@@ -138,7 +159,10 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
     const exists = found === undefined || found.is === 'unknown' ? last?.type !== 'deleted' : found.is === 'found';
     if (type === 'deleted' ? exists || change !== last : !exists) return [];
     const object = found?.is === 'found' ? found.object : undefined;
-    return [{ type, target, object, fields: diff, at, notBefore, by, revision, commit, wasHealthy, manifest }];
+    const isRevert = diff.length > 0 && diff.every((field) => inverses.has(toKey({ target }, field)));
+    for (const field of diff) inverses.add(toKey({ target }, { ...field, before: field.after, after: field.before }));
+    const origin = { at, notBefore, by, revision, commit, isRevert, createdAt: creations.get(toTargetKey(target)) };
+    return [{ type, target, object, fields: diff, ...origin, wasHealthy, manifest }];
   });
 }
 

@@ -49,7 +49,8 @@ export function weighLink(
       if (type === 'created') return 0;
       if (listReferences(spec, target.name).length > 0) return 1;
       // With its own account, a workload may read a ConfigMap through the API.
-      if (!spec.serviceAccountName || spec.serviceAccountName === 'default' || isReferenced(cluster, target)) return 0;
+      if (!spec.serviceAccountName || spec.serviceAccountName === 'default' || listReaders(cluster, target).length > 0)
+        return 0;
       return toWords(spec.containers.map(({ command, args, env }) => [command, args, env])).includes(target.name) ||
         hasWord(errors, target.name)
         ? 1
@@ -107,8 +108,11 @@ function isFormerBackend(service: KubeObject, { type }: Difference, versions: re
   return selected.at(-1) === true && (type === 'deleted' || selected[0] === false);
 }
 
-const isReferenced = (cluster: ClusterState, { namespace, name }: Target): boolean =>
-  listWorkloadSummaries(cluster, namespace).some(({ template }) => listReferences(template.spec, name).length > 0);
+/** Lists the workloads whose pods refer to a ConfigMap. */
+export const listReaders = (cluster: ClusterState, { namespace, name }: Target): KubeObject[] =>
+  listWorkloadSummaries(cluster, namespace)
+    .filter(({ template }) => listReferences(template.spec, name).length > 0)
+    .map(({ object }) => object);
 
 /** Lists the references of a workload's pods to a changed ConfigMap. Empty for other kinds. */
 export const listUses = ({ target }: Difference, failure: Failure | undefined) =>

@@ -1,4 +1,4 @@
-import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
+import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { findPodProblem, type PodProblem, type Symptom } from '../../evidence/cluster/pods/health.ts';
@@ -13,8 +13,9 @@ import {
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import type { Evidence } from '../../evidence/finding.ts';
-import { readContainerLogs } from '../../evidence/logs/container-log.ts';
+import { type LogLine, readContainerLogs } from '../../evidence/logs/container-log.ts';
 import { findNovelLogs } from '../../evidence/logs/novelty.ts';
+import { findFailedRequests } from '../../evidence/logs/workload-signals.ts';
 import { findLastNormalTime } from '../../evidence/metrics/changes.ts';
 import { getDegradation, isLatencyNoise } from '../../evidence/metrics/degradation.ts';
 import { listKnownEvents } from '../../evidence/state/events.ts';
@@ -31,7 +32,7 @@ export const runningStages: readonly Stage[] = ['crash', 'not-ready', 'requests'
 export interface Failure {
   view: WorkloadView;
   stages: ReadonlySet<Stage>;
-  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new or serve worse than usual. */
+  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new, fail requests or serve worse than usual. */
   shows: 'pods' | 'errors' | 'nothing';
   /** The containers that fail. Empty if that is not known. */
   containers: ReadonlySet<string>;
@@ -45,6 +46,8 @@ export interface Failure {
   seenAt: Instant | undefined;
   /** Set if its pods were seen at work before they failed: when that ended. */
   workedUntil: Instant | undefined;
+  /** Set if its present pods answered requests before their errors began, which the same code and settings cannot explain. */
+  hasAnswered: boolean;
 }
 
 const maxPods = 3;
@@ -71,6 +74,9 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   const novel = findNovelLogs(cluster, view).filter(({ isOngoing }) => isOngoing);
   const { symptoms } = getDegradation(cluster, view);
   const degraded = isLatencyNoise(cluster, view.namespace, symptoms) ? [] : symptoms;
+  const lines = listCurrentLines(cluster, view);
+  const hasErrors =
+    novel.length + degraded.length > 0 || findFailedRequests(cluster, view) !== undefined || rejectsRequests(lines);
   const text = [
     view.shortfall,
     ...[...problems.slice(0, maxPods), ...rejections].map(({ message }) => message),
@@ -81,16 +87,19 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
     ...problems.map(({ pod }) => findCondition(pod.status?.conditions, pod.spec.nodeName ? 'Ready' : 'PodScheduled')),
     findCondition(view.object.status?.conditions, 'Available'),
   ];
+  const isStillServing = (name: string) =>
+    stages.length > 0 && view.olderPods.some((pod) => pod.metadata.name === name && isReady(pod));
   const times = [
     ...conditions.flatMap((item) => (stages.length > 0 && item?.status === 'False' ? [item.lastTransitionTime] : [])),
     findCondition(view.object.status?.conditions, 'ReplicaFailure')?.lastTransitionTime,
-    ...novel.map(({ since }) => since),
+    // The pods of an earlier revision may log errors for another reason than that for which the new ones fail.
+    ...novel.flatMap(({ since, pods }) => (pods.every(isStillServing) ? [] : [since])),
   ];
   const started = pods.flatMap(listContainers).filter(({ status }) => status.restartCount > 0 || status.state?.running);
   return {
     view,
     stages: new Set(stages.length > 0 ? stages : ['requests']),
-    shows: stages.length > 0 ? 'pods' : novel.length + degraded.length > 0 ? 'errors' : 'nothing',
+    shows: stages.length > 0 ? 'pods' : hasErrors ? 'errors' : 'nothing',
     containers: new Set(started.filter(isSuspectContainer).map(({ spec }) => spec.name)),
     text: text.join('\n').toLowerCase(),
     evidence: [
@@ -103,8 +112,40 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
       stages.length > 0
         ? findLossOfReadiness(problems)
         : (findFirst(novel.map(({ since }) => since)) ?? findFirst(degraded.map(findLastNormalTime))),
+    hasAnswered: stages.length === 0 && hasAnsweredBefore(lines),
   };
 });
+
+const listCurrentLines = (cluster: ClusterState, view: WorkloadView): LogLine[] =>
+  readContainerLogs(cluster, view)
+    .filter(({ container }) => view.pods.includes(container.pod))
+    .flatMap(({ templates }) => [...templates.values()].flat());
+
+const minRejectedRequests = 10;
+
+/** Clients cause some 4xx responses, but not all of them. */
+function rejectsRequests(lines: readonly LogLine[]): boolean {
+  const statuses = lines.flatMap(({ request }) => (request && !request.upstream ? request.status : []));
+  return statuses.length >= minRejectedRequests && statuses.every((status) => status >= 400);
+}
+
+/** If the errors had been there from the start, this many would be expected among the answers before the first one. */
+const minMissingErrors = 3;
+const minAnsweredSeconds = 10;
+
+function hasAnsweredBefore(lines: readonly LogLine[]): boolean {
+  const listTimes = (matches: (line: LogLine) => boolean) =>
+    lines.flatMap((line) => (matches(line) && line.at) || []).sort();
+  const isError = ({ level, status = 0 }: LogLine) => level === 'error' || status >= 400;
+  const answers = listTimes((line) => line.status !== undefined && !isError(line));
+  const [start] = answers;
+  if (start === undefined) return false;
+  const errors = listTimes(isError).filter((at) => at > start);
+  const [end = start] = errors;
+  const before = answers.filter((at) => at < end).length;
+  const errorShare = errors.length / (errors.length + answers.length - before);
+  return secondsBetween(start, end) >= minAnsweredSeconds && before * errorShare >= minMissingErrors;
+}
 
 /** Returns the earliest time, unless one is unknown. */
 const findFirst = (times: readonly (Instant | undefined)[]): Instant | undefined =>

@@ -1,23 +1,33 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
+import type { BlameReason } from '../../../contracts/changes/suspect.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import { getServiceSelector, listServicePods } from '../../evidence/cluster/network/services.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Hop } from '../../evidence/graph/dependency-path.ts';
+import { dependencyErrorKinds } from '../../evidence/graph/errors.ts';
 import { listRepeatedErrors } from '../../evidence/logs/novelty.ts';
+import { getLogSignals } from '../../evidence/logs/workload-signals.ts';
 import { asRecord, parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { type Difference, isOwnFix } from './differences.ts';
 import { usesField, weighLink } from './exposure.ts';
 import { describeFailure, type Failure, hasStarted, readUsualLines } from './failures.ts';
 import { findMention, hasWord, listSelectedLabels, toWords, weighField } from './field-weight.ts';
-import { breaksAddress, canActLate, findReason, type Reason, routingKinds, type Signs } from './reasons.ts';
+import { breaksAddress, canActLate, findReason, routingKinds, type Signs } from './reasons.ts';
 import { compareReplacedConfigMap, listReleases, type Release } from './releases.ts';
-import { compareWithOnset, weighTime } from './timing.ts';
+import { compareWithOnset, findEndOfRollout, weighTime } from './timing.ts';
+
+/** When the alerts about a failure began. */
+export interface AlertTimes {
+  alertedAt?: Instant | undefined;
+  /** When their signal was last normal. Logs and pods may no longer show that. */
+  healthyUntil?: Instant | undefined;
+}
 
 /** What is known about a failure besides the state of the objects on its path. */
-export interface Clues {
+export interface Clues extends AlertTimes {
   /** A time at which it had begun, such as that of its alert. */
   since?: Instant | undefined;
   /** Set if a severe alert shows that users are affected, even if nothing in the cluster does. */
@@ -43,7 +53,7 @@ interface Fit {
   hop: Hop;
   /** A word of the change that the errors contain. */
   mention: string | undefined;
-  reason: Reason | undefined;
+  reason: BlameReason | undefined;
   hasServed: boolean;
   weight: number;
 }
@@ -69,7 +79,7 @@ const mentionFactor = { value: 6, name: 3 };
 /** Two releases can both be at fault, so a weaker rival takes only some probability away. */
 const rivalShare = 0.3;
 /** The most that a release can reach with each reason. These are estimates: see docs/accuracy.md. */
-const maxConfidence: Record<Reason | 'none', number> = {
+const maxConfidence: Record<BlameReason | 'none', number> = {
   dangling: 0.97,
   named: 0.97,
   failing: 0.9,
@@ -90,7 +100,7 @@ export function rankReleases(cluster: ClusterState, path: ReadonlyMap<string, Ho
   const context = createContext(cluster, hops, releases, clues);
   const weighed = releases.flatMap((release) => {
     const fits = release
-      .filter((difference) => !isOwnFix(difference))
+      .filter((difference) => !isFix(difference, clues))
       .flatMap((difference) => hops.flatMap((hop) => weighChange(difference, hop, context) ?? []));
     const [best] = fits.filter(({ weight }) => weight >= minWeight).sort(compareFits);
     return best ? { ...best, release, linked: fits.map(({ difference }) => difference) } : [];
@@ -109,6 +119,13 @@ export function rankReleases(cluster: ClusterState, path: ReadonlyMap<string, Ho
     return { ...item, onset: context.onset, confidence: Math.floor(100 * confidence) / 100 };
   });
 }
+
+/**
+ * Whether a change was an attempt to end the failure. Verification judges those, so they are never blamed. A fix that
+ * went through Git, or only removed fields, does not name Mendgate as its author.
+ */
+const isFix = (difference: Difference, { alertedAt }: AlertTimes): boolean =>
+  isOwnFix(difference) || (difference.isRevert === true && alertedAt !== undefined && difference.at > alertedAt);
 
 /** Whether a change is to blame whatever cause a rule names. */
 function isConfirmed({ hop, difference }: Omit<Fit, 'weight'>, { cluster, failures }: Context): boolean {
@@ -148,7 +165,7 @@ function createContext(
   const fixedAt =
     releases
       .flat()
-      .filter(isOwnFix)
+      .filter((difference) => isFix(difference, clues))
       .map(({ at }) => at)
       .sort()
       .at(-1) ?? '';
@@ -159,13 +176,17 @@ function createContext(
   const isFirstFailure =
     (clues.since ?? cluster.at) > fixedAt &&
     secondsBetween(onset ?? cluster.at, workedUntil ?? cluster.at) <= spreadSeconds;
+  const seenWorking = [workedUntil && isFirstFailure ? findFirst([workedUntil, onset]) : undefined, clues.healthyUntil];
   return {
     ...clues,
     cluster,
     failures,
     errors: [clues.text.toLowerCase(), ...shown.map(({ text }) => text)].join('\n'),
     onset,
-    workedUntil: workedUntil && isFirstFailure ? findFirst([workedUntil, onset]) : undefined,
+    workedUntil: seenWorking
+      .flatMap((time) => time ?? [])
+      .sort()
+      .at(-1),
     seenAt: findFirst(shown.map(({ seenAt }) => seenAt)),
     accused: hops.filter((hop) => hop.callers.some((caller) => blames(caller, hop, { failures }))),
   };
@@ -176,9 +197,7 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
   const failure = context.failures.get(hop);
   const link = weighLink(cluster, difference, hop, failure, context.errors);
   if (link === 0) return undefined;
-  // Pods that cannot start do not depend on what else has failed, or when.
-  const onset = (!hasStarted(failure) && failure?.since) || context.onset;
-  const time = weighTime(difference, failure, onset ?? cluster.at);
+  const time = weighOnsets(difference, failure, context);
   const [top, ...rest] = weighFields(difference, hop, time.isClose ? context.errors : '', context);
   if (top === undefined) return undefined;
   const fields = [top, ...rest].flatMap(({ field, weight }) => (field && weight >= top.weight / 2 ? field : []));
@@ -187,6 +206,15 @@ function weighChange(difference: Difference, hop: Hop, context: Context): Fit | 
   const reason = findReason(signs);
   const weight = link * place.weight * time.weight * top.weight;
   return { difference, hop, fields, mention: top.mention, reason, hasServed: signs.hasServed && !reason, weight };
+}
+
+function weighOnsets(difference: Difference, failure: Failure | undefined, context: Context) {
+  // Pods that cannot start do not depend on what else has failed, or when.
+  const onset = (!hasStarted(failure) && failure?.since) || context.onset || context.cluster.at;
+  const time = weighTime(difference, failure, onset);
+  // The fault that remains after a fix may only have begun to show, or may be as old as the alert.
+  const original = context.since && context.since < onset ? weighTime(difference, failure, context.since) : time;
+  return original.weight > time.weight ? original : time;
 }
 
 /** Open connections survive a change of routing, so it can take this long to show. */
@@ -228,8 +256,15 @@ function collectSigns(
   const fails =
     failure.shows !== 'nothing' || (place.isAccused && logsOwnError(cluster, change.hop, failure)) || place.isEntry;
   // Addresses and credentials are settings, so it does not explain a refused call unless the old code still works.
-  const isRefused = context.isAboutDependency && !failure.view.olderPods.some(isReady);
+  const isAboutCalls = context.isAboutDependency || failsCallsThatWorked(failure, context);
+  const isRefused = isAboutCalls && !failure.view.olderPods.some(isReady);
   return { ...signs, isNamed: false, isAtOnset: false, isFailing: signs.isFailing && fails && !isRefused };
+}
+
+/** Whether ready pods log failed calls, although the alert's signal was still normal after their rollout. */
+function failsCallsThatWorked({ view }: Failure, { cluster, healthyUntil = '' }: Context): boolean {
+  const { signals } = getLogSignals(cluster, view, { kinds: dependencyErrorKinds, healthy: true });
+  return signals.some(({ persistent }) => persistent) && (findEndOfRollout(view) ?? healthyUntil) < healthyUntil;
 }
 
 /** Pods that have failed from their start have no earlier log, so their errors do not count as new. */
@@ -265,8 +300,10 @@ function weighFields(difference: Difference, hop: Hop, errors: string, { cluster
   return difference.fields
     .filter((field) => usesField(difference, field, failure) && !(isStopped && field.path.includes('template')))
     .map((field) => {
-      const values = [field, ...compareReplacedConfigMap(cluster, difference, field)];
-      const [mention] = values.flatMap((item) => findMention(item, errors, usual) ?? []);
+      const data = compareReplacedConfigMap(cluster, difference, field);
+      const [mention] = [field, ...data].flatMap((item) => findMention(item, errors, usual) ?? []);
+      // The name of a generated ConfigMap matters as much as the data in which it differs.
+      const weights = data.map((item) => weighField(item, { ...fieldContext, kind: 'ConfigMap' }));
       const isDangling = failure !== undefined && breaksAddress(cluster, difference, field, failure);
       const factor = isDangling || mention?.isValue ? mentionFactor.value : mention ? mentionFactor.name : 1;
       return {
@@ -274,7 +311,7 @@ function weighFields(difference: Difference, hop: Hop, errors: string, { cluster
         mention: mention?.word,
         isValue: mention?.isValue,
         isDangling,
-        weight: weighField(field, fieldContext) * factor,
+        weight: (data.length > 0 ? Math.max(...weights) : weighField(field, fieldContext)) * factor,
       };
     })
     .filter(({ weight }) => weight >= minFieldWeight)
@@ -294,7 +331,9 @@ function locateFault(hop: Hop, context: Context) {
   );
   const isAccused = [hop, ...hop.callers].some((service) => accused.includes(service));
   const blamesOther = canBeVictim && hop.dependencies.some((service) => blames(hop, service, context));
-  const weight = { pods: 1, errors: 0.8, nothing: isAccused ? 0.8 : isCalledInVain ? 0.45 : 0.3 }[own];
+  // A Service has no log, so an alert on it is all that can show its failure.
+  const isAlerting = hop.distance === 0 && hop.target.kind === 'Service' && context.since !== undefined;
+  const weight = { pods: 1, errors: 0.8, nothing: isAccused || isAlerting ? 0.8 : isCalledInVain ? 0.45 : 0.3 }[own];
   // A server logs errors about a client that is at fault, but it does not go down because of one.
   const needsFailedPods = canBeVictim && dependencies.some((next) => hasGoneDown(next, hop, context));
   const isEntry = context.isEntryFailing === true && hop.distance <= 1 && !isVictim;

@@ -1,5 +1,6 @@
 // What links a change to a failure, other than being recent and nearby. Without such a reason, it is only context.
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
+import type { BlameReason } from '../../../contracts/changes/suspect.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { getDependencyEdges } from '../../evidence/graph/edges.ts';
@@ -7,15 +8,6 @@ import type { ClusterState } from '../../evidence/types.ts';
 import type { Difference } from './differences.ts';
 import type { Failure } from './failures.ts';
 import { hasWord } from './field-weight.ts';
-
-/**
- * - `dangling`: it removed something that is still referred to, or refers to something that does not exist.
- * - `named`: the errors contain its new value, or the name of its setting.
- * - `failing`: what it changed fails, or its callers say so, and it has not worked since.
- * - `routing`: it decides where requests go. Requests that do not arrive leave no errors.
- * - `onset`: the failure began at the moment when it took effect.
- */
-export type Reason = 'dangling' | 'named' | 'failing' | 'routing' | 'onset';
 
 /** What is observed about one changed field, or a created or deleted object, at one part of a dependency path. */
 export interface Signs {
@@ -31,7 +23,7 @@ export interface Signs {
 }
 
 /** Returns the strongest reason to blame a change. */
-export function findReason(signs: Signs): Reason | undefined {
+export function findReason(signs: Signs): BlameReason | undefined {
   if (signs.isDangling) return 'dangling';
   if (signs.isNamed) return 'named';
   if (signs.hasServed) return undefined;

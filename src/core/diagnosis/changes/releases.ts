@@ -32,32 +32,49 @@ const maxCompared = 100;
 export const listReleases = memoizeByState((cluster, namespace: string | undefined): readonly Release[] => {
   const differences = listDifferences(cluster, namespace);
   const releases = new Map(differences.map((item) => [item, [item]]));
-  for (const [index, later] of differences.entries())
-    for (const earlier of differences.slice(Math.max(0, index - maxCompared), index)) {
+  const links = differences.flatMap((later, index) =>
+    differences
+      .slice(Math.max(0, index - maxCompared), index)
+      .map((earlier) => ({ earlier, later, link: findLink(earlier, later) })),
+  );
+  for (const wanted of ['content', 'time'])
+    for (const { earlier, later } of links.filter(({ link }) => link === wanted)) {
       const [first = [], second = []] = [releases.get(earlier), releases.get(later)];
-      if (first === second || !belongTogether(earlier, later)) continue;
+      // A deletion has no commit, so its time alone could join two of them.
+      if (first === second || (wanted === 'time' && haveOtherCommits(first, second))) continue;
       first.push(...second);
       for (const item of second) releases.set(item, first);
     }
   return [...Map.groupBy(differences, (item) => releases.get(item)).values()];
 });
 
-function belongTogether(a: Difference, b: Difference): boolean {
+function haveOtherCommits(a: Release, b: Release): boolean {
+  const [first = [], second = []] = [a, b].map((release) => release.flatMap(({ commit }) => commit ?? []));
+  return first.length > 0 && second.length > 0 && !first.some((commit) => second.includes(commit));
+}
+
+/** Says whether two changes belong to one release: by what they contain, or only by their time and author. */
+function findLink(a: Difference, b: Difference): 'content' | 'time' | undefined {
   const gap = Math.max(
     secondsBetween(a.lastAt ?? a.at, b.notBefore ?? b.at),
     secondsBetween(b.lastAt ?? b.at, a.notBefore ?? a.at),
   );
-  if (gap > maxGapSeconds.pipeline || a.target.namespace !== b.target.namespace) return false;
+  if (gap > maxGapSeconds.pipeline || a.target.namespace !== b.target.namespace) return undefined;
   // A change whose time is only known roughly would otherwise join every release of that period.
-  if ([a, b].some(({ at, notBefore = at }) => secondsBetween(notBefore, at) > maxGapSeconds.pipeline)) return false;
+  if ([a, b].some(({ at, notBefore = at }) => secondsBetween(notBefore, at) > maxGapSeconds.pipeline)) return undefined;
   const isSameObject = toTargetKey(a.target) === toTargetKey(b.target);
-  if (isSameObject && a.fields.some((field) => b.fields.some((other) => isSameImageEdit(field, other)))) return true;
-  if (a.commit !== undefined && b.commit !== undefined) return a.commit === b.commit;
-  if (gap > maxGapSeconds.script) return false;
+  if (isSameObject && a.fields.some((field) => b.fields.some((other) => isSameImageEdit(field, other))))
+    return 'content';
+  if (a.commit !== undefined && b.commit !== undefined) return a.commit === b.commit ? 'content' : undefined;
+  if (gap > maxGapSeconds.script) return undefined;
   // Each command of kubectl has a field manager of its own, such as `kubectl-patch`.
   const tools = new Set([a, b].flatMap(({ by }) => by?.replace(/^kubectl-.*/, 'kubectl') ?? []));
-  if (tools.size <= 1 && (refersTo(a, b) || refersTo(b, a))) return true;
-  if (findManager(a) !== findManager(b)) return false;
+  if (tools.size <= 1 && (refersTo(a, b) || refersTo(b, a))) return 'content';
+  return findManager(a) === findManager(b) && isOneRun(a, b, gap) ? 'time' : undefined;
+}
+
+function isOneRun(a: Difference, b: Difference, gap: number): boolean {
+  const isSameObject = toTargetKey(a.target) === toTargetKey(b.target);
   // A deletion has no author, and neither has a field that was removed.
   if (a.by === undefined || b.by === undefined)
     return isSameObject ? gap <= maxGapSeconds.apply : (a.revision ?? b.revision) !== undefined;

@@ -5,7 +5,7 @@ import { formatFieldName, formatFieldPath } from '../../../contracts/changes/cha
 import type { ReleasePart } from '../../../contracts/changes/revert.ts';
 import { changeCause } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
-import { secondsBetween } from '../../../contracts/common/time.ts';
+import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
@@ -32,8 +32,8 @@ const maxOmittedNames = 5;
  * It is empty if neither fits in a plan.
  */
 export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspect[] {
-  const { difference, confidence, hasServed } = ranked;
-  const { target, at, notBefore = at, by, revision, commit } = difference;
+  const { difference, confidence, reason, hasServed } = ranked;
+  const { target, at, notBefore = at, by, revision, commit, lastCommit } = difference;
   const stopReason = findStopReason(cluster, difference);
   const hasSuccessor = listDifferences(cluster, target.namespace).some(
     (other) => other.revision && other.by === by && secondsBetween(at, other.lastAt ?? other.at) > maxGapSeconds.apply,
@@ -42,9 +42,11 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
     ...(hasSuccessor && { hasSuccessor }),
     ...(stopReason !== undefined && { stopReason }),
     confidence,
+    ...(reason && { reason }),
     ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
     ...(revision !== undefined && { revision }),
     ...(commit !== undefined && { commit }),
+    ...(lastCommit !== undefined && { lastCommit }),
     ...(hasServed && { hasServed }),
   };
   const all = listChangedParts(cluster, ranked);
@@ -111,11 +113,14 @@ function listChangedParts(
   { release, difference, fields: blamed }: RankedRelease,
 ): ReleasePart[] {
   const selectedLabels = listSelectedLabels(cluster, difference.target.namespace);
+  const isInRelease = (at: Instant | undefined) =>
+    at !== undefined && secondsBetween(at, release[0]?.at ?? at) <= maxGapSeconds.apply;
   const byObject = Map.groupBy(new Set([difference, ...release]), ({ target }) => toTargetKey(target));
   return [...byObject.values()].flatMap((changes): ReleasePart[] => {
-    const [{ target: object, type, manifest } = difference] = changes;
-    // Nothing reads a new ConfigMap once its consumers are restored.
-    if (type === 'created' && object.kind === 'ConfigMap') return [];
+    const [{ target: object, type, manifest, createdAt } = difference] = changes;
+    // Nothing reads a new ConfigMap once its consumers are restored, even if a later commit has pruned it again.
+    const isNew = type === 'created' || (type === 'deleted' && changes[0] !== difference && isInRelease(createdAt));
+    if (isNew && object.kind === 'ConfigMap') return [];
     if (type !== 'updated') return [{ object, ...(manifest && { manifest }) }];
     // Someone else's newer value stays, unless nothing else is suspected or it has never been rolled out.
     const isNewer = (field: FieldDiff) =>

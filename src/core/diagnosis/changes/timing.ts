@@ -3,6 +3,7 @@
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { findCondition, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
+import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { Difference } from './differences.ts';
 import { listUses } from './exposure.ts';
@@ -86,25 +87,40 @@ const propagationSeconds = 90;
  */
 export function compareWithOnset(
   difference: Difference,
-  { view, shows }: Failure,
+  { view, shows, hasAnswered }: Failure,
   workedUntil: Instant | undefined,
 ): 'served' | 'at-onset' | undefined {
   const { at, notBefore = at, lastAt = at, hasWorked } = difference;
   // Earlier pods that are still ready have exactly the changes that work.
   if (shows === 'pods' && view.olderPods.some(isReady)) return hasWorked ? 'served' : undefined;
+  const isOwn = toTargetKey(difference.target) === toTargetKey(view);
+  const isLoaded = view.pods.every((pod) => secondsBetween(lastAt, getCreationTime(pod)) >= -clockSeconds);
+  if (hasAnswered && isLoaded && (isOwn || difference.target.kind === 'ConfigMap')) return 'served';
   if (workedUntil === undefined || secondsBetween(workedUntil, notBefore) > clockSeconds) return undefined;
   const sinceChange = secondsBetween(lastAt, workedUntil);
-  if (toTargetKey(difference.target) === toTargetKey(view) && sinceChange > maxRolloutSeconds) return 'served';
+  if (isOwn && sinceChange > maxRolloutSeconds) return 'served';
   // A pod that started after the failure began says nothing about the time before.
-  const earlier = view.pods.filter(({ metadata }) => (parseInstant(metadata.creationTimestamp) ?? '') <= workedUntil);
-  if (earlier.length === 0 && sinceChange > handoverSeconds) return undefined;
-  const [firstStart] = earlier
-    .map(getStartTime)
+  const earlier = view.pods.filter((pod) => getCreationTime(pod) <= workedUntil);
+  const rolledOutAt = isOwn ? findEndOfRollout(view) : undefined;
+  // Restarts and a lost readiness erase the time at which a pod began to work, but not that of its rollout.
+  const [firstStart] = [
+    ...earlier.map(getStartTime),
+    ...(rolledOutAt && rolledOutAt <= workedUntil ? [rolledOutAt] : []),
+  ]
     .filter((time) => time > lastAt)
     .sort();
+  if (firstStart === undefined && earlier.length === 0 && sinceChange > handoverSeconds) return undefined;
   const isReloaded = firstStart === undefined && difference.target.kind === 'ConfigMap';
   const delay = secondsBetween(firstStart ?? lastAt, workedUntil) - (isReloaded ? propagationSeconds : 0);
   return delay > handoverSeconds ? 'served' : 'at-onset';
+}
+
+const getCreationTime = ({ metadata }: Pod): Instant => parseInstant(metadata.creationTimestamp) ?? '';
+
+/** Returns when all pods of a Deployment's current revision had become available. */
+export function findEndOfRollout({ object }: WorkloadView): Instant | undefined {
+  const progress = findCondition(object.status?.conditions, 'Progressing');
+  return progress?.reason === 'NewReplicaSetAvailable' ? parseInstant(progress.lastUpdateTime) : undefined;
 }
 
 /** Returns when a pod last began to work. */

@@ -213,3 +213,9 @@ const hostSpecificKinds: ReadonlySet<LogSignalKind> = new Set([
   'upstream-error',
   'rate-limited',
 ]);
+
+/** Finds the failed requests that a workload's ready pods keep logging, whether or not they are known to be new. */
+export const findFailedRequests = (cluster: ClusterState, view: WorkloadView) =>
+  getLogSignals(cluster, view, { kinds: ['requests-failed'], healthy: true }).signals.find(
+    ({ persistent }) => persistent,
+  );

@@ -126,15 +126,7 @@ export const toMetricEvidence = (view: WorkloadView, changes: readonly MetricCha
   });
 
 /** The cause that a degraded workload's metrics point to, in decreasing order of certainty. */
-export type DegradationCause =
-  | 'network'
-  | 'throttled'
-  | 'connections'
-  | 'release'
-  | 'cpu'
-  | 'latency'
-  | 'errors'
-  | 'no-traffic';
+export type DegradationCause = 'network' | 'throttled' | 'connections' | 'cpu' | 'latency' | 'errors' | 'no-traffic';
 
 /** Older releases are not considered as a cause. */
 const recentReleaseSeconds = 3600;
@@ -170,8 +162,6 @@ export function classifyDegradation(
   if (isThrottled) return 'throttled';
   // Empty if only its callers are degraded.
   const ownSymptoms = degradation.symptoms;
-  // Check releases first: a release that makes more queries can also exhaust the connection pool.
-  if (ownSymptoms.length > 0 && findPrecedingRelease(cluster, view, ownSymptoms) !== undefined) return 'release';
   if (degradation.connections.length > 0) return 'connections';
   // A caller's new release may be responsible for the extra load.
   if (
@@ -196,7 +186,7 @@ const exceedsTrafficGrowth = (cpu: MetricChange | undefined, load: MetricChange 
   cpu !== undefined && (load?.direction !== 'up' || cpu.factor > 2 * load.factor);
 
 /** Finds the recent revision that was rolled out before the given metric changes, unless it is the first revision. */
-export function findPrecedingRelease(
+function findPrecedingRelease(
   cluster: ClusterState,
   view: WorkloadView,
   changes: readonly MetricChange[],

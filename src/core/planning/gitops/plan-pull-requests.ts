@@ -29,7 +29,7 @@ import { memoize } from './proof/tree.ts';
 import { listRepositories, openRepository } from './repositories.ts';
 import { cannotEdit, createCheckout } from './sources/checkout.ts';
 import { type CandidateEdit, digestEdits, listCandidates, omitRepeats, renderFileDiff } from './sources/edit.ts';
-import { addRevert, listReleaseCommits, mergeEdits, readInverse } from './sources/revert.ts';
+import { addRevert, listCommitRanges, listReleaseCommits, mergeEdits, readInverse } from './sources/revert.ts';
 import { applyAssignments, buildEditQuestion, isPermitted } from './suggestions.ts';
 
 type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'renderer'>;
@@ -97,7 +97,7 @@ async function listEdits(source: Source, { reverses }: Plan): Promise<CandidateE
 }
 
 /**
- * Reverts each recent commit in the files that the objects are rendered from, so other environments keep it.
+ * Reverts each recent commit, and the release with the commits after it, in the files that the objects are rendered from, so other environments keep it.
  *
  * @throws MendgateError with the reason if no commit can be reverted.
  */
@@ -109,7 +109,9 @@ async function listCommitReverts(
   const checkout = checkOut();
   const candidates: CandidateEdit[] = [];
   let refusal: unknown;
-  for (const commit of await listReleaseCommits(git, synced, planned.edit)) {
+  const [release, ...earlier] = await listReleaseCommits(git, synced, planned.edit);
+  const ranges = await listCommitRanges(git, planned.commit, synced, planned.edit);
+  for (const commit of [release ?? [], ranges, earlier].flat()) {
     try {
       // A commit with a file that is not text cannot be reverted.
       const inverse = await readInverse(checkout, commit).catch(() => []);
@@ -119,7 +121,7 @@ async function listCommitReverts(
       if (files.length > 0) candidates.push({ files, undoes: { ...commit, files: own.map(({ path }) => path) } });
     } catch (error) {
       // To revert an earlier commit instead would hide the reason.
-      if (commit.commit === synced) throw error;
+      if (commit.commit === synced && ranges.length === 0) throw error;
       refusal ??= error;
     }
   }
@@ -301,7 +303,10 @@ function addPullRequest(
   addEdit(plan, index, { title, pullRequest }, choice);
   if (reverts)
     plan.solution += ` The pull request for ${formatGroup(group)} reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
-  if (undoes) plan.solution += ` The pull request reverts commit ${shortenRevision(undoes.commit)} in ${paths}.`;
+  if (undoes) {
+    const commits = undoes.from ? `commits ${shortenRevision(undoes.from)} to` : 'commit';
+    plan.solution += ` The pull request reverts ${commits} ${shortenRevision(undoes.commit)} in ${paths}.`;
+  }
   if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
   plan.solution += unprovenReason
     ? ` The edit to ${paths} is not proven: check that it makes this change and no other.`

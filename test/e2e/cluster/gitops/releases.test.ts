@@ -124,13 +124,25 @@ test.for<[string, Files[], object[], RegExp]>([
     joined,
     /reverts commit \w+ in notes\/all.yaml\./,
   ],
+  [
+    'is restored with a later commit that changed the same field',
+    [source(fast, deleted), source(settings('slower')), source(slow)],
+    joined,
+    /reverts commits \w+ to \w+ in notes\/all.yaml\./,
+  ],
+  [
+    'is not restored with a later commit that also did something else',
+    [source(fast, deleted), source(settings('slower')), source(slow, cart('2'))],
+    manual,
+    /would undo more than the plan/,
+  ],
   ['that the revert lacks gets no pull request', [source(fast), source(slow)], manual, /does not bring back/],
   ['with other values gets none', [source(fast, settings('other', 'deleted')), source(slow)], manual, /other values/],
   [
     'is not restored over a newer edit',
     [source(fast, deleted), source(slow), source(settings('new'))],
     manual,
-    /a later commit/,
+    /differs between Git and the cluster/,
   ],
 ])('a deleted object %s', async ([, commits, steps, reason]) => {
   const plan = await planUndo([fast, deleted], [slow], commits);

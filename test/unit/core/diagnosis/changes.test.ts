@@ -478,6 +478,78 @@ describe('a release', () => {
     ]);
   });
 
+  describe('that a later commit has built on', () => {
+    const rename = (from: string, to: string, seconds: number, commit: string): Change => {
+      const [before, after] = [from, to].map((name) =>
+        JSON.parse(JSON.stringify(workload).replace('{"name":"settings"}', `{"name":"${name}"}`)),
+      );
+      return { ...updated(workload, seconds, oldImage), diff: diffObjects(before, after), revision: 'Argo CD', commit };
+    };
+    const [first, second] = [configMap('settings-a', { POOL_SIZE: '10' }), configMap('settings-b', { POOL_SIZE: '0' })];
+    const changes: Change[] = [
+      rename('settings-a', 'settings-b', 610, 'aaaa'),
+      { type: 'created', object: toTarget(second), at: at(610), message: 'created' },
+      deleted(first, 608),
+      rename('settings-b', 'settings', 605, 'bbbb'),
+      deleted(second, 603),
+    ];
+
+    it('is not joined with the commit before it by the ConfigMap that it pruned', () => {
+      const earlier = {
+        ...updated(find(callers, 'Deployment', 'front'), 615, oldImage),
+        revision: 'Argo CD',
+        commit: '0000',
+      };
+      expect(listSteps({ ...broken, changes: [earlier, ...changes] })).not.toContain('kubernetes.patch front');
+    });
+
+    it('is undone with that commit, and without the ConfigMap in between', () => {
+      expect(listSteps({ ...broken, changes })).toEqual(['kubernetes.create settings-a', 'kubernetes.patch prices']);
+      expect(investigate({ ...broken, changes }).plan?.reverses?.command).toMatch(/^git revert '?aaaa~1..bbbb/);
+    });
+  });
+
+  it.each([
+    ['a jump', [0, 0, 0, 0, 9, 9], 0],
+    ['a drift', [0, 0.2, 0.4, 0.6, 0.8, 1.1], 1],
+  ])("whose log no longer shows that it served is judged by %s in the alert's signal", (_, values, count) => {
+    const seconds = (ago: number) => Date.parse(at(ago)) / 1000;
+    const series = [{ labels: {}, values: values.map((value, index) => [seconds(400 - 50 * index), value]) }];
+    const measures = [{ query: 'errors', threshold: { operator: '>', value: 1 } }];
+    const violation = { from: at(400 - 50 * values.findIndex((value) => value > 1)), to: at(0) };
+    const result = { source: 'metrics', rule: { measures, windowSeconds: 60 }, series, violation };
+    const { fixes } = investigate({
+      objects: silent,
+      changes: [updated(find(silent, 'Deployment', 'front'), 610, oldImage)],
+      reads: [timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 100, 1]])],
+      alert: { severity: 'critical', query: { result } as unknown as AlertQuery },
+    });
+    expect(fixes).toHaveLength(count);
+  });
+
+  it.each([
+    ['answered requests before they failed', 565, 0],
+    ['failed their first requests', 585, 1],
+  ])('whose pods %s, seconds after the rollout', (_, failedAt, count) => {
+    const log = timedLog(find(silent, 'Pod', 'front'), [
+      ['GET /orders/# 200', 590, failedAt + 1],
+      ['ERROR GET /orders/# 500', failedAt, 1],
+    ]);
+    const changes = [updated(find(silent, 'Deployment', 'front'), 610, oldImage)];
+    expect(investigate({ objects: silent, changes, reads: [log] }).fixes).toHaveLength(count);
+  });
+
+  it('is not a revert that was made during the alert, whoever applied it', () => {
+    const revert = updated(workload, 200, oldImage);
+    const diff = revert.diff?.map((field) => ({ ...field, before: field.after, after: field.before }));
+    const objects = structuredClone(broken.objects);
+    const { status } = find(objects, 'Pod', 'prices') as KubeObject & { status: { conditions: object[] } };
+    status.conditions = status.conditions.map((item) => ({ ...item, lastTransitionTime: ago(190) }));
+    const listFixes = (...changes: Change[]) => investigate({ ...broken, objects, changes }).fixes;
+    expect(listFixes(revert)).toHaveLength(1);
+    expect(listFixes({ ...revert, at: at(610), diff }, revert)).toEqual([]);
+  });
+
   it("is never one of Mendgate's own fixes", () => {
     const changes = [{ ...updated(workload, 610, oldImage), by: 'mendgate-1a2b' }];
     expect(investigate({ ...broken, changes }).fixes).toEqual([]);

@@ -1,9 +1,11 @@
+import { listBlamed, listParts } from '../../../../contracts/changes/suspect.ts';
 import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { replaceWord } from '../../../actions/workloads/containers.ts';
 import { getRevisions, listAllContainers } from '../../../actions/workloads/workload.ts';
-import { ageSeconds, findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
+import { ageSeconds, findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { describeTemplateChanges, diffTemplates } from '../../../evidence/cluster/workloads/template-diff.ts';
+import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { Fix, FixContext, FixValues } from '../fix.ts';
 import { onWorkload, type WorkloadContext } from './workloads.ts';
 
@@ -48,9 +50,11 @@ function proposeRollback<F>(
 ): FixValues | undefined {
   const { template, lastGood, analysis } = context;
   if (lastGood === undefined || hasSameFault?.(context, lastGood.template)) return undefined;
-  if (!blamesRevision && !isLinkedToRollout(context, lastGood)) return undefined;
   const changed = diffTemplates(lastGood.template, template);
   const related = changed.filter(({ field }) => fields === 'any' || fields.includes(field));
+  // Most releases change the application's own fields, so only another field is a reason by itself.
+  const isSpecific = fields !== 'any' && related.some(({ field }) => !templateFields.application.includes(field));
+  if (!blamesRevision && !isLinkedToRollout(context, lastGood, isSpecific)) return undefined;
   // A failure that began with the rollout justifies undoing it, whichever fields changed.
   if (changed.length === 0 || (related.length === 0 && analysis.lastGood === undefined)) return undefined;
   const health = lastGood.availability === 'now' ? 'still has ready pods' : 'was the last healthy one';
@@ -65,13 +69,22 @@ function proposeRollback<F>(
 /** A release that completed longer ago than this is not blamed for a new failure. */
 const recentReleaseSeconds = 6 * 3600;
 
-function isLinkedToRollout({ analysis, cluster, workload }: WorkloadContext, lastGood: Revision): boolean {
+function isLinkedToRollout(
+  { analysis, cluster, workload, pods }: WorkloadContext,
+  lastGood: Revision,
+  isSpecific: boolean,
+): boolean {
   if (lastGood.availability === 'now' || workload.object.kind === 'CronJob') return true;
   if (analysis.lastGood !== undefined) return true;
   const progress = findCondition(workload.normalized.status?.conditions, 'Progressing');
   if (progress !== undefined && progress.reason !== 'NewReplicaSetAvailable') return true;
   const age = ageSeconds(getRevisions(cluster, workload).current?.createdAt, cluster.at);
-  return age !== undefined && age <= recentReleaseSeconds;
+  if (age === undefined || age > recentReleaseSeconds) return false;
+  // Being recent is no reason, as long as the pods of the revision are ready.
+  const isBlamed = listBlamed(analysis)
+    .flatMap(listParts)
+    .some(({ object }) => toTargetKey(object) === toObjectKey(workload.object));
+  return isSpecific || isBlamed || pods.length === 0 || !pods.every(isReady);
 }
 
 /** Whether the variables, command or arguments of a template contain a word. */

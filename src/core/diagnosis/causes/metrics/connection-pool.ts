@@ -11,6 +11,7 @@ import { defineCause } from '../cause.ts';
 export const connectionsExhausted = defineCause({
   id: 'workload.connections-exhausted',
   title: 'Connection pool is exhausted',
+  canComeFromRelease: () => true,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},

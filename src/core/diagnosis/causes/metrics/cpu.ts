@@ -32,6 +32,7 @@ import { findDegradedNodes } from './node-degradation.ts';
 export const cpuSaturated = defineCause({
   id: 'workload.cpu-saturated',
   title: 'CPU usage is much higher than traffic explains',
+  canComeFromRelease: () => true,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},

@@ -23,10 +23,15 @@ import { restartPods } from '../fixes/rollouts.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 import { findDegradedNodes, type NodeDegradation } from './node-degradation.ts';
 
+/** The most for latency that points to the network only by elimination. */
+const maxInferredConfidence = 0.65;
+
 /** Detects packet loss on a workload, or latency that nothing but the network explains. */
 export const networkDegraded = defineCause({
   id: 'workload.network-degraded',
   title: 'Network latency or packet loss on the workload',
+  yieldsToOtherCauses: 'always',
+  canComeFromRelease: ({ confidence }) => confidence <= maxInferredConfidence,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
@@ -81,11 +86,11 @@ export const networkDegraded = defineCause({
   ],
 });
 
-/** Measured packet loss is direct evidence. Unexplained latency points to the network only by elimination. */
+/** Measured packet loss is direct evidence. */
 function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload): number {
   if (degradation.network.length > 0) return degradation.symptoms.length > 0 ? 0.85 : 0.78;
   if (degradedCalls.length > 0) return 0.76;
-  return degradation.hasCpuMetrics && degradation.cpu.length === 0 ? 0.65 : 0.52;
+  return degradation.hasCpuMetrics && degradation.cpu.length === 0 ? maxInferredConfidence : 0.52;
 }
 
 /** Fewer degraded workloads on one node may be a coincidence. */

@@ -4,7 +4,6 @@ import { cpuSaturated, cpuThrottled, nodeCpuSaturated } from './cpu.ts';
 import { memoryLeak, memoryNearLimit } from './memory.ts';
 import { networkDegraded, nodeNetworkDegraded } from './network.ts';
 import { nodeDaemonStopped } from './node-daemons.ts';
-import { releaseDegraded } from './release-regression.ts';
 import { dependencyDegraded, requestErrors } from './request-errors.ts';
 import { serviceCheckFailing } from './service-checks.ts';
 import { serviceProxyFailing, servicesUnreachable } from './service-routing.ts';
@@ -15,7 +14,6 @@ export const metricCauses: readonly Cause[] = [
   cpuThrottled,
   cpuSaturated,
   connectionsExhausted,
-  releaseDegraded,
   memoryLeak,
   memoryNearLimit,
   nodeNetworkDegraded,

@@ -4,15 +4,18 @@ import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { forWorkload } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { dependencyErrorKinds, findDependencyErrors } from '../../../evidence/graph/errors.ts';
+import { findFailedRequests } from '../../../evidence/logs/workload-signals.ts';
+import { findPathBlockers } from '../../../evidence/metrics/blocked-paths.ts';
 import {
   classifyDegradation,
+  findRecentRelease,
   forDegradedWorkload,
   toMetricEvidence,
 } from '../../../evidence/metrics/degraded-workload.ts';
 import { toCallEvidence } from '../../../evidence/metrics/traces.ts';
 import { defineCause } from '../cause.ts';
 
-/** Detects workloads with ready pods whose requests fail or have stopped, based on metrics or checks. */
+/** Detects workloads with ready pods whose requests fail or have stopped, based on metrics, checks or logs. */
 export const requestErrors = defineCause({
   id: 'workload.request-errors',
   title: 'Requests fail or have stopped although pods are ready',
@@ -23,8 +26,11 @@ export const requestErrors = defineCause({
   recommendations: ['escalate'],
   detect(cluster, candidate) {
     const metricsResult = analyzeMetrics(cluster, candidate);
-    const checksResult = metricsResult.is === 'finding' ? metricsResult : analyzeChecks(cluster, candidate);
-    return checksResult.is === 'finding' ? checksResult : metricsResult;
+    for (const analyze of metricsResult.is === 'finding' ? [] : [analyzeChecks, analyzeLogs]) {
+      const result = analyze(cluster, candidate);
+      if (result.is === 'finding') return result;
+    }
+    return metricsResult;
   },
 });
 
@@ -72,6 +78,22 @@ const analyzeChecks = forWorkload((cluster, view) => {
     recommendations: [
       { id: 'escalate', message: `Check the logs of ${view.name} to confirm that it listens on that port` },
     ],
+  });
+});
+
+/** The pods of a recent revision have no earlier log to compare with, so their failed requests count without one. */
+const analyzeLogs = forWorkload((cluster, view, candidate) => {
+  const isRecent = view.problems.length === 0 && findRecentRelease(cluster, view) !== undefined;
+  const failing = isRecent ? findFailedRequests(cluster, view) : undefined;
+  if (failing === undefined || findDependencyErrors(cluster, candidate, dependencyErrorKinds) !== undefined)
+    return { is: 'healthy' };
+  return createFinding({
+    view,
+    confidence: 0.45,
+    evidence: [{ from: failing.from, message: failing.line }],
+    facts: {},
+    causedBy: findPathBlockers(cluster, view),
+    recommendations: [{ id: 'escalate', message: `Check the logs of ${view.name} for the cause of these errors` }],
   });
 });
 

@@ -60,6 +60,28 @@ export async function listReleaseCommits(
   return commits.filter(({ files }) => files.length <= limits.files);
 }
 
+/**
+ * Lists the ranges from a commit to each later one in a directory, shortest first. Later commits can build on a release,
+ * as when they give its generated ConfigMap another name.
+ */
+export async function listCommitRanges(
+  git: Pick<GitRepository, 'listHistory' | 'listChangedFiles'>,
+  head: string,
+  first: string,
+  { directory = '' }: SourceEdit,
+): Promise<CommitFiles[]> {
+  const history = (await git.listHistory(head, directory, limits.commits)).toReversed();
+  const start = history.findIndex(({ commit }) => commit === first);
+  const parent = history[start]?.parent;
+  if (parent === undefined) return [];
+  const ranges: CommitFiles[] = [];
+  for (const { commit } of history.slice(start)) {
+    const files = new Set([...(ranges.at(-1)?.files ?? []), ...(await git.listChangedFiles(commit))]);
+    ranges.push({ from: first, commit, parent, files: [...files] });
+  }
+  return ranges.slice(1).filter(({ files }) => files.length <= limits.files);
+}
+
 /** Returns the edits that lead from a commit back to its parent. */
 export const readInverse = (checkout: Checkout, { commit, parent, files }: CommitFiles): Promise<FileEdit[]> =>
   Promise.all(

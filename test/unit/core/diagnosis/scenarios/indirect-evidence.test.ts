@@ -32,6 +32,7 @@ const released = (name: string, options: object = {}): KubeObject[] =>
   appWithService(name, options).flatMap((item) => {
     if (item.kind !== 'ReplicaSet') return item;
     const { metadata } = item;
+    const olderSpec = JSON.parse(JSON.stringify(item.spec).replace(':1.4.2', ':1.4.1'));
     const older = {
       ...metadata,
       name: replicaSetName(name, 0),
@@ -39,7 +40,7 @@ const released = (name: string, options: object = {}): KubeObject[] =>
     };
     return [
       { ...item, metadata: { ...metadata, creationTimestamp: ago(1200) } },
-      { ...item, metadata: older, spec: { ...(item.spec as object), replicas: 0 }, status: { replicas: 0 } },
+      { ...item, metadata: older, spec: { ...olderSpec, replicas: 0 }, status: { replicas: 0 } },
     ];
   });
 const readySinceYesterday = (item: KubeObject): KubeObject =>
@@ -117,7 +118,7 @@ test.each<[string, KubeObject[], RecordedQuery[], string[]]>([
     'requests throw exceptions after a release',
     released('till'),
     [appLog('till', nullPointer)],
-    ['Deployment/till workload.release-degraded'],
+    ['Deployment/till change.preceded-failure'],
   ],
   ['healthy: the same exceptions without a recent release', appWithService('till'), [appLog('till', nullPointer)], []],
   [

@@ -54,8 +54,9 @@ export const buildApps = (...specs: AppOptions[]): KubeObject[] =>
   specs.flatMap(({ name, calls = [], node = 'node-1', released = 86400, limits = { cpu: '500m' }, statuses }) => {
     const env = calls.map((callee) => ({ name: `${callee.toUpperCase()}_URL`, value: `http://${callee}:80` }));
     const containers = [container({ env, resources: { limits } })];
+    const older = containers.map((item) => ({ ...item, image: 'registry.example/shop/cart:1.4.1' }));
     const revisions: RevisionOptions[] = [
-      { number: 1, template: template(name, containers), age: 200000, replicas: 0 },
+      { number: 1, template: template(name, older), age: 200000, replicas: 0 },
       { number: 2, template: template(name, containers), age: released, available: 2 },
     ];
     const set = replicaSetName(name, 2);

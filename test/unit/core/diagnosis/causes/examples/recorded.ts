@@ -488,13 +488,6 @@ export const recordedExamples: Example[] = [
     target: 'ResourceQuota disks',
   },
   {
-    cause: 'workload.release-degraded',
-    evidence: fromRecording('070-customers-release-errors'),
-    action: 'workload.roll-back',
-    params: { revision: 1 },
-    target: 'Deployment customers',
-  },
-  {
     cause: 'workload.requests-missing',
     evidence: fromRecording('086-autoscaler-without-requests'),
     action: 'workload.set-resources',

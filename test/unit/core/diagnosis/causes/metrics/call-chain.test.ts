@@ -229,7 +229,7 @@ const unhealthy: [string, ClusterStateRecord, string, string][] = [
       metrics: [latencyIncrease('web'), latencyIncrease('cart')],
       calls: chain,
     }),
-    'Deployment cart: workload.release-degraded',
+    'Deployment cart: change.preceded-failure',
     'web',
   ],
   [
@@ -277,7 +277,7 @@ const unhealthy: [string, ClusterStateRecord, string, string][] = [
       ],
       calls: chain,
     }),
-    'Deployment cart: workload.release-degraded',
+    'Deployment cart: workload.connections-exhausted',
     'web',
   ],
 ];
