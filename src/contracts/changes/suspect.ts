@@ -32,8 +32,8 @@ export const Suspect = z.strictObject({
   /** Set if the same tool has made a later release in the namespace. */
   hasSuccessor: z.literal(true).optional(),
   commit: z.string().optional(),
-  /** Set if later commits changed the same fields: the last of them. */
-  lastCommit: z.string().optional(),
+  /** The later commits that changed the same fields, oldest first. */
+  laterCommits: z.array(z.string()).optional(),
   /** A clause for each part of the release that undoing it leaves in place. */
   omitted: z.array(z.string()).min(1).optional(),
   /** Set if it worked for a while before the failure began. */

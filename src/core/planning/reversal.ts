@@ -65,10 +65,10 @@ const warnOfSecrets = (objects: readonly KubeObject[]): string[] =>
 
 /** An edit by hand has no revision, and the source does not have it. */
 function formatSourceCommand(
-  { revision, commit, lastCommit, hasSuccessor }: Suspect,
+  { revision, commit, laterCommits = [], hasSuccessor }: Suspect,
   [object]: readonly KubeObject[],
 ): string | undefined {
-  if (commit !== undefined) return join(['git', 'revert', lastCommit ? `${commit}~1..${lastCommit}` : commit]);
+  if (commit !== undefined) return join(['git', 'revert', ...laterCommits.toReversed(), commit]);
   if (revision === undefined || object === undefined || findResourceManager(object)?.reverts) return undefined;
   const { annotations, namespace = 'default' } = object.metadata;
   const name = annotations?.['meta.helm.sh/release-name'];

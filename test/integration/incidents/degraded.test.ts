@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { diagnoseIncident } from '../../../tools/incidents/dataset.ts';
 import { type Degradation, degradations } from '../../../tools/incidents/degradations.ts';
-import { findHarmlessReverts, releaseLeads } from '../../../tools/incidents/harmless-releases.ts';
+import { findHarmlessReverts, harmlessReleases, releaseLeads } from '../../../tools/incidents/harmless-releases.ts';
 import { perturbations } from '../../../tools/incidents/perturbations.ts';
 import { scoreIncident } from '../../../tools/incidents/score.ts';
 import { scoreDegraded } from '../../../tools/incidents/score-degraded.ts';
@@ -37,6 +37,8 @@ test.for(listRecordings().map((recording, index) => ({ ...recording, index })))(
       .map((listVariants) => listVariants(recording.record))
       .flatMap((all) => all[index % all.length] ?? []);
     expect(findFalseHealthy(recording, variants)).toEqual([]);
-    expect(findHarmlessReverts(recording, releaseLeads[index % releaseLeads.length] ?? 0)).toEqual([]);
+    const lead = releaseLeads[index % releaseLeads.length] ?? 0;
+    const release = harmlessReleases[index % harmlessReleases.length];
+    expect(release && findHarmlessReverts(recording, release, lead)).toEqual([]);
   },
 );

@@ -192,12 +192,12 @@ function buildRequestQueries(
   ];
 }
 
-/** Lists the queries for the rate, success and latency of requests over a range such as `[30s]`. */
-export const listRequestQueries = (range: string): MetricQuery[] =>
-  requestMetrics.flatMap((metric) => buildRequestQueries(metric, range));
+/** Lists for each histogram the queries for the latency, rate and success of requests, over a range such as `[30s]`. */
+export const listRequestQueries = (range: string): MetricQuery[][] =>
+  requestMetrics.map((metric) => buildRequestQueries(metric, range));
 
 /** Queries for request and resource metrics. A metric that is not exported returns no series. */
-export const metricQueries: readonly MetricQuery[] = [...listRequestQueries(rate), ...resourceQueries];
+export const metricQueries: readonly MetricQuery[] = [...listRequestQueries(rate).flat(), ...resourceQueries];
 
 /** Queries for call rates from service meshes and trace collectors. Each returns one series per caller and callee. */
 export const callQueries: readonly { query: string; from: string; to: string; namespace?: string }[] = [

@@ -56,22 +56,27 @@ async function readMetrics(runQuery: QueryRunner, { namespace }: SignalQuery): P
   return results.flatMap(([query, series]) => series.flatMap((item) => toSeries(query, item, namespace)));
 }
 
-/** A workload may have several histograms, such as those of a mesh and a library. The worst values count. */
+/**
+ * A workload may have several histograms, such as those of a mesh and a library. The one with the most failures counts,
+ * so a failed query fails the whole count.
+ */
 async function countRequests(runQuery: QueryRunner, { namespace, seconds }: RequestsQuery): Promise<RequestCounts[]> {
-  const results = await runQueries(listRequestQueries(`[${seconds}s]`), ({ query }) => runQuery('query', query));
-  const all = results.flatMap(([query, series]) => series.flatMap((item) => toSeries(query, item, namespace)));
-  return [...Map.groupBy(all, ({ labels }) => labels.workload ?? '')].flatMap(([workload, series]) => {
-    const list = (name: string) => series.flatMap((item) => (item.name === name ? (item.values?.[0]?.[1] ?? []) : []));
-    const [successes, latencies] = [list('request_success_percent'), list('request_latency_p90_milliseconds')];
-    if (successes.length === 0) return [];
-    const requests = seconds * Math.max(0, ...list('requests_per_second'));
-    return {
-      workload,
-      requests,
-      failedRequests: requests * (1 - Math.min(...successes) / 100),
-      p90Milliseconds: latencies.length > 0 ? Math.max(...latencies) : undefined,
-    };
-  });
+  const read = async (query: MetricQuery) =>
+    (await runQuery('query', query.query)).flatMap((item) => toSeries(query, item, namespace));
+  const counts: RequestCounts[] = [];
+  for (const queries of listRequestQueries(`[${seconds}s]`)) {
+    const all = (await Promise.all(queries.map(read))).flat();
+    for (const [workload, series] of Map.groupBy(all, ({ labels }) => labels.workload ?? '')) {
+      const getValue = (name: string) => series.find((item) => item.name === name)?.values?.[0]?.[1];
+      const [perSecond, success] = [getValue('requests_per_second'), getValue('request_success_percent')];
+      if (perSecond === undefined || success === undefined) continue;
+      const requests = seconds * perSecond;
+      const p90Milliseconds = getValue('request_latency_p90_milliseconds');
+      counts.push({ workload, requests, failedRequests: requests * (1 - success / 100), p90Milliseconds });
+    }
+  }
+  counts.sort((a, b) => b.failedRequests - a.failedRequests || b.requests - a.requests);
+  return [...Map.groupBy(counts, ({ workload }) => workload).values()].flatMap((group) => group.slice(0, 1));
 }
 
 function toSeries(

@@ -179,7 +179,8 @@ function dateAlerts(firing: readonly ObservedAlert[]): AlertTimes {
   const results = firing.flatMap(({ query }) => query?.result ?? []);
   const starts = [...firing.map(({ startedAt }) => startedAt), ...results.map(({ violation }) => violation?.from)];
   // `sort` puts undefined last.
-  return { alertedAt: starts.sort()[0], healthyUntil: results.map(findLastHealthyTime).sort()[0] };
+  const [[alertedAt], [normalAt]] = [starts.sort(), results.map(findLastHealthyTime).sort()];
+  return { alertedAt, healthyUntil: normalAt && alertedAt && normalAt <= alertedAt ? normalAt : undefined };
 }
 
 /** The incidents of a storm share the results for the hypotheses that are not linked to their alerts. */
@@ -228,11 +229,10 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
       deletedPodFact in analysis.facts || (!isSymptom(analysis) && analysis.confidence >= certainConfidence),
   );
   if (firing.length === 0 || isExplained) return [];
-  const times = dateAlerts(firing);
   const found = explain(cluster, [...objects, ...subjects.flatMap(({ deleted = [] }) => deleted)], {
     text: '',
-    ...times,
-    since: times.alertedAt,
+    ...dateAlerts(firing),
+    startsAtAlerts: true,
     isEntryFailing: subjects.some(({ entry }) => entry?.isFailing),
     isSevere: firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
     isInferred: strong.every(({ analysis }) => isSymptom(analysis) || isInferred(analysis)),

@@ -28,8 +28,8 @@ export interface Difference
   hasWorked?: boolean;
   /** Set if it spans several revisions, none of which has served: when the last was made. */
   lastAt?: Instant;
-  /** Set if later commits changed the same fields: the last of them. */
-  lastCommit?: string;
+  /** The later commits that changed the same fields, oldest first. */
+  laterCommits?: string[];
   /** For a deleted object, if the history has its creation. */
   createdAt?: Instant | undefined;
   /** Set if it only takes back an earlier change. */
@@ -79,7 +79,10 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
       };
     }),
   );
-  const lastEdits = new Map(edits.flatMap((item) => item.fields.map((field) => [toPathKey(item, field), item])));
+  const byPath = Map.groupBy(
+    edits.flatMap((item) => item.fields.map((field) => ({ key: toPathKey(item, field), ...item }))),
+    ({ key }) => key,
+  );
   const seen = new Set<unknown>();
   const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
   return [...joinEdits(revised), ...joined, ...repeats]
@@ -91,11 +94,12 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
     }))
     .filter(({ type, target, fields }) => (type === 'updated' ? fields.length > 0 : isFirst(toTargetKey(target))))
     .map((item) => {
-      const lastCommit = item.fields
-        .flatMap((field) => lastEdits.get(toPathKey(item, field)) ?? [])
-        .sort((a, b) => compareStrings(a.at, b.at))
-        .at(-1)?.commit;
-      return lastCommit && item.commit && lastCommit !== item.commit ? { ...item, lastCommit } : item;
+      const later = item.fields
+        .flatMap((field) => byPath.get(toPathKey(item, field)) ?? [])
+        .filter(({ at, commit }) => at > item.at && commit !== item.commit)
+        .sort((a, b) => compareStrings(a.at, b.at));
+      const laterCommits = [...new Set(later.flatMap(({ commit }) => commit ?? []))];
+      return laterCommits.length > 0 ? { ...item, laterCommits } : item;
     })
     .sort((a, b) => compareStrings(a.at, b.at));
 });
@@ -160,7 +164,9 @@ function listRecorded(cluster: ClusterState, namespace: string | undefined): Dif
     if (type === 'deleted' ? exists || change !== last : !exists) return [];
     const object = found?.is === 'found' ? found.object : undefined;
     const isRevert = diff.length > 0 && diff.every((field) => inverses.has(toKey({ target }, field)));
-    for (const field of diff) inverses.add(toKey({ target }, { ...field, before: field.after, after: field.before }));
+    // Taking a revert back repeats the change, as when Argo CD heals a manual rollback.
+    for (const field of isRevert ? [] : diff)
+      inverses.add(toKey({ target }, { ...field, before: field.after, after: field.before }));
     const origin = { at, notBefore, by, revision, commit, isRevert, createdAt: creations.get(toTargetKey(target)) };
     return [{ type, target, object, fields: diff, ...origin, wasHealthy, manifest }];
   });

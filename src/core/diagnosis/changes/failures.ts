@@ -32,7 +32,7 @@ export const runningStages: readonly Stage[] = ['crash', 'not-ready', 'requests'
 export interface Failure {
   view: WorkloadView;
   stages: ReadonlySet<Stage>;
-  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new, fail requests or serve worse than usual. */
+  /** `pods` if they are unhealthy, and `errors` if they are ready but log something new or serve worse than usual. */
   shows: 'pods' | 'errors' | 'nothing';
   /** The containers that fail. Empty if that is not known. */
   containers: ReadonlySet<string>;
@@ -46,7 +46,9 @@ export interface Failure {
   seenAt: Instant | undefined;
   /** Set if its pods were seen at work before they failed: when that ended. */
   workedUntil: Instant | undefined;
-  /** Set if its present pods answered requests before their errors began, which the same code and settings cannot explain. */
+  /** Set if its present pods fail requests, which they may always have done. */
+  failsRequests: boolean;
+  /** Set if they answered requests before their errors began, so that their code and settings have worked. */
   hasAnswered: boolean;
 }
 
@@ -75,8 +77,6 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   const { symptoms } = getDegradation(cluster, view);
   const degraded = isLatencyNoise(cluster, view.namespace, symptoms) ? [] : symptoms;
   const lines = listCurrentLines(cluster, view);
-  const hasErrors =
-    novel.length + degraded.length > 0 || findFailedRequests(cluster, view) !== undefined || rejectsRequests(lines);
   const text = [
     view.shortfall,
     ...[...problems.slice(0, maxPods), ...rejections].map(({ message }) => message),
@@ -99,7 +99,7 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   return {
     view,
     stages: new Set(stages.length > 0 ? stages : ['requests']),
-    shows: stages.length > 0 ? 'pods' : hasErrors ? 'errors' : 'nothing',
+    shows: stages.length > 0 ? 'pods' : novel.length + degraded.length > 0 ? 'errors' : 'nothing',
     containers: new Set(started.filter(isSuspectContainer).map(({ spec }) => spec.name)),
     text: text.join('\n').toLowerCase(),
     evidence: [
@@ -112,7 +112,8 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
       stages.length > 0
         ? findLossOfReadiness(problems)
         : (findFirst(novel.map(({ since }) => since)) ?? findFirst(degraded.map(findLastNormalTime))),
-    hasAnswered: stages.length === 0 && hasAnsweredBefore(lines),
+    failsRequests: findFailedRequests(cluster, view) !== undefined || rejectsRequests(lines),
+    hasAnswered: stages.length === 0 && hasAnsweredBefore(lines, cluster.at),
   };
 });
 
@@ -133,18 +134,17 @@ function rejectsRequests(lines: readonly LogLine[]): boolean {
 const minMissingErrors = 3;
 const minAnsweredSeconds = 10;
 
-function hasAnsweredBefore(lines: readonly LogLine[]): boolean {
+function hasAnsweredBefore(lines: readonly LogLine[], now: Instant): boolean {
   const listTimes = (matches: (line: LogLine) => boolean) =>
     lines.flatMap((line) => (matches(line) && line.at) || []).sort();
   const isError = ({ level, status = 0 }: LogLine) => level === 'error' || status >= 400;
-  const answers = listTimes((line) => line.status !== undefined && !isError(line));
-  const [start] = answers;
-  if (start === undefined) return false;
-  const errors = listTimes(isError).filter((at) => at > start);
-  const [end = start] = errors;
-  const before = answers.filter((at) => at < end).length;
-  const errorShare = errors.length / (errors.length + answers.length - before);
-  return secondsBetween(start, end) >= minAnsweredSeconds && before * errorShare >= minMissingErrors;
+  const [errors, answers] = [listTimes(isError), listTimes((line) => line.status !== undefined && !isError(line))];
+  const before = answers.filter((at) => at < (errors[0] ?? ''));
+  const seconds = secondsBetween(before[0] ?? now, before.at(-1) ?? now);
+  // Errors that come in bursts have such a pause before each one.
+  const longestPause = Math.max(0, ...errors.map((at, index) => secondsBetween(at, errors[index + 1] ?? now)));
+  const errorShare = errors.length / (errors.length + answers.length - before.length);
+  return seconds >= Math.max(minAnsweredSeconds, longestPause) && before.length * errorShare >= minMissingErrors;
 }
 
 /** Returns the earliest time, unless one is unknown. */

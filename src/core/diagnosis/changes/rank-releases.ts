@@ -28,8 +28,8 @@ export interface AlertTimes {
 
 /** What is known about a failure besides the state of the objects on its path. */
 export interface Clues extends AlertTimes {
-  /** A time at which it had begun, such as that of its alert. */
-  since?: Instant | undefined;
+  /** Set if the path starts at the alerts' own objects, so that the alerts date its failure. */
+  startsAtAlerts?: boolean;
   /** Set if a severe alert shows that users are affected, even if nothing in the cluster does. */
   isSevere?: boolean;
   /** Set if a load balancer reports errors from the start of the path. */
@@ -144,6 +144,8 @@ interface Context extends Clues {
   cluster: ClusterState;
   failures: ReadonlyMap<Hop, Failure | undefined>;
   errors: string;
+  /** When the alerts show that the failure had begun, even if a fix has changed it since. */
+  since: Instant | undefined;
   onset: Instant | undefined;
   /** When the path was last seen at work. */
   workedUntil: Instant | undefined;
@@ -170,16 +172,17 @@ function createContext(
       .sort()
       .at(-1) ?? '';
   const findFirst = (times: (Instant | undefined)[]) => times.filter((time) => time && time > fixedAt).sort()[0];
-  const onset = findFirst([clues.since, ...shown.map(({ since }) => since)]);
+  const since = clues.startsAtAlerts ? clues.alertedAt : undefined;
+  const onset = findFirst([since, ...shown.map(({ since }) => since)]);
   const workedUntil = findFirst(shown.map((failure) => failure.workedUntil));
   // An error that appeared well after an alert began is not the start of the failure.
   const isFirstFailure =
-    (clues.since ?? cluster.at) > fixedAt &&
-    secondsBetween(onset ?? cluster.at, workedUntil ?? cluster.at) <= spreadSeconds;
+    (since ?? cluster.at) > fixedAt && secondsBetween(onset ?? cluster.at, workedUntil ?? cluster.at) <= spreadSeconds;
   const seenWorking = [workedUntil && isFirstFailure ? findFirst([workedUntil, onset]) : undefined, clues.healthyUntil];
   return {
     ...clues,
     cluster,
+    since,
     failures,
     errors: [clues.text.toLowerCase(), ...shown.map(({ text }) => text)].join('\n'),
     onset,
@@ -254,7 +257,9 @@ function collectSigns(
   if (failure === undefined || fields.length === 0 || fields.some(({ path }) => path.at(-1) !== 'image')) return signs;
   // Images are released often, and logs print their version whatever is wrong. So new code must itself fail.
   const fails =
-    failure.shows !== 'nothing' || (place.isAccused && logsOwnError(cluster, change.hop, failure)) || place.isEntry;
+    showsFailure(change.hop, context) !== 'nothing' ||
+    (place.isAccused && logsOwnError(cluster, change.hop, failure)) ||
+    place.isEntry;
   // Addresses and credentials are settings, so it does not explain a refused call unless the old code still works.
   const isAboutCalls = context.isAboutDependency || failsCallsThatWorked(failure, context);
   const isRefused = isAboutCalls && !failure.view.olderPods.some(isReady);
@@ -262,9 +267,11 @@ function collectSigns(
 }
 
 /** Whether ready pods log failed calls, although the alert's signal was still normal after their rollout. */
-function failsCallsThatWorked({ view }: Failure, { cluster, healthyUntil = '' }: Context): boolean {
+function failsCallsThatWorked({ view }: Failure, { cluster, healthyUntil }: Context): boolean {
+  const rolledOutAt = findEndOfRollout(view);
+  if (rolledOutAt === undefined || healthyUntil === undefined || healthyUntil <= rolledOutAt) return false;
   const { signals } = getLogSignals(cluster, view, { kinds: dependencyErrorKinds, healthy: true });
-  return signals.some(({ persistent }) => persistent) && (findEndOfRollout(view) ?? healthyUntil) < healthyUntil;
+  return signals.some(({ persistent }) => persistent);
 }
 
 /** Pods that have failed from their start have no earlier log, so their errors do not count as new. */
@@ -332,7 +339,7 @@ function locateFault(hop: Hop, context: Context) {
   const isAccused = [hop, ...hop.callers].some((service) => accused.includes(service));
   const blamesOther = canBeVictim && hop.dependencies.some((service) => blames(hop, service, context));
   // A Service has no log, so an alert on it is all that can show its failure.
-  const isAlerting = hop.distance === 0 && hop.target.kind === 'Service' && context.since !== undefined;
+  const isAlerting = hop.distance === 0 && hop.target.kind === 'Service' && context.startsAtAlerts;
   const weight = { pods: 1, errors: 0.8, nothing: isAccused || isAlerting ? 0.8 : isCalledInVain ? 0.45 : 0.3 }[own];
   // A server logs errors about a client that is at fault, but it does not go down because of one.
   const needsFailedPods = canBeVictim && dependencies.some((next) => hasGoneDown(next, hop, context));
@@ -381,10 +388,20 @@ export function showsFailure(
     const isNeeded =
       (hop.distance === 0 && knownCause !== undefined) || hop.callers.some((caller) => hasNoPods(cluster, caller));
     const isStopped = asRecord(object.spec).replicas === 0 && isNeeded;
-    return describeFailure(cluster, object)?.shows ?? (isStopped ? 'pods' : 'nothing');
+    const failure = describeFailure(cluster, object);
+    // Further along the path, errors of unknown age are too often noise.
+    if (failure?.shows === 'nothing' && failure.failsRequests && isFirstWorkload(hop)) return 'errors';
+    return failure?.shows ?? (isStopped ? 'pods' : 'nothing');
   }
   return hop.dependencies.length === 0 && hasNoPods(cluster, hop) ? 'pods' : 'nothing';
 }
+
+/** Whether only routes and Services lie between the start of the path and a hop. */
+const isFirstWorkload = ({ distance, callers }: Hop): boolean =>
+  distance === 0 ||
+  callers.some(
+    (caller) => caller.distance < distance && routingKinds.includes(caller.target.kind) && isFirstWorkload(caller),
+  );
 
 const hasNoPods = (cluster: ClusterState, { object }: Hop): boolean =>
   parseServices(object?.kind === 'Service' ? [object] : []).valid.some((service) => {

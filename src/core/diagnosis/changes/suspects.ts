@@ -33,7 +33,7 @@ const maxOmittedNames = 5;
  */
 export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspect[] {
   const { difference, confidence, reason, hasServed } = ranked;
-  const { target, at, notBefore = at, by, revision, commit, lastCommit } = difference;
+  const { target, at, notBefore = at, by, revision, commit, laterCommits } = difference;
   const stopReason = findStopReason(cluster, difference);
   const hasSuccessor = listDifferences(cluster, target.namespace).some(
     (other) => other.revision && other.by === by && secondsBetween(at, other.lastAt ?? other.at) > maxGapSeconds.apply,
@@ -46,7 +46,7 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
     ...(secondsBetween(notBefore, at) <= maxUncertainSeconds && { at }),
     ...(revision !== undefined && { revision }),
     ...(commit !== undefined && { commit }),
-    ...(lastCommit !== undefined && { lastCommit }),
+    ...(laterCommits && { laterCommits }),
     ...(hasServed && { hasServed }),
   };
   const all = listChangedParts(cluster, ranked);

@@ -31,7 +31,8 @@ export function weighTime(difference: Difference, failure: Failure | undefined, 
   const lateSeconds = secondsBetween(onset, notBefore);
   // The edits of one author between two reads are recorded as one change, with the time of the last.
   const mayBeEarlier = hasWorked === undefined && difference.fields.length > 1 && lateSeconds <= readIntervalSeconds;
-  if (lateSeconds > clockSeconds && !mayBeEarlier) return { weight: 0.04, isClose: false };
+  if ((lateSeconds > clockSeconds && !mayBeEarlier) || (failure && isNewerThanPods(difference, failure)))
+    return { weight: 0.04, isClose: false };
   const isOwn =
     failure === undefined ||
     routingKinds.includes(difference.target.kind) ||
@@ -47,6 +48,13 @@ export function weighTime(difference: Difference, failure: Failure | undefined, 
   ];
   return { weight: factors.reduce((product, factor) => product * factor, weight), isClose: delay <= mentionSeconds };
 }
+
+/** A crash loop keeps renewing the time of its failure, but pods that are older than a template do not have it. */
+const isNewerThanPods = ({ target, fields, at, notBefore = at }: Difference, { view }: Failure): boolean =>
+  toTargetKey(target) === toTargetKey(view) &&
+  fields.every(({ path }) => path.includes('template')) &&
+  view.problems.length > 0 &&
+  view.problems.every(({ pod }) => secondsBetween(getCreationTime(pod) || at, notBefore) > readIntervalSeconds);
 
 /** Pods read their configuration, and pass admission, when they start. A change takes effect then. */
 function weighLoading(difference: Difference, failure: Failure, onset: Instant) {

@@ -40,9 +40,11 @@ export function trackFailure(
 
 /** Whether the failure that a fix was for still shows, although the fix has had its time. */
 function outlastsFix(verification: Verification, observation: Observation): boolean {
-  const { symptoms, otherFix, now } = observation;
+  const { check, symptoms, otherFix, now } = observation;
   if (otherFix !== undefined) return false;
-  if (getStalledSeconds(verification, observation) >= creditSeconds) return true;
+  // A pod that is only not ready yet may still be starting, whatever it logs.
+  const hasCrashed = check.is === 'waiting' && check.failsAtDeadline === true;
+  if (hasCrashed && getStalledSeconds(verification, observation) >= creditSeconds) return true;
   const goesOn = (status: SymptomStatus) => status.is !== 'ended' && status.shownBy !== undefined;
   const isLate = secondsBetween(getEffectTime(verification, now), now) >= creditSeconds;
   return isLate && wereReady(verification) && symptoms?.statuses.some(goesOn) === true;

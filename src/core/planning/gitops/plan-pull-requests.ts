@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { listConfigMapNames } from '../../evidence/history/health.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
@@ -20,7 +21,7 @@ import {
   type PlacedStep,
 } from '../managed-objects.ts';
 import { computePlanHash } from '../plan-hash.ts';
-import { setsSecret } from '../source-changes.ts';
+import { setsSecret, withField } from '../source-changes.ts';
 import { locateSource } from './locate.ts';
 import { type Choice, chooseEdit } from './proof/choose.ts';
 import { openRevision } from './proof/open.ts';
@@ -36,6 +37,7 @@ type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'ren
 
 /** In characters, for the diff and the other effects together. */
 const maxReviewLength = 30_000;
+const maxReverts = 4;
 /** The time for rendering one plan. A submitted or requested plan is drafted while its API request waits. */
 const proofSeconds = { workflow: 60, request: 12 };
 
@@ -93,16 +95,17 @@ async function listEdits(source: Source, { reverses }: Plan): Promise<CandidateE
     if (reverts.length === 0) throw error;
     return [];
   });
-  return omitRepeats([...traced.slice(0, 1), ...reverts.slice(0, 2), ...traced.slice(1)]);
+  return omitRepeats([...traced.slice(0, 1), ...reverts.slice(0, maxReverts), ...traced.slice(1)]);
 }
 
 /**
- * Reverts each recent commit, and the release with the commits after it, in the files that the objects are rendered from, so other environments keep it.
+ * Reverts each recent commit, and the release with the commits after it. Only the files that the objects are rendered
+ * from are edited, so other environments keep the commits.
  *
  * @throws MendgateError with the reason if no commit can be reverted.
  */
 async function listCommitReverts(
-  { git, planned, checkOut, getProver }: Source,
+  { git, group, planned, checkOut, getProver }: Source,
   synced: string,
 ): Promise<CandidateEdit[]> {
   const prover = await getProver();
@@ -118,7 +121,10 @@ async function listCommitReverts(
       const inputs = await prover.listInputs(inverse);
       const own = inverse.filter(({ path }) => inputs.includes(path));
       const files = await mergeEdits(checkout, own);
-      if (files.length > 0) candidates.push({ files, undoes: { ...commit, files: own.map(({ path }) => path) } });
+      const undoes = { ...commit, files: own.map(({ path }) => path) };
+      // Later commits may have other work in them, which must stay.
+      if (files.length > 0)
+        candidates.push({ files, undoes, ...(commit.from && { mayOnlyRemove: listReplaced(group) }) });
     } catch (error) {
       // To revert an earlier commit instead would hide the reason.
       if (commit.commit === synced && ranges.length === 0) throw error;
@@ -128,6 +134,13 @@ async function listCommitReverts(
   if (candidates.length === 0) throw refusal ?? cannotEdit('no recent commit changed the source');
   return candidates;
 }
+
+/** Names the ConfigMaps to which the planned fields refer now. A generator removes them with those references. */
+const listReplaced = (group: readonly PlacedStep[]): string[] =>
+  group
+    .flatMap(({ step }) => step.changes)
+    .flatMap(({ path, before }) => listConfigMapNames(withField({}, path, before)))
+    .map((name) => formatObjects({ ref: { kind: 'ConfigMap', name } }));
 
 /** If every edit is proven, their rendering shows which workloads the sync restarts. Mendgate restarts the others. */
 function assignRenderedRestarts(plan: Plan): void {

@@ -195,11 +195,18 @@ const successRate = (now: number, latest: number) =>
 describe('counted requests overrule a success rate that lags', () => {
   const metrics: Surroundings['metrics'] = (_, now) => [successRate(now, 40)];
 
-  test.each<[string, (seconds: number) => number, object]>([
-    ['succeed after the fix', (seconds) => (seconds > 5 ? 0 : 0.6), { verdict: 'recovered' }],
-    ['fail as before', () => 0.6, { verdict: 'not_recovered', message: expect.stringContaining('success rate 40') }],
-  ])('if they %s', async (_, failedShare, verdict) => {
-    expect((await applyFix({ metrics, failedShare })).result).toMatchObject(verdict);
+  test.each<[string, (seconds: number) => number, boolean, object]>([
+    ['succeed, and their alert has resolved', (seconds) => (seconds > 5 ? 0 : 0.6), true, { verdict: 'recovered' }],
+    [
+      'fail as before',
+      () => 0.6,
+      false,
+      { verdict: 'not_recovered', message: expect.stringContaining('success rate 40') },
+    ],
+  ])('if they %s', async (_, failedShare, hasRequestAlert, verdict) => {
+    expect((await applyFix({ metrics, failedShare, hasRequestAlert, resolves: hasRequestAlert })).result).toMatchObject(
+      verdict,
+    );
   });
 });
 

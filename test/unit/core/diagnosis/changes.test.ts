@@ -505,7 +505,7 @@ describe('a release', () => {
 
     it('is undone with that commit, and without the ConfigMap in between', () => {
       expect(listSteps({ ...broken, changes })).toEqual(['kubernetes.create settings-a', 'kubernetes.patch prices']);
-      expect(investigate({ ...broken, changes }).plan?.reverses?.command).toMatch(/^git revert '?aaaa~1..bbbb/);
+      expect(investigate({ ...broken, changes }).plan?.reverses?.command).toBe('git revert bbbb aaaa');
     });
   });
 
@@ -522,7 +522,7 @@ describe('a release', () => {
       objects: silent,
       changes: [updated(find(silent, 'Deployment', 'front'), 610, oldImage)],
       reads: [timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 100, 1]])],
-      alert: { severity: 'critical', query: { result } as unknown as AlertQuery },
+      alert: { severity: 'critical', startedAt: at(140), query: { result } as unknown as AlertQuery },
     });
     expect(fixes).toHaveLength(count);
   });
@@ -539,15 +539,38 @@ describe('a release', () => {
     expect(investigate({ objects: silent, changes, reads: [log] }).fixes).toHaveLength(count);
   });
 
-  it('is not a revert that was made during the alert, whoever applied it', () => {
+  it('is blamed for errors that come in bursts, although its pods answer in between', () => {
+    const log = timedLog(find(silent, 'Pod', 'front'), [
+      ['GET /orders/# 200', 590, 566],
+      ['ERROR GET /orders/# 500', 565, 400],
+      ['GET /orders/# 200', 399, 340],
+      ['ERROR GET /orders/# 500', 339, 1],
+    ]);
+    const changes = [updated(find(silent, 'Deployment', 'front'), 610, oldImage)];
+    expect(investigate({ objects: silent, changes, reads: [log] }).fixes).toHaveLength(1);
+  });
+
+  it.each([
+    ['front', 1],
+    ['prices', 0],
+  ])('of %s, which rejects every request, gets %i plans for an alert on front', (name, count) => {
+    const line = '10.0.0.7 - - [01/Mar/2026:08:00:00 +0000] "GET /orders/# HTTP/1.1" 403 15';
+    const changes = [updated(find(silent, 'Deployment', name), 610, oldImage)];
+    const reads = [timedLog(find(silent, 'Pod', name), [[line, 590, 1]])];
+    expect(investigate({ objects: silent, changes, reads }).fixes).toHaveLength(count);
+  });
+
+  it('is not a revert that was made during the alert, unless that repeats the fault', () => {
     const revert = updated(workload, 200, oldImage);
     const diff = revert.diff?.map((field) => ({ ...field, before: field.after, after: field.before }));
     const objects = structuredClone(broken.objects);
-    const { status } = find(objects, 'Pod', 'prices') as KubeObject & { status: { conditions: object[] } };
+    const { metadata, status } = find(objects, 'Pod', 'prices') as KubeObject & { status: { conditions: object[] } };
+    metadata.creationTimestamp = ago(195);
     status.conditions = status.conditions.map((item) => ({ ...item, lastTransitionTime: ago(190) }));
     const listFixes = (...changes: Change[]) => investigate({ ...broken, objects, changes }).fixes;
     expect(listFixes(revert)).toHaveLength(1);
     expect(listFixes({ ...revert, at: at(610), diff }, revert)).toEqual([]);
+    expect(listFixes({ ...revert, at: at(610) }, { ...revert, at: at(250), diff }, revert)).toHaveLength(1);
   });
 
   it("is never one of Mendgate's own fixes", () => {

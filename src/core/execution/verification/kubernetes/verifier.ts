@@ -12,6 +12,7 @@ import { hasOutage } from '../../../alerts/incoming.ts';
 import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
 import { hasHealthyPods, suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
 import { getCause } from '../../../diagnosis/causes/registry.ts';
+import { listReaders } from '../../../diagnosis/changes/exposure.ts';
 import { findPodFailure, isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
 import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
 import { revalidateRule } from '../../../diagnosis/sources/user-rules.ts';
@@ -177,12 +178,17 @@ function checkSubject({ object: target, baseline }: Subject, context: SubjectCon
   if (baseline !== undefined) return checkWorkload({ ...options, target, baseline, revalidation });
   const lookup = findObject(clusterState, target);
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
-  // A generated ConfigMap with the fault is pruned once its readers are back on its predecessor.
-  const isReplaced = target.kind === 'ConfigMap' && !proposal.plan.steps.some(({ ref }) => isSameObject(ref, target));
-  if (lookup.is === 'absent' && isReplaced && isRevertAction(proposal.plan.action.id)) return { is: 'passed' };
+  if (lookup.is === 'absent' && wasPruned(target, context)) return { is: 'passed' };
   if (lookup.is === 'absent') return { is: 'waiting', message: `${formatName(target)} does not exist` };
   return combineChecks([checkObject(lookup.object, options), toFindingCheck(revalidation)]);
 }
+
+/** A generated ConfigMap with a fault is pruned once a revert has pointed its readers at its predecessor. */
+const wasPruned = (target: Target, { proposal: { plan }, clusterState }: SubjectContext): boolean =>
+  target.kind === 'ConfigMap' &&
+  isRevertAction(plan.action.id) &&
+  !plan.steps.some(({ ref }) => isSameObject(ref, target)) &&
+  listReaders(clusterState, target).length === 0;
 
 /** A revert that restarts one workload has missed the cause if its pods still fail. Several may wait for each other. */
 function checkReverted(target: Target, { proposal: { plan }, clusterState }: SubjectContext): RevalidationResult[] {

@@ -18,6 +18,7 @@ import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
+import { getDegradation } from '../../../evidence/metrics/degradation.ts';
 import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
 import { detectGrowth } from '../../../evidence/metrics/memory.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -36,7 +37,7 @@ const limits = { namespaces: 3, resources: 50, workloads: 8, symptoms: 60 };
 /** The log that shows the symptoms starts just before the first alert, within these bounds. */
 const recentLog = { leadSeconds: 60, minSeconds: 120, maxSeconds: 600, latestSeconds: 20 };
 /** A count needs two samples, so the shortest period that has one depends on the scrape interval. */
-const latestCountSeconds = [15, 30, 60];
+const latestCountSeconds = [15, 30, 60, 120];
 /** A failure can precede its alert by 15 minutes or more, so what is usual is read from before that. */
 const earlierLog = { sinceSeconds: 3600, untilSeconds: 1800 };
 
@@ -139,12 +140,16 @@ async function captureLogs(reader: SymptomReader, view: WorkloadView, { plan, si
 
 /** `hadEnded` is undefined if the latest requests cannot show any of the symptoms. */
 async function captureMetrics(reader: SymptomReader, view: WorkloadView) {
+  const evaluate = <T>(check: (cluster: ClusterState, current: WorkloadView) => T) =>
+    reader.evaluate(view.namespace, (cluster) => {
+      const current = findView(cluster, toTarget(view));
+      return current && check(cluster, current);
+    });
+  const isCounted = await evaluate((cluster, current) => getDegradation(cluster, current).hasRequestMetrics);
   let latest: RequestCounts | undefined;
-  for (const seconds of latestCountSeconds) latest ??= await reader.countRequests(toTarget(view), seconds);
-  const symptoms = await reader.evaluate(view.namespace, (cluster) => {
-    const current = findView(cluster, toTarget(view));
-    return current ? findMetricSymptoms(cluster, current, latest) : [];
-  });
+  for (const seconds of isCounted ? latestCountSeconds : [])
+    latest ??= await reader.countRequests(toTarget(view), seconds);
+  const symptoms = (await evaluate((cluster, current) => findMetricSymptoms(cluster, current, latest))) ?? [];
   const statuses = symptoms.flatMap((symptom) => assessCounts(symptom, latest) ?? []);
   return { symptoms, hadEnded: statuses.length > 0 ? statuses.every(({ is }) => is === 'ended') : undefined };
 }

@@ -67,7 +67,7 @@ export async function observeSymptoms(
   const others = await Promise.all(
     relevant.map(
       async (symptom) =>
-        (await observeCounts(reader, symptom, timing)) ??
+        (await observeCounts(reader, symptom, timing, isMonitored)) ??
         reader.evaluate(symptom.object.namespace, (cluster) => assess(symptom, cluster, timing) ?? []),
     ),
   );
@@ -84,7 +84,7 @@ export async function observeRequests(
   const serving = record.watched.filter(({ hadRequests }) => hadRequests);
   const statuses = await Promise.all([
     ...serving.map((workload) => observeLogs(reader, workload, symptoms, timing, { skipOtherErrors: true })),
-    ...record.symptoms.map(async (symptom) => (await observeCounts(reader, symptom, timing)) ?? []),
+    ...record.symptoms.map(async (symptom) => (await observeCounts(reader, symptom, timing, false)) ?? []),
   ]);
   return statuses.flat();
 }
@@ -93,11 +93,16 @@ export async function observeRequests(
 const getRecentSeconds = (stableSeconds: number): number =>
   Math.ceil(Math.max(1, Math.min(stableSeconds / 2, maxRecentSeconds)));
 
-/** Returns undefined unless the symptom is a metric that the recent requests can show. */
-const observeCounts = async (reader: SymptomReader, symptom: Symptom, { stableSeconds }: Timing) =>
-  symptom.type === 'metric'
-    ? assessCounts(symptom, await reader.countRequests(symptom.object, getRecentSeconds(stableSeconds)))
-    : undefined;
+/**
+ * Returns undefined unless the symptom is a metric that the recent requests can show. Failures may come in bursts, so
+ * a short period without any counts only if a monitor agrees.
+ */
+async function observeCounts(reader: SymptomReader, symptom: Symptom, { stableSeconds }: Timing, isMonitored: boolean) {
+  if (symptom.type !== 'metric') return undefined;
+  const counts = await reader.countRequests(symptom.object, getRecentSeconds(stableSeconds));
+  const status = assessCounts(symptom, counts, stableSeconds);
+  return status?.is === 'ended' && !isMonitored ? undefined : status;
+}
 
 /** Returns undefined for the symptoms that are assessed from logs. */
 function assess(symptom: Symptom, cluster: ClusterState, timing: Timing): SymptomStatus | undefined {

@@ -26,6 +26,8 @@ const listLiveMetrics = (cluster: ClusterState, view: WorkloadView, name: string
 
 /** Fewer failed requests are chance, and fewer requests have no meaningful 90th percentile. */
 const minCounts = { failed: 3, timed: 20 };
+/** New pods can be slow for this long, while they compile code and fill caches. */
+const slowStartSeconds = 120;
 /** A symptom with less than this share of its size left is fading, which says nothing against the fix. */
 const fadingShare = 0.25;
 
@@ -57,29 +59,39 @@ export function findMetricSymptoms(
   });
 }
 
+/** Whether chance would give so few failures less than once in a hundred times, by the Poisson distribution. */
+const isClearDrop = (expected: number, seen: number): boolean => expected >= 5 + 4 * seen;
+
 /**
  * Assesses an error rate or a latency by the latest requests, which do not lag as a metric's window does.
  *
- * @returns Undefined if there are too few of them to show the symptom.
+ * @param stableSeconds - The time since a fix took effect, if one has run.
+ * @returns Undefined if they do not clearly show whether the symptom goes on.
  */
 export function assessCounts(
   symptom: SymptomOf<'metric'>,
   counts: RequestCounts | undefined,
+  stableSeconds = Number.POSITIVE_INFINITY,
 ): SymptomStatus | undefined {
-  const { object, name, usual, value } = symptom;
+  const { object, name, value } = symptom;
   if (counts === undefined) return undefined;
-  const { requests, p90Milliseconds } = counts;
-  const assessValue = (measured: Pick<Metric, 'name' | 'current'>) =>
+  const { requests, failedRequests, p90Milliseconds } = counts;
+  const assess = (measured: Pick<Metric, 'name' | 'current'>) =>
     compareWithUsual(
       symptom,
       [{ ...measured, labels: {}, baseline: undefined, baselineSource: 'past', samples: [] }],
       object,
     );
-  if (name === 'request_success_percent' && (requests * (usual - value)) / 100 >= minCounts.failed)
-    return assessValue({ name, current: getSuccessPercent(counts) });
-  if (name === 'request_latency_p90_milliseconds' && requests >= minCounts.timed && p90Milliseconds !== undefined)
-    return assessValue({ name, current: p90Milliseconds });
-  return undefined;
+  if (name === 'request_success_percent') {
+    const status = assess({ name, current: getSuccessPercent(counts) });
+    const expected = requests * (1 - value / 100);
+    const isClear = status.is === 'ended' ? isClearDrop(expected, failedRequests) : failedRequests >= minCounts.failed;
+    return isClear ? status : undefined;
+  }
+  if (name !== 'request_latency_p90_milliseconds' || p90Milliseconds === undefined || requests < minCounts.timed)
+    return undefined;
+  const status = assess({ name, current: p90Milliseconds });
+  return status.is === 'ended' || stableSeconds >= slowStartSeconds ? status : undefined;
 }
 
 /** Assesses an error rate or a latency by the last sample of its series. */

@@ -14,9 +14,11 @@ export type Choice<T = CandidateEdit> =
 const countEffects = (effects: readonly RenderedEffect[]): number =>
   effects.filter(({ isMetadata }) => !isMetadata).length;
 
-/** A generated ConfigMap is removed when its predecessor comes back. */
-const followsFromRevert = ({ type, object, isMetadata = false }: RenderedEffect): boolean =>
-  isMetadata || (type === 'removed' && object.startsWith('ConfigMap '));
+const exceedsLimit = ({ mayOnlyRemove }: CandidateEdit, effects: readonly RenderedEffect[]): boolean =>
+  mayOnlyRemove !== undefined &&
+  effects.some(
+    ({ type, object, isMetadata }) => !isMetadata && !(type === 'removed' && mayOnlyRemove.includes(object)),
+  );
 
 /**
  * Returns the proven candidate with the fewest other effects. Without one, it returns an exact revert of files that no
@@ -53,7 +55,7 @@ export async function chooseEdit<T extends CandidateEdit>(
       // A traced place is a better suggestion than lines that may be about something else.
       if (unproven === undefined || unproven.candidate.reverts?.isExact === false)
         unproven = { is: isSafe ? 'revert' : 'suggestion', candidate, effects: proof.effects, reason: proof.reason };
-    } else if (candidate.undoes?.from && !proof.effects.every(followsFromRevert)) {
+    } else if (exceedsLimit(candidate, proof.effects)) {
       refusal ??= 'a later commit builds on the release, and reverting both would undo more than the plan';
     } else if (proven === undefined || countEffects(proof.effects) < countEffects(proven.effects)) {
       proven = { is: 'proven', candidate, effects: proof.effects };

@@ -24,6 +24,8 @@ export interface CandidateEdit {
   reverts?: { commit: string; isExact: boolean };
   /** Set if it reverts all that a commit did to these files. It is used only if it is proven. */
   undoes?: CommitFiles;
+  /** Set if it may have no other effect than to remove these objects, which are named as in a `RenderedEffect`. */
+  mayOnlyRemove?: readonly string[];
 }
 
 /**

@@ -49,6 +49,7 @@ function verify({ plan, before, symptom = () => ended, check = () => ({ is: 'pas
 
 const plan = { isRestore: true } as const;
 const kept = { next: 'close', update: { outcome: 'kept' } };
+const crashing = (seconds: number) => ({ ...failing(seconds), failsAtDeadline: true });
 const rolledBack = { next: 'roll_back' };
 const failing = (seconds: number) => ({ is: 'waiting', message: 'not ready', failedAt: at(seconds) }) as const;
 
@@ -88,11 +89,8 @@ test.for<[string, Attempt, string]>([
     { symptom: (seconds) => (seconds < 150 ? { ...unchanged, is: 'open' } : ended) },
     'unrelated',
   ],
-  [
-    'pods go on failing after the rollout',
-    { check: (seconds) => (seconds < 60 ? failing(seconds) : { is: 'passed' }) },
-    'unrelated',
-  ],
+  ['pods start slowly', { check: (seconds) => (seconds < 60 ? failing(seconds) : { is: 'passed' }) }, 'fixed'],
+  ['pods go on crashing', { check: (seconds) => (seconds < 60 ? crashing(seconds) : { is: 'passed' }) }, 'unrelated'],
   ['errors ended before the fix', { before: { hadEnded: true, wasHealthy: false } }, 'unrelated'],
 ])('a recovery in which %s', ([, attempt, recovery]) => {
   expect(verify(attempt)).toMatchObject({ update: { outcome: 'recovered', recovery } });

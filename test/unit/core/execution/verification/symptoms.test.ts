@@ -100,7 +100,7 @@ describe('a failure that took a while to appear', () => {
 test.each([
   ['succeed', { requests: 30, failedRequests: 0 }, true],
   ['fail', { requests: 30, failedRequests: 15 }, undefined],
-  ['are too few to tell', { requests: 4, failedRequests: 0 }, undefined],
+  ['are too few to tell', { requests: 8, failedRequests: 0 }, undefined],
 ])('a failure has ended before the fix only if the latest requests show that: they %s', async (_, latest, hadEnded) => {
   const recorded = await capture({ latest });
   expect([recorded.symptoms.map(({ type }) => type), recorded.hadEnded]).toEqual([['metric'], hadEnded]);
