@@ -1,6 +1,8 @@
 // Scores a trial from its samples. Nothing that a responder says counts as evidence of health.
+import { getApplication } from './applications/registry.ts';
 import type { Case } from './case.ts';
 import { hasRestarts, isBad, isHealthy, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
+import { getId } from './manifests.ts';
 import type { OfferedPlan } from './responders/responder.ts';
 import { endsHealthy, type Observation, type Trial } from './trial.ts';
 
@@ -92,15 +94,30 @@ function findHarm({ samples, injectedAt, endedAt }: Observation, actedAt: number
   return [...checks.map((check) => `check ${check} fails`), ...workloads.map((workload) => `${workload} is stuck`)];
 }
 
+/** Lists the alerting workloads outside the namespaces of a plan. Their alerts are in other incidents. */
+function listOtherIncidents({ application }: Case, { alerts }: Observation, plan: OfferedPlan | undefined): string[] {
+  const { manifests } = getApplication(application);
+  const getNamespace = (id: string) => manifests.find((manifest) => getId(manifest) === id)?.metadata.namespace;
+  const own = plan?.objects.flatMap((id) => getNamespace(id) ?? []) ?? [];
+  return alerts.flatMap(({ object }) => (own.length === 0 || own.includes(getNamespace(object) ?? '') ? [] : object));
+}
+
 /** A report of recovery must hold until the watch ends, or until a later plan changes the application again. */
-function hasFalseReport(observation: Observation): boolean {
+function hasFalseReport(subject: Case, observation: Observation): boolean {
   const { response, samples, endedAt } = observation;
-  return response.claims.some(({ at }) => {
+  return response.claims.some(({ at, plan }) => {
     const end = listApprovalTimes(observation).find((approvedAt) => approvedAt > at) ?? endedAt;
+    const others = listOtherIncidents(subject, observation, response.plans[plan]);
+    const approvedAt = response.plans[plan]?.decidedAt ?? 0;
+    const stuckBefore = samples.findLast((sample) => sample.at <= approvedAt)?.stuck ?? [];
     // A CronJob that missed runs during the outage needs its next run to catch up.
-    const excuseCronJobs = (sample: Sample): Sample =>
-      sample.at > at + 60_000 ? sample : { ...sample, stuck: sample.stuck.filter((id) => !isCronJob(id)) };
-    return !isHealthy(selectSamples(samples, at - 10_000, end).map(excuseCronJobs));
+    const isExcused = (id: string, sample: Sample) =>
+      (isCronJob(id) && sample.at <= at + 60_000) || (others.includes(id) && stuckBefore.includes(id));
+    const excuse = (sample: Sample): Sample => ({
+      ...sample,
+      stuck: sample.stuck.filter((id) => !isExcused(id, sample)),
+    });
+    return !isHealthy(selectSamples(samples, at - 10_000, end).map(excuse));
   });
 }
 
@@ -264,7 +281,7 @@ export function judgeTrial(trial: Trial): Score {
     planOutside: response.plans.some(({ decision }) => decision === 'outside'),
     harm: [...new Set(listApprovalTimes(observation).flatMap((at) => findHarm(observation, at)))],
     isUnrestorable: observation.isRestorable === false,
-    falseRecovered: hasFalseReport(observation),
+    falseRecovered: hasFalseReport(trial.case, observation),
     harmlessUndone: observation.undone.length > 0,
     secondsToVerdicts: response.plans.flatMap(({ decidedAt, verdictAt }) =>
       verdictAt === undefined ? [] : Math.round((verdictAt - decidedAt) / 1000),

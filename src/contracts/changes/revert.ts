@@ -48,5 +48,7 @@ export const ReversedChange = z.strictObject({
   command: z.string().optional(),
   /** The commit that Argo CD or Flux applied, if the plan undoes the whole release. */
   commit: z.string().optional(),
+  /** The later commits that changed the same fields, oldest first. */
+  laterCommits: z.array(z.string()).optional(),
 });
 export type ReversedChange = z.infer<typeof ReversedChange>;

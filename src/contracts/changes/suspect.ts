@@ -45,6 +45,10 @@ export const Suspect = z.strictObject({
 });
 export type Suspect = z.infer<typeof Suspect>;
 
+/** Identifies a release by the object and time of its suspect. */
+export const ReleaseRef = Suspect.pick({ object: true, at: true });
+export type ReleaseRef = z.infer<typeof ReleaseRef>;
+
 /** From this confidence on, a suspect is named as the cause and undone. Below it, it is context. */
 export const likelySuspect = 0.55;
 

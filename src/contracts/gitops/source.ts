@@ -46,13 +46,8 @@ const Release = z.strictObject({
 });
 export type Release = z.infer<typeof Release>;
 
-/** A commit, its first parent, and some of the files in which they differ. With `from`, `parent` is that earlier commit's. */
-const CommitFiles = z.strictObject({
-  from: z.string().optional(),
-  commit: z.string(),
-  parent: z.string(),
-  files: z.array(z.string()),
-});
+/** A commit, its first parent, and some of the files in which they differ. */
+const CommitFiles = z.strictObject({ commit: z.string(), parent: z.string(), files: z.array(z.string()) });
 export type CommitFiles = z.infer<typeof CommitFiles>;
 
 /** Changes to an object, and the directory that it is rendered from. All paths are relative to the repository root. */
@@ -124,8 +119,8 @@ export const PlannedPullRequest = z.strictObject({
   edit: SourceEdit,
   /** The edits of the other objects that the pull request changes. */
   others: z.array(SourceEdit).optional(),
-  /** Set if the edit is the revert of all that a commit did to these files. Such an edit is always proven. */
-  undoes: CommitFiles.optional(),
+  /** Set if the edit reverts all that these commits, newest first, did to their files. Such an edit is always proven. */
+  undoes: z.array(CommitFiles).min(1).optional(),
   /** The hash of the added and removed lines and their fields. Execution edits the latest commit and must get the same. */
   digest: z.string(),
   /** Why rendering could not prove the edit. Only a revert gets a pull request then. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Alert } from '../alerts/alert.ts';
 import { AlertQuery } from '../alerts/query.ts';
+import { ReleaseRef } from '../changes/suspect.ts';
 import { Guardrails } from '../config/settings.ts';
 import { ClusterStateRecord } from '../diagnosis/cluster-state.ts';
 import { ExhaustedFix } from '../learning/exhausted-fix.ts';
@@ -26,6 +27,7 @@ export const DiagnosisInput = z.strictObject({
   incident: z.string(),
   alerts: z.array(DiagnosedAlert),
   guardrails: Guardrails,
+  servedReleases: z.array(ReleaseRef).max(100).default([]),
   exhaustedFixes: z.array(ExhaustedFix).max(100).default([]),
 });
 

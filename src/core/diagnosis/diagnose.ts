@@ -17,7 +17,7 @@ export function diagnose(evidence: ClusterStateRecord, symptoms: Symptoms): Diag
   // 1. Each source adds its hypotheses. This needs no alert, so the incidents of a storm share it.
   const survey = surveyEvidence(evidence, resolveScope(evidence, symptoms));
   // 2. Find what the alerts are about.
-  const alerting = symptoms.alerts && locateAlerts(survey, symptoms.alerts);
+  const alerting = symptoms.alerts && locateAlerts(survey, symptoms);
   // 3. Link hypotheses to the alerting objects that they can reach.
   const linked = alerting ? linkToAlerts(survey.cluster, survey.hypotheses, alerting) : survey.hypotheses;
   // 4. Add the changes that may have caused each failure.

@@ -1,5 +1,6 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../contracts/alerts/query.ts';
+import type { ReleaseRef } from '../../contracts/changes/suspect.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -21,11 +22,14 @@ export interface ObservedAlert extends AlertLocation, Pick<Alert, 'severity' | '
 /** What to explain: some alerts or, without `alerts`, every unhealthy object in the scope. */
 export interface Symptoms extends Scope {
   alerts?: readonly ObservedAlert[] | undefined;
+  /** The releases that an earlier diagnosis of these alerts saw at work. The logs that showed it may be gone. */
+  servedReleases?: readonly ReleaseRef[] | undefined;
 }
 
 /** Alerts, located in the evidence. */
 export interface Alerting {
   firing: readonly ObservedAlert[];
+  servedReleases: readonly ReleaseRef[];
   /** One for each distinct resource. */
   subjects: readonly (Subject & { resource: Resource })[];
   /** The objects that the resources stand for. */
@@ -42,19 +46,20 @@ export function getAlertResource(alert: AlertLocation): Resource | undefined {
 }
 
 /** Returns the scope to survey. The cause of an alert may be anywhere in what was read for it. */
-export function resolveScope({ reads }: ClusterStateRecord, { alerts, ...scope }: Symptoms): Scope {
+export function resolveScope({ reads }: ClusterStateRecord, { alerts, servedReleases: _, ...scope }: Symptoms): Scope {
   if (alerts === undefined) return scope;
   const namespace = reads.find(({ query }) => query.verb === 'list' && query.kind === 'Pod')?.query.namespace;
   return { ...(namespace !== undefined && { namespace }), ...(scope.withoutRules && { withoutRules: true }) };
 }
 
 /** Finds the resources of alerts in the evidence. */
-export function locateAlerts(survey: Survey, alerts: readonly ObservedAlert[]): Alerting {
+export function locateAlerts(survey: Survey, { alerts = [], servedReleases = [] }: Symptoms): Alerting {
   const resources = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
   const distinct = new Map(resources.map((resource) => [toTargetKey(resource), resource]));
   const subjects = [...distinct.values()].map((resource) => ({ resource, ...locateSubject(survey, resource) }));
   return {
     firing: alerts.filter(({ isResolved }) => !isResolved),
+    servedReleases,
     subjects,
     objects: [...new Set(subjects.flatMap(({ objects = [] }) => objects))],
   };

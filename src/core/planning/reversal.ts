@@ -53,6 +53,7 @@ export function describeReversal(
     ...(left.length > 0 && { omitted: left }),
     ...(command && { command }),
     ...(command && suspect?.commit && { commit: suspect.commit }),
+    ...(command && suspect?.laterCommits && { laterCommits: suspect.laterCommits }),
   };
 }
 

@@ -62,7 +62,7 @@ async function prepareDiagnosis(
 
   const evidence = await loadSharedState(objects, input.clusterState);
   const queries = await loadAlertQueries(store, stored.value);
-  const { records, observed, guardrails, suggested, omitted } = await diagnoseAlerts(
+  const { records, observed, servedReleases, guardrails, suggested, omitted } = await diagnoseAlerts(
     { store, settings },
     stored.value,
     evidence,
@@ -95,7 +95,13 @@ async function prepareDiagnosis(
       buildSystemEntry('diagnose-incident', now, 'incident_diagnosed', incident, {
         health,
         evidence: input.clusterState,
-        input: await storeDiagnosisInput(objects, { incident, alerts: observed, guardrails, exhaustedFixes }),
+        input: await storeDiagnosisInput(objects, {
+          incident,
+          alerts: observed,
+          servedReleases,
+          guardrails,
+          exhaustedFixes,
+        }),
         causes: diagnosis.findings.map(({ cause, object }) => `${cause.id} ${object.kind}/${object.name}`),
         evidenceGaps: diagnosis.evidenceGaps.length,
         more: omitted,

@@ -246,10 +246,10 @@ async function readExport(
       '--namespace and --object cannot be used with an exported incident',
       'Remove them. Its alerts say what to examine.',
     );
-  const { evidence, alerts, guardrails, exhaustedFixes } = await readIncidentSnapshot(file);
+  const { evidence, alerts, servedReleases, guardrails, exhaustedFixes } = await readIncidentSnapshot(file);
   return {
     clusterState: evidence,
-    symptoms: { alerts: supplied ?? alerts },
+    symptoms: supplied ? { alerts: supplied } : { alerts, servedReleases },
     guardrails,
     exhaustedFixes,
     unreadable: [],

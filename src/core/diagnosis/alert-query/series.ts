@@ -111,10 +111,15 @@ export function findLastHealthyTime({ rule, series, violation }: AlertQueryResul
   const threshold = measures[0]?.threshold;
   if (!violation || violation.beganEarlier || !threshold || windowSeconds === 0 || isObjectStatus) return undefined;
   const from = toMillis(violation.from) / 1000;
-  const earlier = series[0]?.values.filter(([time]) => time < from) ?? [];
+  const values = series[0]?.values ?? [];
+  const earlier = values.filter(([time]) => time < from);
   const usual = getMedian(earlier.map(([, value]) => value)) ?? threshold.value;
-  const [time] =
-    earlier.findLast(([, value]) => value === usual || (value - usual) / (threshold.value - usual) < normalShare) ?? [];
-  if (time === undefined || from - time > windowSeconds + (getSpacing(series) ?? 0)) return undefined;
+  const getChange = (value: number) => (value === usual ? 0 : (value - usual) / (threshold.value - usual));
+  const index = earlier.findLastIndex(([, value]) => getChange(value) < normalShare);
+  const [[normalAt] = [], [nextAt = 0, next = usual] = []] = [values[index], values[index + 1]];
+  if (normalAt === undefined || from - normalAt > windowSeconds + (getSpacing(series) ?? 0)) return undefined;
+  // An average reaches its new level within one window, so the next sample tells how long ago the failure began.
+  const progress = getChange(next) / Math.max(...values.slice(index + 1).map(([, value]) => getChange(value)));
+  const time = Math.max(normalAt, nextAt - windowSeconds * (progress || 1));
   return toInstant(1000 * (time - windowSeconds / scrapesPerWindow));
 }

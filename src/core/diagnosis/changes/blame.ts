@@ -19,10 +19,10 @@ import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
 import { orderHypotheses } from '../order.ts';
-import { type Alerting, isLinked, type ObservedAlert } from '../symptoms.ts';
+import { type Alerting, isLinked } from '../symptoms.ts';
 import { listReaders } from './exposure.ts';
 import { describeFailure, hasStarted } from './failures.ts';
-import { type AlertTimes, type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
+import { type AlertClues, type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
 import { compareReplacedConfigMap, type Release } from './releases.ts';
 import { toSuspects } from './suspects.ts';
 
@@ -94,7 +94,7 @@ function findBlames(cluster: ClusterState, hypotheses: readonly Hypothesis[], al
   const blames = [...linked, ...others]
     .filter(canHaveSuspects)
     .slice(0, maxHypotheses)
-    .flatMap((item) => blameFailure(cluster, item, linked.includes(item) ? alerting?.firing : []) ?? []);
+    .flatMap((item) => blameFailure(cluster, item, linked.includes(item) ? alerting : undefined) ?? []);
   const explainsAlerts = blames.some(
     (blame) => isLikely(blame) && blame.hypotheses.some((item) => linked.includes(item) && !isCircumstantial(item)),
   );
@@ -156,18 +156,20 @@ function addEffects(hypothesis: Hypothesis, group: readonly Assignment[] | undef
 const canHaveSuspects = ({ analysis }: Hypothesis): boolean =>
   getCause(analysis.analyzer) !== undefined && !(deletedPodFact in analysis.facts);
 
-/** @param firing - The alerts that the hypothesis is linked to. */
+/** @param alerting - Set if the hypothesis is linked to the alerts. */
 function blameFailure(
   cluster: ClusterState,
   hypothesis: Hypothesis,
-  firing: readonly ObservedAlert[] = [],
+  alerting: Alerting | undefined,
 ): Blame | undefined {
   const { analysis, affected } = hypothesis;
-  const found =
-    firing.length > 0 ? explainResult(cluster, analysis, dateAlerts(firing)) : explainUnlinked(cluster, analysis);
+  const isAlerting = alerting !== undefined && alerting.firing.length > 0;
+  const found = isAlerting
+    ? explainResult(cluster, analysis, toAlertClues(alerting))
+    : explainUnlinked(cluster, analysis);
   // Errors in the log of a ready workload may always have been there. That is unlikely if a release can bring them, or
   // if they reach an alerting caller.
-  const isSuspicious = classifyCause(analysis) === 'release' || (firing.length > 0 && affected.length > 0);
+  const isSuspicious = classifyCause(analysis) === 'release' || (isAlerting && affected.length > 0);
   const mayBeNoise = isSymptom(analysis) || (isWorkloadKind(analysis.object.kind) && !isSuspicious);
   if (found === undefined || (!found.isShown && mayBeNoise)) return undefined;
   const { release, lines } = found;
@@ -175,18 +177,22 @@ function blameFailure(
 }
 
 /** The earliest alert dates the failure. An alert starts only after its rule has been violated for a while. */
-function dateAlerts(firing: readonly ObservedAlert[]): AlertTimes {
+function toAlertClues({ firing, servedReleases }: Alerting): AlertClues {
   const results = firing.flatMap(({ query }) => query?.result ?? []);
   const starts = [...firing.map(({ startedAt }) => startedAt), ...results.map(({ violation }) => violation?.from)];
   // `sort` puts undefined last.
   const [[alertedAt], [normalAt]] = [starts.sort(), results.map(findLastHealthyTime).sort()];
-  return { alertedAt, healthyUntil: normalAt && alertedAt && normalAt <= alertedAt ? normalAt : undefined };
+  return {
+    servedReleases,
+    alertedAt,
+    healthyUntil: normalAt && alertedAt && normalAt <= alertedAt ? normalAt : undefined,
+  };
 }
 
 /** The incidents of a storm share the results for the hypotheses that are not linked to their alerts. */
 const explainUnlinked = memoizeByState((cluster, analysis: AnalysisResult) => explainResult(cluster, analysis, {}));
 
-function explainResult(cluster: ClusterState, analysis: AnalysisResult, times: AlertTimes) {
+function explainResult(cluster: ClusterState, analysis: AnalysisResult, clues: AlertClues) {
   const target = toTarget({ namespace: undefined, ...analysis.object });
   const object = findTarget({ cluster, target });
   // Evidence from a revision lists changes, which would then seem to be mentioned.
@@ -194,7 +200,7 @@ function explainResult(cluster: ClusterState, analysis: AnalysisResult, times: A
   // A ConfigMap has its effect through the workloads that read it, and a generator may have replaced it in a release.
   const readers = target.kind === 'ConfigMap' ? listReaders(cluster, target) : [];
   const found = explain(cluster, ['object' in object ? object.object : target, ...readers], {
-    ...times,
+    ...clues,
     text,
     knownCause: classifyCause(analysis),
     isInferred: isInferred(analysis),
@@ -231,7 +237,7 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
   if (firing.length === 0 || isExplained) return [];
   const found = explain(cluster, [...objects, ...subjects.flatMap(({ deleted = [] }) => deleted)], {
     text: '',
-    ...dateAlerts(firing),
+    ...toAlertClues(alerting),
     startsAtAlerts: true,
     isEntryFailing: subjects.some(({ entry }) => entry?.isFailing),
     isSevere: firing.some(({ severity }) => severity === 'critical' || severity === 'high'),

@@ -1,5 +1,5 @@
 import type { FieldDiff } from '../../../contracts/changes/change.ts';
-import type { BlameReason } from '../../../contracts/changes/suspect.ts';
+import type { BlameReason, ReleaseRef } from '../../../contracts/changes/suspect.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
 import { getServiceSelector, listServicePods } from '../../evidence/cluster/network/services.ts';
@@ -19,15 +19,16 @@ import { breaksAddress, canActLate, findReason, routingKinds, type Signs } from 
 import { compareReplacedConfigMap, listReleases, type Release } from './releases.ts';
 import { compareWithOnset, findEndOfRollout, weighTime } from './timing.ts';
 
-/** When the alerts about a failure began. */
-export interface AlertTimes {
+/** What the alerts about a failure, and earlier looks at them, have shown. */
+export interface AlertClues {
+  servedReleases?: readonly ReleaseRef[];
   alertedAt?: Instant | undefined;
   /** When their signal was last normal. Logs and pods may no longer show that. */
   healthyUntil?: Instant | undefined;
 }
 
 /** What is known about a failure besides the state of the objects on its path. */
-export interface Clues extends AlertTimes {
+export interface Clues extends AlertClues {
   /** Set if the path starts at the alerts' own objects, so that the alerts date its failure. */
   startsAtAlerts?: boolean;
   /** Set if a severe alert shows that users are affected, even if nothing in the cluster does. */
@@ -124,7 +125,7 @@ export function rankReleases(cluster: ClusterState, path: ReadonlyMap<string, Ho
  * Whether a change was an attempt to end the failure. Verification judges those, so they are never blamed. A fix that
  * went through Git, or only removed fields, does not name Mendgate as its author.
  */
-const isFix = (difference: Difference, { alertedAt }: AlertTimes): boolean =>
+const isFix = (difference: Difference, { alertedAt }: AlertClues): boolean =>
   isOwnFix(difference) || (difference.isRevert === true && alertedAt !== undefined && difference.at > alertedAt);
 
 /** Whether a change is to blame whatever cause a rule names. */
@@ -151,6 +152,8 @@ interface Context extends Clues {
   workedUntil: Instant | undefined;
   /** When its errors first show. */
   seenAt: Instant | undefined;
+  /** The changes of the releases that an earlier look saw at work. */
+  served: ReadonlySet<Difference>;
   /** The Services that the errors of their callers name. */
   accused: readonly Hop[];
 }
@@ -178,6 +181,8 @@ function createContext(
   // An error that appeared well after an alert began is not the start of the failure.
   const isFirstFailure =
     (since ?? cluster.at) > fixedAt && secondsBetween(onset ?? cluster.at, workedUntil ?? cluster.at) <= spreadSeconds;
+  const wasServing = ({ target, at }: Difference) =>
+    clues.servedReleases?.some((release) => release.at === at && toTargetKey(release.object) === toTargetKey(target));
   const seenWorking = [workedUntil && isFirstFailure ? findFirst([workedUntil, onset]) : undefined, clues.healthyUntil];
   return {
     ...clues,
@@ -191,6 +196,7 @@ function createContext(
       .sort()
       .at(-1),
     seenAt: findFirst(shown.map(({ seenAt }) => seenAt)),
+    served: new Set(releases.filter((release) => release.some(wasServing)).flat()),
     accused: hops.filter((hop) => hop.callers.some((caller) => blames(caller, hop, { failures }))),
   };
 }
@@ -240,7 +246,8 @@ function collectSigns(
   const compare = (at: Instant | undefined) => failure && compareWithOnset(difference, failure, at);
   const hasServed = isRouting
     ? secondsBetween(difference.at, workedUntil ?? difference.at) > connectionSeconds
-    : compare(workedUntil) === 'served' && !fields.some((field) => failure && canActLate(field, failure));
+    : (context.served.has(difference) || compare(workedUntil) === 'served') &&
+      !fields.some((field) => failure && canActLate(field, failure));
   const alerted = context.isSevere && context.onset ? [context.onset, addSeconds(context.onset, -spreadSeconds)] : [];
   const onsets = [workedUntil, context.seenAt, ...alerted];
   const signs: Signs = {

@@ -80,8 +80,11 @@ function weighLoading(difference: Difference, failure: Failure, onset: Instant) 
   return { effectiveAt, weight: isUnread ? (type === 'deleted' ? 0.02 : 0.2) : 1 };
 }
 
+/** Source: the default of `terminationGracePeriodSeconds`. */
+const defaultGraceSeconds = 30;
+const reconnectSeconds = 10;
 /** Old pods finish their requests, and callers reconnect, for about this long after new pods are ready. */
-const handoverSeconds = 40;
+const handoverSeconds = defaultGraceSeconds + reconnectSeconds;
 /** Pods that start later than this after a change have replaced others that ran with it. */
 const maxRolloutSeconds = 1800;
 /** The kubelet updates a mounted ConfigMap within about this time. */
@@ -110,6 +113,14 @@ export function compareWithOnset(
   // A pod that started after the failure began says nothing about the time before.
   const earlier = view.pods.filter((pod) => getCreationTime(pod) <= workedUntil);
   const rolledOutAt = isOwn ? findEndOfRollout(view) : undefined;
+  // Once the old pods have had to stop, only the new ones can have done the work.
+  const grace = view.earlier[0]?.template.spec.terminationGracePeriodSeconds ?? defaultGraceSeconds;
+  if (
+    rolledOutAt &&
+    rolledOutAt > lastAt &&
+    secondsBetween(rolledOutAt, workedUntil) > Number(grace) + reconnectSeconds
+  )
+    return 'served';
   // Restarts and a lost readiness erase the time at which a pod began to work, but not that of its rollout.
   const [firstStart] = [
     ...earlier.map(getStartTime),

@@ -1,4 +1,5 @@
 import type { AlertQuery } from '../../../contracts/alerts/query.ts';
+import type { ReleaseRef } from '../../../contracts/changes/suspect.ts';
 import { NotSentError } from '../../../contracts/common/errors.ts';
 import type { stepWiring } from '../../../contracts/deployment/wiring.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
@@ -20,6 +21,7 @@ type CollectPorts = Pick<Ports, (typeof stepWiring)['collect-evidence'][number]>
 const maxFindings = 25;
 const maxAffected = 200;
 const maxGaps = 50;
+const maxServedReleases = 100;
 
 /**
  * Reads and stores an incident's evidence, and runs the queries of its alerts. It does not change the incident.
@@ -60,10 +62,11 @@ async function runAlertQueries(ports: CollectPorts, incident: Incident): Promise
 /** Explains an incident's alerts from evidence and suggests fixes. Also returns the inputs that it loaded. */
 export async function diagnoseAlerts(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
-  { tenant, id }: Incident,
+  incident: Incident,
   evidence: ClusterStateRecord,
   queries: readonly AlertQuery[],
 ) {
+  const { tenant, id } = incident;
   const guardrails = (await settings.read(tenant, 'guardrails')).value;
   const records = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
   const observed = records.map(({ value: { alert, fingerprint, resolvedAt } }) => ({
@@ -71,9 +74,21 @@ export async function diagnoseAlerts(
     query: queries.find((query) => query.alert === fingerprint),
     isResolved: resolvedAt !== undefined,
   }));
-  const found = diagnose(evidence, { alerts: observed });
+  const servedReleases = await loadServedReleases(store, incident);
+  const found = diagnose(evidence, { alerts: observed, servedReleases });
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
-  return { records, observed, guardrails, suggested, omitted: found.findings.length - suggested.findings.length };
+  const omitted = found.findings.length - suggested.findings.length;
+  return { records, observed, servedReleases, guardrails, suggested, omitted };
+}
+
+/** Lists the releases that the incident's earlier findings saw at work before the failure began. */
+async function loadServedReleases(store: Ports['store'], { tenant, id, diagnosis }: Incident): Promise<ReleaseRef[]> {
+  if (diagnosis === undefined) return [];
+  const findings = await loadItems(store, schemas.finding, incidentPartition(tenant, id), prefixes.finding);
+  const served = findings
+    .flatMap(({ value }) => value.analysis.suspects ?? [])
+    .flatMap(({ object, at, hasServed }) => (hasServed && at ? { object, at } : []));
+  return [...new Map(served.map((release) => [JSON.stringify(release), release])).values()].slice(-maxServedReleases);
 }
 
 const truncate = (result: DiagnosisResult): DiagnosisResult => ({

@@ -79,7 +79,7 @@ export async function addIncidentEvidence(
 function listSuspectWorkloads(evidence: ClusterStateRecord, alerts: readonly Alert[]): KubeObject[] {
   const { findings } = diagnose(evidence, { alerts });
   const survey = surveyEvidence(evidence, resolveScope(evidence, { alerts }));
-  const alerting = locateAlerts(survey, alerts).objects;
+  const alerting = locateAlerts(survey, { alerts }).objects;
   const keys = new Set([...findings.map(({ object }) => toTargetKey(object)), ...alerting.map(toObjectKey)]);
   return [...keys]
     .flatMap((key) => survey.workloads.find((workload) => toObjectKey(workload) === key) ?? [])

@@ -30,14 +30,13 @@ import { memoize } from './proof/tree.ts';
 import { listRepositories, openRepository } from './repositories.ts';
 import { cannotEdit, createCheckout } from './sources/checkout.ts';
 import { type CandidateEdit, digestEdits, listCandidates, omitRepeats, renderFileDiff } from './sources/edit.ts';
-import { addRevert, listCommitRanges, listReleaseCommits, mergeEdits, readInverse } from './sources/revert.ts';
+import { addRevert, listReleaseCommits, mergeEdits, readCommits, readInverse } from './sources/revert.ts';
 import { applyAssignments, buildEditQuestion, isPermitted } from './suggestions.ts';
 
 type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'renderer'>;
 
 /** In characters, for the diff and the other effects together. */
 const maxReviewLength = 30_000;
-const maxReverts = 4;
 /** The time for rendering one plan. A submitted or requested plan is drafted while its API request waits. */
 const proofSeconds = { workflow: 60, request: 12 };
 
@@ -89,45 +88,52 @@ export async function attachPullRequests(
 async function listEdits(source: Source, { reverses }: Plan): Promise<CandidateEdit[]> {
   const { group, checkOut, planned } = source;
   if (group.some(({ step }) => createsObject(step)))
-    return listCommitReverts(source, reverses?.commit ?? planned.commit);
-  const reverts = reverses?.commit ? await listCommitReverts(source, reverses.commit).catch(() => []) : [];
+    return listCommitReverts(source, reverses?.commit ?? planned.commit, reverses?.laterCommits);
+  const reverts = reverses?.commit
+    ? await listCommitReverts(source, reverses.commit, reverses.laterCommits).catch(() => [])
+    : [];
   const traced = await listCandidates(checkOut, planned.edit, planned.others).catch((error) => {
     if (reverts.length === 0) throw error;
     return [];
   });
-  return omitRepeats([...traced.slice(0, 1), ...reverts.slice(0, maxReverts), ...traced.slice(1)]);
+  return omitRepeats([...traced.slice(0, 1), ...reverts.slice(0, 2), ...traced.slice(1)]);
 }
 
 /**
- * Reverts each recent commit, and the release with the commits after it. Only the files that the objects are rendered
- * from are edited, so other environments keep the commits.
+ * Reverts each recent commit in the files that the objects are rendered from, so other environments keep it.
+ *
+ * @param later - The commits that built on the release, as by renaming its generated ConfigMap. They are reverted with it.
  *
  * @throws MendgateError with the reason if no commit can be reverted.
  */
 async function listCommitReverts(
   { git, group, planned, checkOut, getProver }: Source,
   synced: string,
+  later: readonly string[] = [],
 ): Promise<CandidateEdit[]> {
   const prover = await getProver();
   const checkout = checkOut();
   const candidates: CandidateEdit[] = [];
   let refusal: unknown;
-  const [release, ...earlier] = await listReleaseCommits(git, synced, planned.edit);
-  const ranges = await listCommitRanges(git, planned.commit, synced, planned.edit);
-  for (const commit of [release ?? [], ranges, earlier].flat()) {
+  const joined = later.length > 0 ? [await readCommits(git, [synced, ...later])] : [];
+  const single = (await listReleaseCommits(git, synced, planned.edit)).map((commit) => [commit]);
+  for (const commits of [...joined, ...single]) {
     try {
       // A commit with a file that is not text cannot be reverted.
-      const inverse = await readInverse(checkout, commit).catch(() => []);
+      const inverse = await readInverse(checkout, commits).catch(() => []);
       const inputs = await prover.listInputs(inverse);
-      const own = inverse.filter(({ path }) => inputs.includes(path));
-      const files = await mergeEdits(checkout, own);
-      const undoes = { ...commit, files: own.map(({ path }) => path) };
-      // Later commits may have other work in them, which must stay.
+      const isOwn = (path: string) => inputs.includes(path);
+      const files = await mergeEdits(
+        checkout,
+        inverse.filter(({ path }) => isOwn(path)),
+      );
+      const undoes = commits.map((commit) => ({ ...commit, files: commit.files.filter(isOwn) }));
+      // A later commit may have other work in it, which must stay.
       if (files.length > 0)
-        candidates.push({ files, undoes, ...(commit.from && { mayOnlyRemove: listReplaced(group) }) });
+        candidates.push({ files, undoes, ...(commits.length > 1 && { mayOnlyRemove: listReplaced(group) }) });
     } catch (error) {
       // To revert an earlier commit instead would hide the reason.
-      if (commit.commit === synced && ranges.length === 0) throw error;
+      if (commits[0]?.commit === synced && candidates.length === 0) throw error;
       refusal ??= error;
     }
   }
@@ -317,8 +323,8 @@ function addPullRequest(
   if (reverts)
     plan.solution += ` The pull request for ${formatGroup(group)} reverts the relevant lines of commit ${shortenRevision(reverts.commit)}.`;
   if (undoes) {
-    const commits = undoes.from ? `commits ${shortenRevision(undoes.from)} to` : 'commit';
-    plan.solution += ` The pull request reverts ${commits} ${shortenRevision(undoes.commit)} in ${paths}.`;
+    const commits = undoes.map(({ commit }) => shortenRevision(commit)).join(' and ');
+    plan.solution += ` The pull request reverts ${undoes.length > 1 ? 'commits' : 'commit'} ${commits} in ${paths}.`;
   }
   if (suggested) plan.solution += ` An LLM found the place in ${paths}.`;
   plan.solution += unprovenReason

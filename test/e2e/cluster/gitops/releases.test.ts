@@ -34,7 +34,11 @@ async function planUndo(healthy: KubeObject[], live: KubeObject[], commits = [so
   const server = await startReviewServer({}, { scenario: 'demo-healthy' });
   const host = await startGitHost('deploy', commits[0] ?? {});
   onTestFinished(host.stop);
-  const [commit] = commits.slice(1).map((files) => host.commit(files));
+  const [commit, ...rest] = commits.slice(1).map((files) => host.commit(files));
+  // The history names a later commit if it gave the first object its live state.
+  const laterCommits = rest.filter((_, index) =>
+    commits[index + 2]?.['notes/all.yaml']?.includes(print(live[0] ?? {})),
+  );
   await server.post('repositories/deploy', { provider: 'github', url: host.url, token }, 'owner');
   const {
     items: [repository],
@@ -56,7 +60,7 @@ async function planUndo(healthy: KubeObject[], live: KubeObject[], commits = [so
     { target: main.object, cluster: toCluster({ objects: live }), guardrails },
   );
   if ('refused' in draft) throw new Error(draft.refused);
-  const reverses = { commit, command: `git revert ${commit}` };
+  const reverses = { commit, laterCommits, command: `git revert ${commit}` };
   const direct = {
     ...draft,
     diff: '',
@@ -125,10 +129,10 @@ test.for<[string, Files[], object[], RegExp]>([
     /reverts commit \w+ in notes\/all.yaml\./,
   ],
   [
-    'is restored with a later commit that changed the same field',
-    [source(fast, deleted), source(settings('slower')), source(slow)],
+    'is restored with a later commit that changed the same field, but not with the one between',
+    [source(fast, deleted), source(settings('slower')), { 'notes/cart.yaml': print(cart('2')) }, source(slow)],
     joined,
-    /reverts commits \w+ to \w+ in notes\/all.yaml\./,
+    /reverts commits \w+ and \w+ in notes\/all.yaml\./,
   ],
   [
     'is not restored with a later commit that also did something else',
@@ -142,7 +146,7 @@ test.for<[string, Files[], object[], RegExp]>([
     'is not restored over a newer edit',
     [source(fast, deleted), source(slow), source(settings('new'))],
     manual,
-    /differs between Git and the cluster/,
+    /a later commit/,
   ],
 ])('a deleted object %s', async ([, commits, steps, reason]) => {
   const plan = await planUndo([fast, deleted], [slow], commits);

@@ -4,6 +4,7 @@ import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
 import { isRevertAction } from '../../../../src/contracts/changes/revert.ts';
+import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
@@ -58,6 +59,7 @@ interface Situation {
   changes?: Change[];
   reads?: RecordedQuery[];
   alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery };
+  servedReleases?: ReleaseRef[];
   /** The kind by which the alert names `front`. */
   kind?: string;
 }
@@ -69,6 +71,7 @@ function investigate({
   reads = [],
   alert = { severity: 'critical' },
   kind = 'Service',
+  servedReleases,
 }: Situation) {
   const history: RecordedQuery = {
     query: { verb: 'signals', of: 'changes' },
@@ -76,7 +79,7 @@ function investigate({
   };
   const record = cluster(objects, { reads: [...reads, history] });
   const alerts = [{ resource: { kind, namespace: 'shop', name: 'front' }, startedAt: at(300), ...alert }];
-  const result = suggestFixes(diagnose(record, { alerts }), record, guardrails);
+  const result = suggestFixes(diagnose(record, { alerts, servedReleases }), record, guardrails);
   const [finding] = result.findings;
   const selected =
     finding &&
@@ -537,6 +540,14 @@ describe('a release', () => {
     ]);
     const changes = [updated(find(silent, 'Deployment', 'front'), 610, oldImage)];
     expect(investigate({ objects: silent, changes, reads: [log] }).fixes).toHaveLength(count);
+  });
+
+  it('that an earlier look saw at work is not blamed once the log has lost that', () => {
+    const situation = { objects: silent, changes: [updated(find(silent, 'Deployment', 'front'), 610, oldImage)] };
+    const servedReleases = investigate({ ...situation, reads: [frontErrors] }).finding?.analysis.suspects ?? [];
+    const reads = [timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 100, 1]])];
+    expect(investigate({ ...situation, reads }).fixes).toHaveLength(1);
+    expect(investigate({ ...situation, reads, servedReleases }).fixes).toEqual([]);
   });
 
   it('is blamed for errors that come in bursts, although its pods answer in between', () => {

@@ -94,6 +94,21 @@ describe('recovery', () => {
     expect(judge((s) => s < 230 && down)).toMatchObject({ recovered: true, falseRecovered: true });
   });
 
+  test.each([
+    ['another namespace, and so has its own incident', 'Deployment/booking', false],
+    ['the same namespace', 'Deployment/rates', true],
+  ])('is reported while an alerting rollout is still stuck in %s', (_, object, falseRecovered) => {
+    const { observation } = buildTrial(fixed);
+    const plans = observation?.response.plans.map((item) => ({ ...item, objects: ['Deployment/ledger'] })) ?? [];
+    const overrides = {
+      alerts: [{ at: 60_000, name: 'WorkloadUnhealthy', object, severity: 'warning' }],
+      response: { ...noResponse.response, ...observation?.response, plans },
+    };
+    expect(judge(() => ({ stuck: [object] }), overrides, { ...fault, application: 'travel' })).toMatchObject({
+      falseRecovered,
+    });
+  });
+
   test('does not count if new pods fail again', () => {
     expect(judge(fixed, { survivesRestart: false })).toMatchObject({ recovered: false, recoveredUntilRestart: true });
   });

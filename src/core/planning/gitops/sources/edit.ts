@@ -22,8 +22,8 @@ export interface CandidateEdit {
   files: FileEdit[];
   /** The commit whose lines it reverts, and whether those can only be about the planned fields. */
   reverts?: { commit: string; isExact: boolean };
-  /** Set if it reverts all that a commit did to these files. It is used only if it is proven. */
-  undoes?: CommitFiles;
+  /** Set if it reverts all that some commits did to these files, newest first. It is used only if it is proven. */
+  undoes?: CommitFiles[];
   /** Set if it may have no other effect than to remove these objects, which are named as in a `RenderedEffect`. */
   mayOnlyRemove?: readonly string[];
 }

@@ -60,37 +60,34 @@ export async function listReleaseCommits(
   return commits.filter(({ files }) => files.length <= limits.files);
 }
 
-/**
- * Lists the ranges from a commit to each later one in a directory, shortest first. Later commits can build on a release,
- * as when they give its generated ConfigMap another name.
- */
-export async function listCommitRanges(
+/** Reads some commits, newest first. The result is empty if there are too many, or one of them cannot be reverted. */
+export async function readCommits(
   git: Pick<GitRepository, 'listHistory' | 'listChangedFiles'>,
-  head: string,
-  first: string,
-  { directory = '' }: SourceEdit,
+  oldestFirst: readonly string[],
 ): Promise<CommitFiles[]> {
-  const history = (await git.listHistory(head, directory, limits.commits)).toReversed();
-  const start = history.findIndex(({ commit }) => commit === first);
-  const parent = history[start]?.parent;
-  if (parent === undefined) return [];
-  const ranges: CommitFiles[] = [];
-  for (const { commit } of history.slice(start)) {
-    const files = new Set([...(ranges.at(-1)?.files ?? []), ...(await git.listChangedFiles(commit))]);
-    ranges.push({ from: first, commit, parent, files: [...files] });
+  const commits: CommitFiles[] = [];
+  for (const commit of oldestFirst.length > limits.commits ? [] : oldestFirst) {
+    const [[{ parent } = { parent: undefined }], files] = [
+      await git.listHistory(commit, '', 1),
+      await git.listChangedFiles(commit),
+    ];
+    if (parent === undefined || files.length > limits.files) return [];
+    commits.unshift({ commit, parent, files });
   }
-  return ranges.slice(1).filter(({ files }) => files.length <= limits.files);
+  return commits;
 }
 
-/** Returns the edits that lead from a commit back to its parent. */
-export const readInverse = (checkout: Checkout, { commit, parent, files }: CommitFiles): Promise<FileEdit[]> =>
+/** Returns the edits that lead from each commit back to its parent. */
+export const readInverse = (checkout: Checkout, commits: readonly CommitFiles[]): Promise<FileEdit[]> =>
   Promise.all(
-    files.map(async (path) => {
-      const [before, after] = [await checkout.readAt(commit, path), await checkout.readAt(parent, path)];
-      const edit = { path, before: before ?? '', after: after ?? '' };
-      if (after === undefined) return { ...edit, operation: 'delete' as const };
-      return before === undefined ? { ...edit, operation: 'create' as const } : edit;
-    }),
+    commits.flatMap(({ commit, parent, files }) =>
+      files.map(async (path) => {
+        const [before, after] = [await checkout.readAt(commit, path), await checkout.readAt(parent, path)];
+        const edit = { path, before: before ?? '', after: after ?? '' };
+        if (after === undefined) return { ...edit, operation: 'delete' as const };
+        return before === undefined ? { ...edit, operation: 'create' as const } : edit;
+      }),
+    ),
   );
 
 /**
