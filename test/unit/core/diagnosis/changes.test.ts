@@ -19,7 +19,8 @@ import { getDesiredState } from '../../../../src/core/evidence/changes/desired-s
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
-import type { CheckContext } from '../../../../src/core/execution/verification/verifier.ts';
+import { kubernetesVerifier } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
+import type { CheckContext, RecoveryContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
@@ -818,6 +819,26 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
   expect(plan?.pattern).toBe('change.preceded-failure');
   expect(await check([...appWithService('prices'), restored])).toBe(false);
   expect(await check([...prices.objects, restored])).toBe(true);
+});
+
+it('verifies a revert after which the faulty ConfigMap is pruned, unless a workload still reads it', async () => {
+  const prices = crashingApp('prices', 'Abbruch', readsSettings);
+  const renamed = updated(find(prices.objects, 'Deployment', 'prices'), 610, ({ spec }) => {
+    spec.template.spec.containers[0].envFrom[0].configMapRef.name = 'settings-7f9k';
+  });
+  const objects = [...callers, ...prices.objects, settings, configMap('settings-7f9k', { POOL_SIZE: '10' })];
+  const { plan } = investigate({ objects, reads: prices.reads, changes: [renamed] });
+  if (plan?.verification.type !== 'kubernetes') throw new Error('no plan');
+  const { verification } = plan;
+  const check = async (fixtures: KubeObject[]) => {
+    const open = async () => ({ cluster: createFakeCluster({ fixtures }), settings: collectionSettings });
+    const reader = createStateReader({ source: 'test', at: collectedAt, open });
+    const baseline = { subjects: [{ object: toTarget(settings) }], neighbors: {} };
+    const context = { ports: {}, proposal: { cluster: 'test', plan }, cluster: reader, baseline, startedAt: at(60) };
+    return (await kubernetesVerifier.check(verification, context as unknown as RecoveryContext)).is;
+  };
+  expect(await check(appWithService('prices'))).toBe('passed');
+  expect(await check(appWithService('prices', readsSettings))).toBe('waiting');
 });
 
 describe('without a history', () => {
