@@ -48,6 +48,8 @@ export interface Failure {
   workedUntil: Instant | undefined;
   /** Set if its present pods fail requests, which they may always have done. */
   failsRequests: boolean;
+  /** Set if the only sign of that is the status with which a proxy reports the failure of its upstream. */
+  relaysFailure: boolean;
   /** Set if they answered requests before their errors began, so that their code and settings have worked. */
   hasAnswered: boolean;
 }
@@ -113,6 +115,7 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
         ? findLossOfReadiness(problems)
         : (findFirst(novel.map(({ since }) => since)) ?? findFirst(degraded.map(findLastNormalTime))),
     failsRequests: findFailedRequests(cluster, view) !== undefined || rejectsRequests(lines),
+    relaysFailure: stages.length + novel.length + degraded.length === 0 && hasOnlyGatewayErrors(lines),
     hasAnswered: stages.length === 0 && hasAnsweredBefore(lines, cluster.at),
   };
 });
@@ -128,6 +131,14 @@ const minRejectedRequests = 10;
 function rejectsRequests(lines: readonly LogLine[]): boolean {
   const statuses = lines.flatMap(({ request }) => (request && !request.upstream ? request.status : []));
   return statuses.length >= minRejectedRequests && statuses.every((status) => status >= 400);
+}
+
+/** Source: RFC 9110, sections 15.6.3 to 15.6.5. Proxies also send 503 when no upstream is available. */
+const gatewayStatuses = [502, 503, 504];
+
+function hasOnlyGatewayErrors(lines: readonly LogLine[]): boolean {
+  const statuses = lines.flatMap(({ status = 0 }) => (status >= 500 ? status : []));
+  return statuses.length > 0 && statuses.every((status) => gatewayStatuses.includes(status));
 }
 
 /** If the errors had been there from the start, this many would be expected among the answers before the first one. */

@@ -264,7 +264,7 @@ function collectSigns(
   if (failure === undefined || fields.length === 0 || fields.some(({ path }) => path.at(-1) !== 'image')) return signs;
   // Images are released often, and logs print their version whatever is wrong. So new code must itself fail.
   const fails =
-    showsFailure(change.hop, context) !== 'nothing' ||
+    (showsFailure(change.hop, context) !== 'nothing' && !failure.relaysFailure) ||
     (place.isAccused && logsOwnError(cluster, change.hop, failure)) ||
     place.isEntry;
   // Addresses and credentials are settings, so it does not explain a refused call unless the old code still works.

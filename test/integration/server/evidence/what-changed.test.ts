@@ -1,5 +1,6 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
+import { type Scenario, scenarios } from '../../../../src/adapters/demo/index.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
@@ -26,13 +27,13 @@ const replicas = change('Deployment', 'cart', 10, {
   wasHealthy: true,
 });
 
-function startWithChanges(readChanges: (query: SignalQuery) => Change[]) {
+function startWithChanges(readChanges: (query: SignalQuery) => Change[], scenario?: Scenario) {
   const signals = { read: async (of, query) => (of === 'changes' ? readChanges(query) : undefined) } as SignalSource;
   const wrapPorts = (ports: Ports): Ports => ({
     ...ports,
     clusters: { ...ports.clusters, open: async (...args) => ({ ...(await ports.clusters.open(...args)), signals }) },
   });
-  return startTestServer({ usersWithEmail: ['ada'], wrapPorts });
+  return startTestServer({ usersWithEmail: ['ada'], wrapPorts, ...(scenario && { scenario }) });
 }
 
 async function readChanges(server: HttpTestServer) {
@@ -110,7 +111,13 @@ test('a revert remains an alternative when a later diagnosis no longer suspects 
   const image = 'registry.example/shop/cart';
   const field = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }, 'image'];
   let changes: Change[] = [];
-  const server = await startWithChanges(() => changes);
+  // The pods must date from the change, or they would not have it.
+  const { workloads, ...scenario } = scenarios['demo-memory'];
+  const redeployed = workloads.map((workload) => ({
+    ...workload,
+    revisions: workload.revisions.map((revision) => ({ ...revision, secondsAgo: 900 })),
+  }));
+  const server = await startWithChanges(() => changes, { ...scenario, workloads: redeployed });
   const at = addSeconds(server.now(), -900);
   changes = [
     change('Deployment', 'cart', 0, {
