@@ -1,7 +1,12 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { onTestFinished } from 'vitest';
-import { type DemoCluster, openDemoCluster, type Scenario, type ScenarioName } from '../../../src/adapters/demo/index.ts';
+import {
+  type DemoCluster,
+  openDemoCluster,
+  type Scenario,
+  type ScenarioName,
+} from '../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../src/adapters/filesystem/default-config.ts';
 import { createAesEncryptor } from '../../../src/adapters/secrets/aes-encryptor.ts';
 import { type Database, openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
