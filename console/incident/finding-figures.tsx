@@ -18,8 +18,7 @@ export function FindingFigures({
   finding: Finding;
   records: IncidentDetails['findings'];
 }): ReactNode {
-  // A model that agrees with a rule adds lines to its finding, but not to its record.
-  const key = toKey({ ...finding, evidence: finding.evidence.filter(({ origin }) => origin !== 'llm') });
+  const key = toKey(finding);
   // Records of earlier diagnoses are kept too, so the rank does not identify one.
   const record = records.find(({ analysis, graph, chart }) => (graph ?? chart) && toKey(analysis) === key);
   return (

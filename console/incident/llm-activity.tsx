@@ -23,7 +23,7 @@ export function LlmActivity({ details: { incident, reasoning } }: { details: Inc
         <ConversationSection
           key={conversation.id}
           incident={incident.id}
-          title={`${conversation.kind === 'investigation' ? 'Agent steps' : 'Steps of a second opinion'}, ${formatTimestamp(conversation.startedAt)}`}
+          title={`Agent steps, ${formatTimestamp(conversation.startedAt)}`}
           {...conversation}
         />
       ))}

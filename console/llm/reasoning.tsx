@@ -3,11 +3,8 @@ import Box from '@cloudscape-design/components/box';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
-import { formatVerdict } from '../../src/contracts/config/guard.ts';
 import type { Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
-import { listCheckedCommands } from '../../src/contracts/diagnosis/diagnosis.ts';
 import type { CitedText, LlmTriage, ReasoningNote } from '../../src/contracts/llm/reasoning.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { EvidenceLines, QuotationLink } from '../components/evidence-lines.tsx';
@@ -62,7 +59,7 @@ export const CitedTextView = ({ text, sources, model }: CitedText): ReactNode =>
 
 /** Shows a model's triage. */
 export const LlmTriageSection = ({ triage }: { triage: LlmTriage }): ReactNode => (
-  <Section title="LLM triage" info={<LlmLabel />} description="A second opinion. No decision depends on it.">
+  <Section title="LLM triage" info={<LlmLabel />} description="No decision depends on it.">
     <SpaceBetween size="m">
       <KeyValuePairs
         columns={4}
@@ -89,7 +86,7 @@ export const LlmTriageSection = ({ triage }: { triage: LlmTriage }): ReactNode =
 );
 
 /** Shows the manual steps that a model suggested for a finding, if any. */
-export const ManualSteps = ({ finding: { cause, resolution } }: { finding: Finding }): ReactNode =>
+export const ManualSteps = ({ finding: { cause, resolution, ruledOut = [] } }: { finding: Finding }): ReactNode =>
   resolution && (
     <Section title="Suggested manual steps" info={<LlmLabel />} description={<InlineText text={cause.title} />}>
       <SpaceBetween size="s">
@@ -99,15 +96,11 @@ export const ManualSteps = ({ finding: { cause, resolution } }: { finding: Findi
         </Alert>
         <Box>The model estimates {formatDuration(resolution.estimatedMinutes * 60)}.</Box>
         <StepList title="Steps" steps={resolution.steps} />
-        {listCheckedCommands(resolution).map((checked) => (
-          <div key={checked.command}>
-            <StatusIndicator type={checked.verdict === 'allow' ? 'info' : 'warning'}>
-              Suggested command ({formatVerdict(checked)}). {checked.reason}
-            </StatusIndicator>
-            <TextBlock text={checked.command} label="Suggested command" />
-          </div>
+        {resolution.commands.map((command) => (
+          <TextBlock key={command} text={command} label="Suggested read-only command" />
         ))}
         <StepList title="Rollback" steps={resolution.rollbackSteps} />
+        <StepList title="Ruled out" steps={ruledOut} />
       </SpaceBetween>
     </Section>
   );

@@ -53,7 +53,7 @@ export const AgentSteps = ({ incident, steps }: { incident: string; steps: reado
   </ol>
 );
 
-/** Shows the steps of one investigation or second opinion. */
+/** Shows the steps of one investigation. */
 export const ConversationSection = ({
   incident,
   title,

@@ -14,7 +14,7 @@ import { InlineText } from '../components/untrusted-text.tsx';
 import { formatPercent } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
-/** Lists alternative fixes for the finding, best first. An approver can select one to replace the plan. */
+/** Lists alternative fixes, best first. An approver can select one to replace the plan. */
 export function Alternatives({
   approvalRequest,
   canSelect,
@@ -54,8 +54,8 @@ export function Alternatives({
           </Alert>
         )}
         <ul className="mg-evidence">
-          {approvalRequest.alternatives.map(({ action, title, solution, confidence }) => (
-            <li key={action.id}>
+          {approvalRequest.alternatives.map(({ id, action, title, solution, confidence, opinion }) => (
+            <li key={id}>
               <SpaceBetween direction="horizontal" size="xs" alignItems="center">
                 <RiskLabel risk={action.risk} />
                 <Box variant="strong">
@@ -64,12 +64,17 @@ export function Alternatives({
                 <Box color="text-body-secondary">confidence {formatPercent(confidence)}</Box>
               </SpaceBetween>
               <InlineText text={solution} maxLength={1000} />
+              {opinion?.verdict === 'opposed' && (
+                <Alert type="warning" header="The LLM objects">
+                  <InlineText text={opinion.reason} maxLength={1000} />
+                </Alert>
+              )}
               {canSelect && (
                 <div>
                   <Button
                     ariaLabel={`Plan this instead: ${toDisplayLine(title, 120)}`}
-                    loading={select.isPending && select.variables === action.id}
-                    onClick={() => select.mutate(action.id)}
+                    loading={select.isPending && select.variables === id}
+                    onClick={() => select.mutate(id)}
                   >
                     Plan this instead
                   </Button>

@@ -3,8 +3,13 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
-import { type ApprovalDetails, isCompletePlan, toDecisionFields } from '../../src/contracts/api/approvals.ts';
-import { isRevertAction } from '../../src/contracts/changes/revert.ts';
+import {
+  type ApprovalDetails,
+  isCompletePlan,
+  listUnconfirmed,
+  toDecisionFields,
+} from '../../src/contracts/api/approvals.ts';
+import { hasRawParams } from '../../src/contracts/changes/revert.ts';
 import { getKeepChoice, skipChoice } from '../../src/contracts/remediation/remediation.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
@@ -64,6 +69,8 @@ export function DecisionButtons({
           ...toDecisionFields(draft.verdict),
           planHash: draft.approvalRequest.planHash,
           runAt,
+          // The dialog submits an approval only once each change is confirmed.
+          ...(draft.verdict === 'approved' && listUnconfirmed(draft.approvalRequest).length > 0 && { confirm: true }),
           ...(reason !== '' && { reason }),
           ...(link !== undefined && { link }),
         },
@@ -95,7 +102,7 @@ export function DecisionButtons({
     );
   const keep = getKeepChoice(approvalRequest.confirmation);
   const { id, params } = approvalRequest.plan.action;
-  const hasParams = isCompletePlan(approvalRequest) && Object.keys(params).length > 0 && !isRevertAction(id);
+  const hasParams = isCompletePlan(approvalRequest) && Object.keys(params).length > 0 && !hasRawParams(id);
   return (
     <>
       {approvalRequest.plan.inputs !== undefined && (

@@ -8,7 +8,7 @@ import Modal from '@cloudscape-design/components/modal';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { type ReactNode, useState } from 'react';
-import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import { type ApprovalDetails, listUnconfirmed } from '../../src/contracts/api/approvals.ts';
 import { parseInstant } from '../../src/contracts/common/time.ts';
 import { formatSchedule } from '../../src/contracts/remediation/timing.ts';
 import { InlineText } from '../components/untrusted-text.tsx';
@@ -50,9 +50,12 @@ export function DecisionDialog({
     : submitted && missing
       ? 'Enter a question.'
       : '';
+  const toConfirm = verdict === 'approved' ? listUnconfirmed(approvalRequest) : [];
+  const [confirmed, setConfirmed] = useState<string[]>([]);
+  const isUnconfirmed = toConfirm.some((text) => !confirmed.includes(text));
   const decide = () => {
     setSubmitted(true);
-    if (!missing && !tooLong && !isBadTime) onDecide(reason.trim(), runAt);
+    if (!missing && !tooLong && !isBadTime && !isUnconfirmed) onDecide(reason.trim(), runAt);
   };
   return (
     <Modal
@@ -84,6 +87,24 @@ export function DecisionDialog({
             </Box>
           }
         />
+        {toConfirm.length > 0 && (
+          <FormField
+            label="Confirm what the LLM chose"
+            errorText={submitted && isUnconfirmed && 'Confirm each change, or reject the plan.'}
+          >
+            {toConfirm.map((text) => (
+              <Checkbox
+                key={text}
+                checked={confirmed.includes(text)}
+                onChange={({ detail }) =>
+                  setConfirmed(detail.checked ? [...confirmed, text] : confirmed.filter((item) => item !== text))
+                }
+              >
+                <InlineText text={text} maxLength={2000} />
+              </Checkbox>
+            ))}
+          </FormField>
+        )}
         <Box variant="small">
           Plan hash <span className="mg-code">{approvalRequest.planHash.slice(0, 16)}…</span>
         </Box>

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
 import { Option } from 'commander';
-import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
+import { type ApprovalDetails, listUnconfirmed } from '../../contracts/api/approvals.ts';
 import { type IncidentDetails, listWaitingPlans } from '../../contracts/api/incidents.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
@@ -9,7 +9,7 @@ import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findApprovalRequest, findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
-import { formatChoices, formatPlan } from '../output/plan.ts';
+import { formatChoices, formatPlan, toConfirmQuestion } from '../output/plan.ts';
 import { printJson, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 
@@ -154,7 +154,7 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
   try {
     const body = await client.call('submit-decision', {
       params: { approvalRequest: request.name },
-      body: { verdict, planHash },
+      body: { verdict, planHash, confirm: listUnconfirmed(request).length > 0 || undefined },
     });
     if (body.status === 'pending')
       printStderr(`${body.approvals} of ${body.requiredApprovals} approvals. Waiting for the rest.`);
@@ -168,8 +168,12 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
 async function askVerdict(client: ApiClient, request: ApprovalDetails): Promise<'approved' | 'rejected' | undefined> {
   await discardTypedInput();
   if (process.stdin.readableEnded) return undefined;
-  const prompt = `${request.confirmation?.approved.label ?? 'Approve this plan'}? [yes/no] `;
-  const lines = createInterface({ input: process.stdin, output: process.stderr, prompt, terminal: false });
+  const questions = [
+    ...listUnconfirmed(request).map(toConfirmQuestion),
+    request.confirmation?.approved.label ?? 'Approve this plan',
+  ];
+  const getPrompt = () => `${questions[0]}? [yes/no] `;
+  const lines = createInterface({ input: process.stdin, output: process.stderr, prompt: getPrompt(), terminal: false });
   const timer = setInterval(async () => {
     const { status } = await client
       .call('get-approval', { params: { approvalRequest: request.name } })
@@ -179,9 +183,10 @@ async function askVerdict(client: ApiClient, request: ApprovalDetails): Promise<
   try {
     lines.prompt();
     for await (const line of lines) {
-      if (/^y(es)?$/i.test(line.trim())) return 'approved';
+      if (/^y(es)?$/i.test(line.trim())) questions.shift();
+      if (questions.length === 0) return 'approved';
       if (/^no?$/i.test(line.trim())) return 'rejected';
-      process.stderr.write(prompt);
+      process.stderr.write(getPrompt());
     }
     printStderr('');
     return undefined;

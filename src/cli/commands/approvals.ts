@@ -5,6 +5,7 @@ import {
   type DecisionRequest,
   type DecisionResponse,
   isCompletePlan,
+  listUnconfirmed,
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
@@ -16,7 +17,7 @@ import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, findApprovalRequest, type ListOptions } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
-import { formatChoices, formatPlan } from '../output/plan.ts';
+import { formatChoices, formatPlan, toConfirmQuestion } from '../output/plan.ts';
 import { colorize, printLine, printTable, riskStyle } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { parseRunTime } from '../run-time.ts';
@@ -32,10 +33,11 @@ interface DecisionOptions {
   before?: string;
   keepChanges?: boolean;
   skipStep?: boolean;
+  confirm?: boolean;
 }
 
 const decisionOptions = [
-  new Option('--all', 'Select all pending plans, except those that need a value or have started'),
+  new Option('--all', 'Select all pending plans, except those that need a value or a confirmation, or have started'),
   new Option('--reason <text>', 'Reason or question to record in the audit log'),
 ];
 
@@ -148,6 +150,9 @@ export const approveCommand = defineCommand({
     ...decisionOptions,
     new Option('--at <time>', 'Start later: HH:MM in local time, a delay such as 90m, or an RFC 3339 timestamp'),
     new Option('--before <time>', 'Do not start after this time, counted from --at (default: 1h)'),
+    new Option('--confirm', 'Confirm the switches and new text that an LLM chose, which --yes does not').conflicts(
+      'all',
+    ),
     new Option('--skip-step', 'At a checkpoint, continue without running the step').conflicts(['all', 'at']),
   ],
   examples: [
@@ -184,7 +189,7 @@ async function decide(
   session: Session,
   verdict: Verdict,
   ids: string[],
-  { all = false, reason, at, before, keepChanges, skipStep }: DecisionOptions,
+  { all = false, reason, at, before, keepChanges, skipStep, confirm }: DecisionOptions,
 ) {
   const { client, format, commandPrefix } = session;
   const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
@@ -200,7 +205,11 @@ async function decide(
     const answer = isAnswer
       ? getAnswer(confirmation, { status: verdict, keepsChanges: keepChanges, skipsStep: skipStep }).label
       : undefined;
-    if (!(await confirmDecision(session, verdict, answer))) {
+    const toConfirm = verdict === 'approved' ? listUnconfirmed(request) : [];
+    // With --yes alone, the server refuses the approval and names the option.
+    const isAsked = toConfirm.length > 0 && !confirm && !session.yes;
+    const questions = [...(isAsked ? toConfirm.map(toConfirmQuestion) : []), answer];
+    if (!(await confirmAll(session, verdict, questions))) {
       printLine('Canceled.');
       continue;
     }
@@ -213,6 +222,7 @@ async function decide(
         reason,
         keepChanges,
         skipStep,
+        confirm: confirm || isAsked || undefined,
         runAt: runAt?.toISOString(),
         runBefore: runBefore?.toISOString(),
       },
@@ -275,6 +285,11 @@ const confirmationPrompts: Record<Verdict, string> = {
   rejected: 'Reject this plan?',
   need_more_info: 'Send this question?',
 };
+
+async function confirmAll(session: Session, verdict: Verdict, questions: readonly (string | undefined)[]) {
+  for (const question of questions) if (!(await confirmDecision(session, verdict, question))) return false;
+  return true;
+}
 
 /**
  * Prompts for confirmation, unless `--yes` is set.

@@ -1,8 +1,6 @@
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { formatVerdict } from '../../contracts/config/guard.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
-import { listCheckedCommands } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
@@ -39,8 +37,7 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
   const { object, cause, affected } = finding;
   const number = `${finding.rank}. `;
   const title = wrap(sanitizeLine(cause.title), options.width - 3);
-  const agreement = finding.evidence.some(({ origin }) => origin === 'llm') ? 'LLM agrees, ' : '';
-  const confidence = `${finding.origin === 'llm' ? 'LLM-generated, ' : agreement}${Math.round(finding.confidence * 100)}% confidence`;
+  const confidence = `${finding.origin === 'llm' ? 'LLM-generated, ' : ''}${Math.round(finding.confidence * 100)}% confidence`;
   const resource = `${formatTarget(object)}${object.container === undefined ? '' : `, container ${object.container}`}`;
   const padding = options.width - 3 - resource.length - confidence.length;
   const lines = [
@@ -60,7 +57,11 @@ export function formatFinding(finding: Finding, options: FormatOptions): string[
     lines.push(
       ...formatSection('Affected', [`${visible.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`], options),
     );
-  lines.push(...formatActions(finding, options), ...formatResolution(finding, options));
+  lines.push(
+    ...formatSection('Not this', (finding.ruledOut ?? []).map(sanitizeLine), options),
+    ...formatActions(finding, options),
+    ...formatResolution(finding, options),
+  );
   if (options.verbose) lines.push(colorize('gray', `   ${'Cause'.padEnd(labelWidth - 3)}${cause.id}`));
   return lines;
 }
@@ -162,9 +163,7 @@ function formatResolution({ resolution }: Finding, options: FormatOptions): stri
       [heading, ...steps.map((step, index) => `${index + 1}. ${sanitizeLine(step)}`)],
       options,
     ),
-    ...listCheckedCommands(resolution)
-      .flatMap((checked) => [`# ${formatVerdict(checked)}. ${checked.reason}`, checked.command])
-      .map((line) => ' '.repeat(labelWidth + hangingIndent) + sanitizeLine(line)),
+    ...resolution.commands.map((line) => ' '.repeat(labelWidth + hangingIndent) + sanitizeLine(line)),
     ...formatSection('Rollback', rollbackSteps.map(sanitizeLine), options),
   ];
 }
@@ -175,7 +174,9 @@ function formatActions({ actions, object }: Finding, options: FormatOptions): st
   const visible = actions.slice(0, options.verbose ? undefined : maxActions);
   return visible.flatMap((action, index) => {
     const [text = '', command] = describeAction(action, object).split(commandSeparator);
-    const lines = wrap(text, options.width - labelWidth - hangingIndent);
+    const objection =
+      action.opinion?.verdict === 'opposed' ? `. The LLM objects: ${sanitizeLine(action.opinion.reason)}` : '';
+    const lines = wrap(`${text}${objection}`, options.width - labelWidth - hangingIndent);
     const execution = describeExecution(action);
     const risk = `${action.risk} risk`;
     const note = `(${execution}, ${colorize(riskStyle[action.risk] ?? 'reset', risk)})`;
@@ -201,8 +202,10 @@ function describeAction({ id, params, message }: SuggestedAction, object: Target
   return sanitizeLine(values.length === 0 ? title : `${title}: ${values.map(({ text }) => text).join(', ')}`);
 }
 
-function describeExecution({ executable, inputs, origin }: SuggestedAction): string {
-  if (executable) return `${origin === 'llm' ? 'LLM-generated, ' : ''}Mendgate runs this after approval`;
+function describeExecution({ executable, inputs, opinion }: SuggestedAction): string {
+  if (opinion?.verdict === 'opposed') return 'only if a user selects it';
+  if (executable)
+    return `${opinion?.verdict === 'recommended' ? 'the LLM recommends it, ' : ''}Mendgate runs this after approval`;
   return inputs === undefined ? 'manual' : 'Mendgate asks an approver for the value';
 }
 

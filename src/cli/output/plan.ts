@@ -1,5 +1,5 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
-import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
@@ -55,7 +55,7 @@ function describeEdit(
   commandPrefix: string,
 ): string[] {
   const names = Object.keys(plan.action.params).join(', ');
-  const isEditable = names !== '' && !plan.inputs && !isRevertAction(plan.action.id);
+  const isEditable = names !== '' && !plan.inputs && !hasRawParams(plan.action.id);
   const hint = isEditable ? [`To change ${names}: ${commandPrefix} approvals edit ${code} NAME=VALUE`] : [];
   const changes = Object.keys({ ...edit?.before, ...edit?.after }).flatMap((name) => {
     const [before, after] = [edit?.before[name], edit?.after[name]].map((value) => JSON.stringify(value) ?? 'not set');
@@ -63,6 +63,9 @@ function describeEdit(
   });
   return [...changes, ...hint];
 }
+
+/** Asks for the confirmation of something that an LLM chose. The caller adds the question mark. */
+export const toConfirmQuestion = (text: string): string => `${sanitizeLine(text)} Confirm this change`;
 
 /** Formats the result of each step and rollback so far. */
 export function formatOperations(operations: readonly OperationRecord[]): string[] {
@@ -79,12 +82,11 @@ function formatAlternatives(
   commandPrefix: string,
 ): string {
   const options = { at: new Date().toISOString(), width: getTerminalWidth(), verbose: false };
-  const lines = alternatives.map(({ action, title, confidence }) =>
-    sanitizeLine(`${title} (${action.risk} risk, ${Math.round(confidence * 100)}% confidence)`),
-  );
-  const commands = alternatives.map(
-    ({ action }) => `             ${commandPrefix} approvals alternative ${code} ${action.id}`,
-  );
+  const lines = alternatives.map(({ action, title, confidence, opinion }) => {
+    const objection = opinion?.verdict === 'opposed' ? `. The LLM objects: ${opinion.reason}` : '';
+    return sanitizeLine(`${title} (${action.risk} risk, ${Math.round(confidence * 100)}% confidence)${objection}`);
+  });
+  const commands = alternatives.map(({ id }) => `             ${commandPrefix} approvals alternative ${code} ${id}`);
   return lines.length === 0 ? '' : [...formatSection('Options', lines, options), ...commands].join('\n');
 }
 

@@ -48,6 +48,8 @@ export const DecisionRequest = z
     keepChanges: z.boolean().optional(),
     /** With an approval at a checkpoint, continues the plan without that step. */
     skipStep: z.boolean().optional(),
+    /** With an approval, confirms each item of the plan's `toConfirm`. A plan that has any cannot be approved without it. */
+    confirm: z.boolean().optional(),
     /** When an approved plan starts. Its preconditions are checked then. */
     runAt: Timestamp.optional(),
     /** The plan does not start after this time. Defaults to an hour after `runAt`. */
@@ -199,7 +201,11 @@ export const toApprovalDetails = (
 
 /** Whether a request can be decided in bulk. One that asks a question or needs a value cannot. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
-  kind === 'plan_approval' && plan.inputs === undefined;
+  kind === 'plan_approval' && plan.inputs === undefined && plan.toConfirm === undefined;
+
+/** Lists what each approver of a request must confirm separately. */
+export const listUnconfirmed = ({ kind, plan }: Pick<ApprovalDetails, 'kind' | 'plan'>): string[] =>
+  (kind === 'plan_approval' && plan.toConfirm) || [];
 
 /** Selects a page of pending requests. */
 const ApprovalQuery = z.strictObject({

@@ -49,7 +49,7 @@ nameSchema({ LlmUsageReport }, 'LLM usage by day and by incident.');
 /** What an agent has done so far. The conversation of a question has the question's ID. */
 export const Conversation = z.strictObject({
   id: z.string(),
-  kind: z.enum(['investigation', 'second_opinion', 'question']),
+  kind: z.enum(['investigation', 'question']),
   startedAt: Instant,
   status: z.enum(['running', ...AgentStatus.options]),
   /** The `observation` of a step is the digest of its result. */

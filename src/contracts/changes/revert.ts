@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
+import { listCalls, patchActionId, sequenceActionId } from '../remediation/sequence.ts';
 import { FieldDiff } from './change.ts';
 
 /** The ids of the actions that undo a recorded change. */
@@ -10,12 +11,17 @@ export const revertActionIds = { revert: 'change.revert', recreate: 'change.recr
 /** The action of a plan that undoes one of Mendgate's own. It is not in the catalog. */
 export const undoActionId = 'fix.undo';
 
-/**
- * Whether an action undoes a recorded change. Its parameters can write any field, so only an analyzer may supply them.
- * The change may have been deliberate, so its plan always needs approval.
- */
+/** Whether an action undoes a recorded change. That may have been deliberate, so its plan always needs approval. */
 export const isRevertAction = (id: string): boolean =>
   id === revertActionIds.revert || id === revertActionIds.recreate || id === undoActionId;
+
+/** Whether a call undoes a recorded change, in any of its steps. */
+export const includesRevert = (call: { id: string; params: Record<string, unknown> }): boolean =>
+  listCalls(call).some(({ id }) => isRevertAction(id));
+
+/** Whether an action's parameters can write any field, so that no user, runbook or API caller may supply them. */
+export const hasRawParams = (id: string): boolean =>
+  isRevertAction(id) || id === patchActionId || id === sequenceActionId;
 
 /** Whether an action returns objects to a state that they have had. */
 export const restoresHistory = (id: string): boolean => id === 'workload.roll-back' || isRevertAction(id);

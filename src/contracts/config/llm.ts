@@ -31,8 +31,11 @@ export const LlmSettings = z.strictObject({
   budget: z.strictObject({ perIncident: Limit, perDay: Limit }),
   tasks: z.strictObject(toShape(LlmTask.options, TaskSettings)),
   agent: z.strictObject({
-    /** The agent runs unless rules find a cause with at least this confidence. */
-    belowConfidence: z.number().min(0).max(1),
+    /**
+     * `decide`: the model recommends the plan of every incident that needs approval. `advise`: it is asked only if the
+     * rules have no plan, its finding ranks last, and its fix is planned only if a user asks.
+     */
+    role: z.enum(['decide', 'advise']),
     /** Requests to the model, including the one for the answer. Each can make several tool calls. */
     maxSteps: z.int().min(1).max(50),
     /** The last third is reserved for the answer. */

@@ -3,8 +3,7 @@ import { Suspect } from '../changes/suspect.ts';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
-import { GuardResult } from '../config/guard.ts';
-import { ActionCall, Origin, Risk, Target } from '../remediation/plan.ts';
+import { ActionCall, Opinion, Origin, Target } from '../remediation/plan.ts';
 import { ValueSource } from '../remediation/value-source.ts';
 import { CitedLine, EvidenceLine, FailedRead, LogStore } from './evidence.ts';
 
@@ -20,33 +19,21 @@ export const SuggestedAction = z.strictObject({
   onRequest: z.literal(true).optional(),
   /** Why Mendgate does not run a fix that it considered. */
   refusal: z.string().optional(),
-  /** `llm` if an LLM added this action to a rule's finding. */
-  origin: Origin.optional(),
-  /** Why an LLM advises against this fix of a rule. */
-  objection: z.string().optional(),
+  opinion: Opinion.optional(),
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;
 nameSchema({ SuggestedAction }, 'A suggested fix, either executable after approval or manual.');
 
 const resolutionLine = z.string().max(400);
-/** An LLM's instructions for fixing a finding manually. They are not verified, and Mendgate never runs the commands. */
+/** An LLM's advice on a finding. It is not verified, and Mendgate never runs the commands. */
 export const Resolution = z.strictObject({
   steps: z.array(resolutionLine).min(1).max(20),
   estimatedMinutes: z.int().min(1).max(1440),
+  /** Read-only commands. Those that write are rendered from a plan. */
   commands: z.array(resolutionLine).max(10),
-  /** The command guard's verdict on each command. A command without one must not be shown. */
-  verdicts: z.array(GuardResult).max(10).optional(),
   rollbackSteps: z.array(resolutionLine).max(10),
-  /** The model's own estimate. Logs can mislead a model, so new findings omit it. */
-  risk: Risk.optional(),
-  /** Always true on a finding, whatever the model replied. */
-  requiresApproval: z.boolean(),
 });
 export type Resolution = z.infer<typeof Resolution>;
-
-/** Lists the commands that passed the command guard, with its verdicts. */
-export const listCheckedCommands = ({ commands, verdicts = [] }: Resolution): (GuardResult & { command: string })[] =>
-  verdicts.flatMap((result, index) => (commands[index] === undefined ? [] : { ...result, command: commands[index] }));
 
 /** Evidence about a pod also names that pod, the container if there is one, and the time of collection. */
 const FindingEvidence = EvidenceLine.extend({
@@ -54,8 +41,6 @@ const FindingEvidence = EvidenceLine.extend({
   container: z.string().optional(),
   collectedAt: Instant.optional(),
   stored: LogStore.optional(),
-  /** `llm` if an LLM added this line to a rule's finding. */
-  origin: Origin.optional(),
 });
 
 /** A ranked cause with its evidence, affected objects and suggested actions. */
@@ -75,6 +60,8 @@ export const Finding = z.strictObject({
   /** In order of preference. */
   actions: z.array(SuggestedAction),
   resolution: Resolution.optional(),
+  /** The explanations that an LLM considered and rejected, each with its reason. */
+  ruledOut: z.array(z.string()).optional(),
 });
 export type Finding = z.infer<typeof Finding>;
 nameSchema({ Finding }, 'A cause, the object to change and the affected workloads.');

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { Resolution } from '../diagnosis/diagnosis.ts';
+import { maxSequenceLength } from '../remediation/sequence.ts';
 
 // Replies use null instead of optional fields, because strict structured output requires every field.
 const name = z
@@ -16,16 +17,16 @@ const awsName = z
 /** An object as a model names it. The account and Region of an AWS resource come from the evidence. */
 const NamedObject = z.strictObject({ kind: z.string().regex(/^[A-Z][\w:]{0,99}$/), namespace, name: awsName });
 
-/** A call of a catalog action or a runbook, as a model proposes it. Nothing in it is trusted. */
-export const ProposedAction = z.strictObject({
-  action: z.string().max(100),
-  /** Null means the finding's object. */
-  target: NamedObject.nullable(),
+/** One step of a plan as a model proposes it. Nothing in it is trusted. */
+export const ProposedStep = z.strictObject({
+  action: z.string().max(100).describe('An action of `propose`, or the ID of a candidate plan'),
+  target: NamedObject.nullable().describe('Null for a candidate plan'),
   params: z.record(z.string().max(100), z.unknown()),
-  /** The parameters that an approver must enter. */
-  ask: z.array(z.string().max(100)).max(5).optional(),
 });
-export type ProposedAction = z.infer<typeof ProposedAction>;
+export type ProposedStep = z.infer<typeof ProposedStep>;
+
+/** The steps of one plan, in order. */
+export const ProposedPlan = z.array(ProposedStep).max(maxSequenceLength);
 
 /** A statement, the ID of the observation that supports it, and a literal quote from that observation. */
 export const Statement = z.strictObject({
@@ -33,43 +34,26 @@ export const Statement = z.strictObject({
   quote: z.string().min(1).max(400),
   text: z.string().min(1).max(400),
 });
-
-/** A model's opinion of a fix that the rules propose. */
-export const RuleFixOpinion = z.strictObject({
-  action: z.string().max(100),
-  target: z.string().max(255).describe('The name of the object'),
-  verdict: z.enum(['endorse', 'oppose']),
-  reason: z.string().min(1).max(400),
-});
-export type RuleFixOpinion = z.infer<typeof RuleFixOpinion>;
 export type Statement = z.infer<typeof Statement>;
 
 /** A root cause as a model states it. It becomes a finding only after validation against the evidence. */
 export const ProposedFinding = z.strictObject({
   statements: z.array(Statement).min(1).max(6),
   object: NamedObject,
-  /** An ID from the cause catalog, or `other`. */
-  cause: z.string().max(100),
-  title: z.string().min(1).max(200),
+  title: z.string().min(1).max(300),
+  cause: z.string().max(100).optional().describe("The cause ID of a rule's finding, if it is the same cause"),
   confidence: z.number().min(0).max(1),
-  /** Alternatives, best first. */
-  actions: z.array(ProposedAction).max(3),
+  ruledOut: z.array(z.string().min(1).max(300)).max(4),
+  plan: ProposedPlan,
+  objections: z.array(z.strictObject({ candidate: z.string().max(100), reason: z.string().min(1).max(400) })).max(10),
   resolution: Resolution,
-  ruleFixes: z
-    .array(RuleFixOpinion)
-    .max(3)
-    .optional()
-    .describe('Your opinion of each `proposed fix` of the rule-based diagnosis. Do not repeat one in `actions`'),
 });
 export type ProposedFinding = z.infer<typeof ProposedFinding>;
 
 const reason = z.string().max(1500);
 
 /** The input of the `answer` tool, which ends an investigation. */
-export const AgentAnswer = z.strictObject({
-  reason,
-  findings: z.array(ProposedFinding.extend({ resolution: Resolution.omit({ verdicts: true }).required() })).max(3),
-});
+export const AgentAnswer = z.strictObject({ reason, finding: ProposedFinding.nullable() });
 export type AgentAnswer = z.infer<typeof AgentAnswer>;
 
 /** Redacted text that the agent was shown and can cite. */
@@ -121,13 +105,13 @@ export const AgentStatus = z.enum([
 ]);
 export type AgentStatus = z.infer<typeof AgentStatus>;
 
-/** The result of an investigation. Its findings are untrusted until `applyInvestigation` has validated them. */
+/** The result of an investigation. Its finding is untrusted until `applyInvestigation` has validated it. */
 export const InvestigationResult = z.strictObject({
   status: AgentStatus,
-  /** Why a model call failed. The findings are then those of an earlier answer, if there was one. */
+  /** Why a model call failed. The finding is then that of an earlier answer, if there was one. */
   failure: z.string().optional(),
   steps: z.array(AgentStep),
   observations: z.array(Observation),
-  findings: z.array(ProposedFinding).max(3),
+  finding: ProposedFinding.nullable(),
 });
 export type InvestigationResult = z.infer<typeof InvestigationResult>;

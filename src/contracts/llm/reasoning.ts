@@ -68,6 +68,5 @@ export const LlmJob = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('question'), ...jobScope, question: z.string() }),
   z.strictObject({ kind: z.literal('summary'), ...jobScope }),
   z.strictObject({ kind: z.literal('draft'), ...jobScope }),
-  z.strictObject({ kind: z.literal('second-opinion'), ...jobScope, proposal: z.string() }),
 ]);
 export type LlmJob = z.infer<typeof LlmJob>;

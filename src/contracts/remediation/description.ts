@@ -74,7 +74,7 @@ export function describePlan(context: PlanContext): PlanDescription {
     ['Host', hosts],
     ['Severity', severity],
     ['Target', target.kind === 'Runbook' ? undefined : `${formatResource(target)}${container}`],
-    ['Cause', plan.rootCause],
+    ['Cause', plan.opinion?.verdict === 'recommended' ? plan.opinion.reason : plan.rootCause],
     ['Origin', describeOrigin(context)],
     ['Values', plan.inputs ? undefined : describeSources(plan.sources)],
     ['Impact', describeImpact(plan)],
@@ -107,6 +107,7 @@ const isInCluster = ({ type }: PlanStep): boolean => type.startsWith('kubernetes
 function describeOrigin({ plan, submittedBy, askedBy }: PlanContext): string | undefined {
   if (submittedBy !== undefined) return `submitted by ${submittedBy}`;
   if (askedBy !== undefined) return `LLM-generated, asked for by ${askedBy.join(', ')}`;
+  if (plan.opinion?.verdict === 'recommended') return 'from the rules, recommended by the LLM';
   return { rules: undefined, llm: 'LLM-generated', external: 'submitted through the API' }[plan.origin ?? 'rules'];
 }
 
@@ -127,21 +128,24 @@ export const hasVerification = ({ verification, steps }: Plan): boolean =>
   steps.some(({ type }) => type.startsWith('kubernetes.'));
 
 function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanContext): Notice[] {
-  const { reverses, remainingCause } = plan;
+  const { reverses, remainingCause, opinion, toConfirm } = plan;
   const irreversible = plan.steps.filter(isIrreversible).map(({ title }) => title);
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(({ effect }) => effect === 'reversible');
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
+    ['warning', 'The LLM objects', opinion?.verdict === 'opposed' && opinion.reason],
     ['warning', 'Reverses a change', reverses && describeAuthor(reverses)],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
     ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],
+    ['warning', 'Confirm separately', toConfirm?.join(' ')],
     ['warning', 'The dry run warns', dryRun?.warnings.join('; ')],
     ['warning', 'Cannot be rolled back', irreversible.join('; ')],
     ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
     ['warning', 'Undoes a fix', plan.verification.type === 'none' && plan.solution],
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
+    ['info', 'Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason],
     ['info', 'Single-approver mode', singleApprover && `${singleApprover} approves alone, without a second review.`],
   ];
   return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));

@@ -27,6 +27,17 @@ export const llmAnalyzerId = 'llm';
 /** Returns the origin of an analysis result or a precondition. */
 export const getOrigin = ({ analyzer }: { analyzer: string }): Origin => (analyzer === llmAnalyzerId ? 'llm' : 'rules');
 
+/**
+ * What an LLM said about a fix of the rules. `missing` means that it was asked and reached no decision. `reason` is
+ * untrusted text.
+ */
+export const Opinion = z.strictObject({
+  verdict: z.enum(['recommended', 'opposed', 'missing']),
+  reason: z.string(),
+});
+export type Opinion = z.infer<typeof Opinion>;
+nameSchema({ Opinion }, 'What an LLM said about a fix of the rules.');
+
 export const Target = Resource;
 export type Target = z.infer<typeof Target>;
 nameSchema({ Target }, 'The object to change, such as the workload that owns a failing pod.');
@@ -41,13 +52,18 @@ export const PlanInput = z.strictObject({
   type: z.enum(['string', 'integer', 'json']).optional(),
   /** Values that are offered to the approver. Other values are allowed. */
   suggestions: z.array(z.string()).optional(),
+  /** Where a suggestion was found, such as `Service shop/cart`, by its value. */
+  sources: z.record(z.string(), z.string()).optional(),
 });
 export type PlanInput = z.infer<typeof PlanInput>;
 
 /** Tells an approver what to enter for an input. */
-export function describeInput({ description, type = 'string', suggestions = [] }: PlanInput): string {
+export function describeInput({ description, type = 'string', suggestions = [], sources = {} }: PlanInput): string {
+  const offered = suggestions.map((value) =>
+    Object.hasOwn(sources, value) ? `${value} from ${sources[value]}` : value,
+  );
   const format = { string: '', integer: ' (integer)', json: ' (JSON)' }[type];
-  return `${description}${format}${suggestions.length > 0 ? ` (suggested, not checked: ${suggestions.join(', ')})` : ''}`;
+  return `${description}${format}${offered.length > 0 ? ` (suggested, not checked: ${offered.join(', ')})` : ''}`;
 }
 
 /** Lists a plan's numbered steps, or the values that it still needs. */
@@ -212,6 +228,9 @@ export const Plan = z.strictObject({
   blastRadius: BlastRadius,
   /** What the safety check found. A plan with a warning always requires approval. */
   warnings: z.array(SafetyWarning).min(1).optional(),
+  /** The switches and new text that an LLM chose, one sentence each. An approver confirms them besides approving. */
+  toConfirm: z.array(z.string()).min(1).optional(),
+  opinion: Opinion.optional(),
 });
 export type Plan = z.infer<typeof Plan>;
 nameSchema({ Plan }, 'A remediation plan: cause, evidence, changes and rollback.');

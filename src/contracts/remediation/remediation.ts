@@ -6,7 +6,7 @@ import { EditQuestion } from '../gitops/suggestion.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { FailureMode, UsageChange } from '../learning/episode.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
-import { ActionCall, DryRunResult, Plan, Risk } from './plan.ts';
+import { ActionCall, DryRunResult, Opinion, Plan, Risk } from './plan.ts';
 import { PolicyDecision } from './policy.ts';
 import { StepOutput } from './step.ts';
 import { listSubmitters, Submitted } from './submission.ts';
@@ -73,15 +73,20 @@ export const Remediation = z.strictObject({
 export type Remediation = z.infer<typeof Remediation>;
 nameSchema({ Remediation }, 'The progress of fixing one finding.');
 
-/** Another fix for the same finding, which an approver can select instead of the proposed one. */
+/** Another fix, which an approver can select instead of the proposed one. */
 export const Alternative = z.strictObject({
+  /** Selects it. This is the ID of its action, with a number if several fixes have that action. */
+  id: z.string(),
+  /** The record of its finding, if that is not the finding of the proposed plan. */
+  finding: z.string().optional(),
   action: ActionCall,
   title: z.string(),
   solution: z.string(),
   confidence: z.number().min(0).max(1),
+  opinion: Opinion.optional(),
 });
 export type Alternative = z.infer<typeof Alternative>;
-nameSchema({ Alternative }, 'Another fix for the same finding.');
+nameSchema({ Alternative }, 'Another fix that an approver can select.');
 
 const ConfirmationChoice = z.strictObject({
   label: z.string(),
@@ -278,8 +283,6 @@ export const ApprovalRequest = z.strictObject({
   approvalsToSkip: z.int().min(1).optional(),
   /** Set if `approvals` are for skipping the step, not for running it. */
   skipsStep: z.boolean().optional(),
-  /** Set once an LLM has objected to the plan. The proposal's policy warning says why. */
-  hasObjection: z.literal(true).optional(),
   /** The edit that superseded this request. */
   replacedBy: PlanEdit.optional(),
   generation: z.int().min(1),
@@ -291,7 +294,13 @@ export const ApprovalRequest = z.strictObject({
   response: z.strictObject({ by: z.string(), message: z.string(), at: Instant }).optional(),
   /** The alternative that replaced this plan, or its own action with the values that it asked for. */
   selectedAlternative: z
-    .strictObject({ action: z.string(), inputs: z.record(z.string(), Json).optional(), by: z.string(), at: Instant })
+    .strictObject({
+      action: z.string(),
+      finding: Alternative.shape.finding,
+      inputs: z.record(z.string(), Json).optional(),
+      by: z.string(),
+      at: Instant,
+    })
     .optional(),
 });
 export type ApprovalRequest = z.infer<typeof ApprovalRequest>;

@@ -13,6 +13,7 @@ export const ValueSource = z.enum([
   'human',
   'runbook',
   'submitter',
+  'llm',
   // Stored before sources were recorded.
   'unknown',
 ]);
@@ -34,6 +35,7 @@ const descriptions: Record<ValueSource, string> = {
   human: 'entered by a user',
   runbook: 'from the runbook',
   submitter: 'chosen by the submitter',
+  llm: 'chosen by the LLM',
   unknown: 'of unknown origin',
 };
 

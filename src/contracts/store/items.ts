@@ -46,7 +46,6 @@ export type CorrelationKey = z.infer<typeof CorrelationKey>;
  * - `copy`: the entry is in the audit trail.
  * - `index`: the ended incident is queued for the knowledge base.
  * - `question`: the next work on a follow-up question is queued.
- * - `opinion`: the LLM's review of a plan is shown.
  * - `call`: the LLM's call of an evidence source's tool is in the audit log.
  * - `summarize`: the LLM summary of the ended incident is queued.
  */
@@ -126,7 +125,6 @@ export const OutboxRow = z.discriminatedUnion('kind', [
     at: Instant,
     question: z.string(),
   }),
-  z.strictObject({ kind: z.literal('opinion'), id: z.string(), tenant: z.string(), incident: z.string(), at: Instant }),
   z.strictObject({
     kind: z.literal('call'),
     id: z.string(),

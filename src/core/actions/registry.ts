@@ -1,11 +1,13 @@
 import { listOtherParts } from '../../contracts/changes/revert.ts';
 import type { ActionCall, Target } from '../../contracts/remediation/plan.ts';
+import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { Action } from './action.ts';
 import { redeployService, rollBackAlias, scaleService, setGroupSize, setNodeGroupSize } from './aws/compute.ts';
 import { growStorage, redriveQueue } from './aws/data.ts';
 import { recreateObject, revertChange } from './changes/release.ts';
 import { objectActions } from './objects/registry.ts';
-import { setField } from './set-field.ts';
+import { patchObject } from './patch-object.ts';
+import { defineSequence } from './sequence.ts';
 import { setCommand, setEnv, setImage, setProbe } from './workloads/containers.ts';
 import {
   setGracePeriod,
@@ -42,7 +44,7 @@ export const actions: readonly Action[] = [
   scaleWorkload,
   resumeRollout,
   ...objectActions,
-  setField,
+  patchObject,
   revertChange,
   recreateObject,
   redeployService,
@@ -54,16 +56,20 @@ export const actions: readonly Action[] = [
   growStorage,
 ];
 
+const sequence = defineSequence(findAction);
+
 /** Returns the executable action with this id, if there is one. */
 export function findAction(id: string): Action | undefined {
-  return [...actions, repeatChange].find((action) => action.id === id);
+  return [...actions, repeatChange, sequence].find((action) => action.id === id);
 }
 
-/** Pairs each object of a call with the action that changes it. Only the undoing of a release has several. */
+/** Pairs each object of a call with the action that changes it. A sequence and the undoing of a release have several. */
 export function listCallParts(
   call: Pick<ActionCall, 'id' | 'params'>,
   target: Target,
 ): { action: Action; target: Target }[] {
+  if (call.id === sequence.id)
+    return listCalls({ ...call, target }).flatMap((step) => listCallParts(step, step.target));
   const others = listOtherParts(call).map(({ object, manifest }) => ({
     id: (manifest ? recreateObject : revertChange).id,
     target: object,

@@ -1,7 +1,8 @@
-import { restoresHistory } from '../../contracts/changes/revert.ts';
+import { hasRawParams, restoresHistory } from '../../contracts/changes/revert.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { Action } from './action.ts';
+import { templateKinds } from './workloads/workload.ts';
 
 /** These decide what may run or connect, beyond one workload. */
 const sensitiveKinds = ['NetworkPolicy', 'ServiceAccount', 'Node', 'ResourceQuota', 'LimitRange'];
@@ -9,9 +10,13 @@ const sensitiveKinds = ['NetworkPolicy', 'ServiceAccount', 'Node', 'ResourceQuot
 const sensitiveField =
   /[/"](?:securityContext|serviceAccount\w*|automountServiceAccountToken|host(?:Path|Network|PID|IPC|Port)|externalIPs|loadBalancerSourceRanges|tls)[/"]|"\/spec\/type"/;
 
-/** Returns the risk of a plan. Returning to an earlier state can touch any field, so its risk follows from its steps. */
-export const assessRisk = ({ id, risk }: Action, steps: readonly PlanStep[]): ActionCall['risk'] =>
-  restoresHistory(id) && steps.some(isSensitive) ? 'high' : risk;
+/** Returns the risk of a plan. An action that can touch any field has the risk of what its steps change. */
+export function assessRisk({ id, risk }: Action, steps: readonly PlanStep[]): ActionCall['risk'] {
+  if (restoresHistory(id)) return steps.some(isSensitive) ? 'high' : risk;
+  // New values for a ConfigMap, a route or a volume reach further than the pods of one workload.
+  const isWide = ({ ref }: PlanStep) => ![...templateKinds, 'Pod'].includes(ref.kind);
+  return hasRawParams(id) && steps.some((step) => isSensitive(step) || isWide(step)) ? 'high' : risk;
+}
 
 function isSensitive(step: PlanStep): boolean {
   if (step.type === 'git.change') return isSensitive(step.equivalent);

@@ -1,4 +1,4 @@
-import type { DecisionRequest } from '../../contracts/api/approvals.ts';
+import { type DecisionRequest, listUnconfirmed } from '../../contracts/api/approvals.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import {
@@ -114,16 +114,18 @@ export function selectAlternative(options: {
     const inputs = parseInputs(proposal.plan.inputs, options.inputs);
     return { ...approvalRequest, status: 'superseded', selectedAlternative: { action, inputs, by, at: now } };
   }
-  const alternatives = (proposal.alternatives ?? []).map((item) => item.action.id);
-  if (!alternatives.includes(action))
+  const { alternatives = [] } = proposal;
+  const selected = alternatives.find(({ id }) => id === action);
+  if (selected === undefined)
     throw new MendgateError(
       'InvalidInput',
       `${action} is not an alternative to this plan`,
       alternatives.length === 0
         ? 'This plan has no alternatives. Approve it, reject it or ask a question.'
-        : `Choose one of these: ${alternatives.join(', ')}.`,
+        : `Choose one of these: ${alternatives.map(({ id }) => id).join(', ')}.`,
     );
-  return { ...approvalRequest, status: 'superseded', selectedAlternative: { action, by, at: now } };
+  const selectedAlternative = { action: selected.action.id, finding: selected.finding, by, at: now };
+  return { ...approvalRequest, status: 'superseded', selectedAlternative };
 }
 
 /**
@@ -158,6 +160,16 @@ export function applyDecision(options: {
       'Conflict',
       `this plan needs a value for ${proposal.plan.inputs.map(({ name }) => name).join(', ')}`,
       `Run \`mendgate approvals supply ${approvalRequest.code} NAME=VALUE\`, then review the completed plan.`,
+    );
+  if (
+    request.verdict === 'approved' &&
+    !request.confirm &&
+    listUnconfirmed({ kind: approvalRequest.kind, plan: proposal.plan }).length > 0
+  )
+    throw new MendgateError(
+      'Conflict',
+      'this plan has text or a switch that an LLM chose, which needs a separate confirmation',
+      `Review it in the console, or run \`mendgate approve ${approvalRequest.code} --confirm\`.`,
     );
   if (request.keepChanges && getKeepChoice(approvalRequest.confirmation) === undefined)
     throw new MendgateError(

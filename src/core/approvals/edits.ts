@@ -1,5 +1,5 @@
 import type { EditIssue, EditRequest } from '../../contracts/api/reviews.ts';
-import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { ActionCall } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
@@ -64,8 +64,8 @@ async function getValidator(store: Store, proposal: Proposal): Promise<(params: 
     return (params) => checkRunbookParams(active.definition, params);
   }
   const action = findAction(plan.action.id);
-  // The parameters of a repeated or reverted change are raw field values, so an edit could write anything.
-  if (action === undefined || action.id === repeatChange.id || isRevertAction(action.id))
+  // These parameters are raw field values, so an edit could write anything.
+  if (action === undefined || action.id === repeatChange.id || hasRawParams(action.id))
     throw refuse(`${plan.action.id} has no editable parameters`);
   return (params) =>
     (action.params.safeParse(params).error?.issues ?? []).map(({ path, message }) => ({

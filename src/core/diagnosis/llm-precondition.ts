@@ -1,16 +1,29 @@
 // A model's reasoning cannot be repeated reliably, so its plans depend on facts that need no model.
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 import { LlmFacts } from '../../contracts/llm/facts.ts';
-import { getOrigin, llmAnalyzerId, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
+import {
+  type ActionCall,
+  getOrigin,
+  llmAnalyzerId,
+  type Precondition,
+  type Target,
+} from '../../contracts/remediation/plan.ts';
+import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
+import { listCalls } from '../../contracts/remediation/sequence.ts';
+import type { Write } from '../actions/action.ts';
 import { describeTarget, findTarget } from '../actions/edit.ts';
-import { digestFields } from '../evidence/changes/fields.ts';
+import { getWrittenObject, isEdit } from '../actions/sequence.ts';
+import { digestFields, listFields } from '../evidence/changes/fields.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { toTarget } from '../evidence/finding.ts';
+import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { describeFailure } from './changes/failures.ts';
 import { hasRecovered } from './changes/revalidate-change.ts';
 
 /** Identifies the analysis results and preconditions of an LLM. It is not in the registry of causes. */
-export const llmAnalyzer = { analyzer: llmAnalyzerId, version: 2 } as const;
+export const llmAnalyzer = { analyzer: llmAnalyzerId, version: 3 } as const;
 
 /** Describes how the pods of a long-running workload fail, if they do. */
 export function findPodFailure(cluster: ClusterState, target: Target): string | undefined {
@@ -20,8 +33,44 @@ export function findPodFailure(cluster: ClusterState, target: Target): string | 
   return failure.view.problems[0]?.message ?? failure.view.shortfall ?? 'its pods are not ready';
 }
 
-/** Lists the workloads whose pods failed when an LLM's plan was made. In version 1, that is always its object. */
-const listFailing = ({ facts, object }: Precondition): Target[] => LlmFacts.parse(facts).failing ?? [object];
+/** Lists the workloads whose pods failed when an LLM's plan was made. */
+const listFailing = ({ facts }: Precondition): Target[] => LlmFacts.parse(facts).failing;
+
+/** Builds the precondition of the plan for an LLM's call. It is about the first object that the plan changes. */
+export const buildLlmPrecondition = (
+  { analyzer, version, object, cause, facts }: AnalysisResult,
+  { target = object }: ActionCall,
+): Precondition => ({ analyzer, version, object: target, cause: cause.id, facts });
+
+/** Records which fields some writes edit, and what those are now. */
+export const recordEdits = (writes: readonly Write[]): LlmFacts['edited'] =>
+  writes
+    .filter((write) => isEdit(write) && write.verb === 'patch')
+    .map((write) => {
+      const [before, after] = [listFields(write.object), listFields(getWrittenObject(write))];
+      const fields = [...new Map([...before, ...after])]
+        .filter(([id, { name }]) => before.get(id)?.text !== after.get(id)?.text && !name.endsWith('/restartedAt'))
+        .map(([id]) => id);
+      return { object: toTarget(write.object), fields, digest: digestFields(write.object, fields) };
+    });
+
+/** Refuses a rollback that, on the live state, would undo more than the LLM saw. */
+export function findUnvalidatedEdit(analysis: AnalysisResult, call: ActionCall, writes: readonly Write[]) {
+  if (!listCalls(call).some(({ id }) => id === 'workload.roll-back') || call.inputs) return undefined;
+  const { edited } = LlmFacts.parse(analysis.facts);
+  const wider = recordEdits(writes).find(({ object, fields }) => {
+    const known = edited.find((item) => toTargetKey(item.object) === toTargetKey(object))?.fields ?? [];
+    return fields.some((id) => !known.includes(id));
+  });
+  return wider && `${describeTarget(wider.object)} has changed since the investigation: investigate again`;
+}
+
+/** Tells the approver of each object that an LLM's plan changes without a known link to the incident. */
+export const warnOfUnlinked = ({ facts }: AnalysisResult): SafetyWarning[] =>
+  LlmFacts.parse(facts).unlinked.map((object) => ({
+    rule: 'unlinked',
+    message: `No selector, reference or call is known to link ${describeTarget(object)} to this incident.`,
+  }));
 
 /** Whether a precondition is that of an LLM's plan for a failure that no pods show. */
 export const isLlmFixOfHealthyPods = (precondition: Precondition): boolean =>
@@ -29,7 +78,6 @@ export const isLlmFixOfHealthyPods = (precondition: Precondition): boolean =>
 
 /** Checks that the failing workloads have not recovered, and that the fields to patch are unchanged. */
 export function revalidateLlmFix(precondition: Precondition, cluster: ClusterState) {
-  const { object: target, facts } = precondition;
   const failing = listFailing(precondition);
   const names = failing.map(describeTarget).join(', ');
   const lookups = failing.map((workload) => ({ workload, found: lookUp(cluster, workload) }));
@@ -40,13 +88,14 @@ export function revalidateLlmFix(precondition: Precondition, cluster: ClusterSta
     return { is: 'gone', state: 'idle', message: `${names} was deleted or scaled to zero` } as const;
   if (failing.length > 0 && running.every(({ workload }) => hasRecovered(cluster, workload, 'pods')))
     return { is: 'gone', state: 'healthy', message: `${names} recovered` } as const;
-  const found = lookUp(cluster, target);
-  // The write itself tests each field.
-  if (found === undefined || found.is === 'unknown') return { is: 'valid' } as const;
-  const object = found.is === 'found' ? found.object : undefined;
-  const fixes = Object.values(LlmFacts.parse(facts).fixes ?? {});
-  if (fixes.every(({ fields, digest }) => digestFields(object, fields) === digest)) return { is: 'valid' } as const;
-  return { is: 'changed', message: `${describeTarget(target)} has changed since the investigation` } as const;
+  const changed = LlmFacts.parse(precondition.facts).edited.find(({ object, fields, digest }) => {
+    const found = lookUp(cluster, object);
+    // The write itself tests each field.
+    if (found === undefined || found.is === 'unknown') return false;
+    return digestFields(found.is === 'found' ? found.object : undefined, fields) !== digest;
+  });
+  if (changed === undefined) return { is: 'valid' } as const;
+  return { is: 'changed', message: `${describeTarget(changed.object)} has changed since the investigation` } as const;
 }
 
 function lookUp(cluster: ClusterState, { kind, namespace, name }: Target) {

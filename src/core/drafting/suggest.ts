@@ -2,7 +2,7 @@
 
 import { stringify } from 'yaml';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
-import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -223,7 +223,7 @@ function draftFromPlan({ remediations, proposals }: IncidentDetails, cause: stri
     ({ id, plan }) => recovered.includes(id) && (cause === undefined || plan.pattern === cause),
   );
   const action = proposal && findAction(proposal.plan.action.id);
-  if (proposal === undefined || action === undefined || isRevertAction(action.id)) return undefined;
+  if (proposal === undefined || action === undefined || hasRawParams(action.id)) return undefined;
   return {
     title: action.title,
     body: buildFromPlan(proposal, action.title),

@@ -49,11 +49,7 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepD
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;
-    const { action, target } = context.proposal.plan;
-    const reason = explainDenial(error.message, action.id, step.ref.namespace, {
-      target: target.kind,
-      step: step.ref.kind,
-    });
+    const reason = explainDenial(error.message, context.proposal.plan, step.ref);
     return { forward: { ok: false, message: `the dry run was rejected: ${reason}` } };
   }
 }

@@ -3,7 +3,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
-import { getDryRunRefusal, listSpentFixes } from '../learning/spent-fixes.ts';
+import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import { isAccessDenial } from '../planning/permissions.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -16,7 +16,7 @@ import { canInvestigate, type FollowUp, type LlmHandover } from './llm-state.ts'
 const maxReasonLength = 4000;
 
 /** `spent`: another fix may help. `blocked`: only a human can continue. `neutral`: it calls for neither. */
-type Ending = { is: 'neutral' | 'blocked' } | { is: 'spent'; attempt: number; refusedLlmPlan?: string };
+type Ending = { is: 'neutral' | 'blocked' } | { is: 'spent'; attempt: number };
 
 /**
  * Decides whether an incident that would otherwise be escalated is investigated again. That is so if a fix has left a
@@ -31,7 +31,6 @@ export async function planFollowUp(
   { remediations, reason }: { remediations: readonly Remediation[]; reason: string },
   llm: LlmHandover | undefined,
 ): Promise<FollowUp | undefined> {
-  const { conversation } = llm ?? {};
   const hasNewState = remediations.some(({ outcome, source }) => outcome === 'kept' && source.type === 'finding');
   if (!hasNewState && !(llm && canInvestigate(incident, (await settings.read(incident.tenant, 'llm')).value)))
     return undefined;
@@ -40,15 +39,7 @@ export async function planFollowUp(
   if (spent.length === 0 || endings.some(({ is }) => is === 'blocked')) return undefined;
   const attempt = Math.max(...spent.map((ending) => ending.attempt)) + 1;
   if (attempt > (await settings.read(incident.tenant, 'workflow')).value.maxAttempts) return undefined;
-
-  const followUp = { attempt, reason: truncateText(reason, maxReasonLength) };
-  const refusals = spent.flatMap(({ refusedLlmPlan }) => refusedLlmPlan ?? []);
-  if (refusals.length === 0 || conversation === undefined) return followUp;
-  // The model may correct a refused plan once.
-  const refused = (await listSpentFixes(store, incident)).filter(
-    ({ plan, result }) => plan.origin === 'llm' && result === 'refused',
-  );
-  return refused.length > refusals.length ? undefined : { ...followUp, correction: { conversation, refusals } };
+  return { attempt, reason: truncateText(reason, maxReasonLength) };
 }
 
 async function classifyEnding(store: Store, remediation: Remediation): Promise<Ending> {
@@ -62,13 +53,7 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   if (outcome !== 'refused') return { is: 'blocked' };
   const refusal = getDryRunRefusal(proposal);
   // A policy or a missing permission is an operator's choice, which the model must not be asked to work around.
-  if (refusal === undefined || isAccessDenial(refusal)) return { is: 'neutral' };
-  const { origin, title } = proposal.plan;
-  return {
-    is: 'spent',
-    attempt,
-    ...(origin === 'llm' && { refusedLlmPlan: truncateText(`"${title}": ${refusal}`, maxReasonLength) }),
-  };
+  return refusal === undefined || isAccessDenial(refusal) ? { is: 'neutral' } : { is: 'spent', attempt };
 }
 
 /** Whether a plan did not help, and left nothing behind but what can never be undone, such as a restart. */

@@ -10,8 +10,6 @@ export const FollowUp = z.object({
   attempt: z.int().min(2),
   /** How the earlier plans ended. */
   reason: z.string(),
-  /** Set if the dry run refused the model's plan: the conversation that proposed it, and what to tell the model. */
-  correction: z.object({ conversation: z.string(), refusals: z.array(z.string()) }).optional(),
 });
 export type FollowUp = z.infer<typeof FollowUp>;
 
@@ -31,24 +29,33 @@ const resultOf = <Shape extends z.ZodRawShape>(shape: Shape) =>
     .optional()
     .catch(undefined);
 
-/** The state of the investigation workflow. Parsing drops feedback on evidence that has been collected again since. */
+/** The state of the investigation workflow. Parsing drops what is about evidence that has been collected again since. */
 export const InvestigationState = z
   .object({
     followUp: FollowUp.optional(),
     evidence: resultOf({ clusterState: z.string() }),
-    plans: resultOf({ verdict: z.string() }),
     llmFeedback: Feedback.optional(),
     llmTriage: resultOf({ verdict: z.string(), isRunbookFirst: z.literal(true).optional() }),
-    llmInvestigation: resultOf({ status: z.string(), conversation: z.string().optional(), calls: z.int().optional() }),
-    reasoning: resultOf({ refusals: z.array(z.string()).optional() }),
+    llmInvestigation: resultOf({
+      status: z.string(),
+      /** The evidence that the model was asked about, and the ID of its stored answer. */
+      clusterState: z.string().optional(),
+      answer: z.string().optional(),
+      calls: z.int().optional(),
+    }),
   })
-  .overwrite(({ llmFeedback, ...state }) =>
-    llmFeedback?.clusterState === state.evidence?.result?.clusterState ? { ...state, llmFeedback } : state,
-  );
+  .overwrite(({ llmFeedback, llmInvestigation, ...state }) => {
+    const current = state.evidence?.result?.clusterState;
+    return {
+      ...state,
+      ...(llmFeedback?.clusterState === current && { llmFeedback }),
+      ...((llmInvestigation?.result?.clusterState ?? current) === current && { llmInvestigation }),
+    };
+  });
 export type InvestigationState = z.infer<typeof InvestigationState>;
 
 /** Set in the input of a remediation if an LLM is configured. Its steps have no other way to know. */
-export const LlmHandover = z.object({ conversation: z.string().optional() });
+export const LlmHandover = z.object({});
 export type LlmHandover = z.infer<typeof LlmHandover>;
 
 /** Whether the investigation has found that an LLM is configured. */
@@ -58,7 +65,3 @@ export const hasLlm = ({ llmTriage }: InvestigationState): boolean =>
 /** Whether the agent is enabled and has something to read. Probed services have their own agent. */
 export const canInvestigate = ({ source, notExamined }: Incident, { tasks }: LlmSettings): boolean =>
   tasks.investigation.enabled && source !== 'probe' && notExamined === undefined;
-
-/** Identifies the model's answer in one pass through the workflow. */
-export const getAnswerId = (clusterState: string, { followUp, llmFeedback }: InvestigationState): string =>
-  followUp || llmFeedback ? `${clusterState}#${followUp?.attempt ?? 1}#${llmFeedback?.round ?? 0}` : clusterState;

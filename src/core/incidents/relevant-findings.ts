@@ -4,13 +4,16 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasExecutableAction } from '../planning/select-findings.ts';
 
 /**
- * Selects the findings that explain the alerts. Those of the rules always do, but an LLM may name any object. Validation
- * leaves it an action only if that object is linked to the incident.
+ * Selects the findings that explain the alerts. Those of the rules always do, but an LLM may name any object. Its
+ * finding counts if it is about the incident, or is the basis of a decision.
  */
-export const selectRelevantFindings = (incident: Incident): Finding[] =>
-  (incident.diagnosis?.findings ?? []).filter(
-    (finding) => finding.origin !== 'llm' || finding.actions.length > 0 || isAbout(incident, finding),
+export function selectRelevantFindings(incident: Incident): Finding[] {
+  const findings = incident.diagnosis?.findings ?? [];
+  const hasOpinions = findings.some(({ actions }) => actions.some(({ opinion }) => opinion));
+  return findings.filter(
+    (finding) => finding.origin !== 'llm' || finding.actions.length > 0 || hasOpinions || isAbout(incident, finding),
   );
+}
 
 /** Whether Mendgate has an action for a finding that explains the alerts. */
 export const hasExecutableFix = (incident: Incident): boolean =>

@@ -138,6 +138,7 @@ function findDoubt({ proposal: { plan }, settings, episodes }: AutonomyContext):
   if (plan.warnings) return 'the safety check has a warning';
   if (plan.confidence < settings.minConfidence)
     return `confidence ${plan.confidence.toFixed(2)} is below ${settings.minConfidence}`;
+  if (plan.opinion && plan.opinion.verdict !== 'missing') return 'an LLM took part in the choice';
   if (plan.strategy?.reason === 'remembered') return 'the values come from an earlier incident';
   if (episodes.some(({ reflection }) => reflection?.origin === 'llm')) return 'an LLM advised on this attempt';
   return undefined;

@@ -75,7 +75,8 @@ function getDecision({ request, proposal, verification }: Attempt): Episode['dec
   if (status === 'approved' || status === 'rejected' || status === 'expired') return status;
   if (request.replacedBy !== undefined) return 'edited';
   // Entering the values that a plan asked for is not a vote against it.
-  return selectedAlternative && selectedAlternative.action !== proposal.plan.action.id ? 'edited' : undefined;
+  const { action = proposal.plan.action.id, finding } = selectedAlternative ?? {};
+  return finding !== undefined || action !== proposal.plan.action.id ? 'edited' : undefined;
 }
 
 const hasFailedStep = ({ operations, isStopped }: Attempt): boolean =>

@@ -1,15 +1,16 @@
-// A user may copy any command that a model writes, so each one passes the command guard before it is stored.
+// A user may copy any command that a model writes, so each one passes the command guard before it is stored. Commands
+// that write are rendered from a checked plan instead.
 
 import { type ChildMapper, mapChildren } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
-import { formatVerdict, type GuardResult } from '../../contracts/config/guard.ts';
+import { formatVerdict } from '../../contracts/config/guard.ts';
 import type { Resolution } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
 import { pickStrictest } from '../policy/command-guard/verdict.ts';
 
-/** Replaces a command that the guard refuses. */
-export const refusedCommand = '(command removed: the command guard refuses it)';
+/** Replaces a command that is not known to be read-only. */
+export const refusedCommand = '(command removed: it is not known to be read-only)';
 
 /** Returns the guard for commands that a model wrote. They may contain placeholders such as `<pod>`. */
 export async function loadModelGuard(settings: Ports['settings'], tenant: string): Promise<CommandGuard> {
@@ -17,24 +18,16 @@ export async function loadModelGuard(settings: Ports['settings'], tenant: string
   return ({ command }) => guard({ command: command.replace(/^\$ /, '').replace(/<[\w-]{1,40}>/g, 'value') });
 }
 
-/** A command that cannot be parsed is not checked, and a shell would still run the part before the error. */
-const isRefused = ({ verdict, rule }: GuardResult): boolean => verdict === 'refuse' || rule === 'syntax';
-
-/** Drops the refused commands of a resolution, and adds the verdicts on the others. */
-export function checkResolution(resolution: Resolution, guard: CommandGuard): Resolution {
-  const checked = resolution.commands
+/** Keeps the commands of a resolution that only read. */
+export const checkResolution = (resolution: Resolution, guard: CommandGuard): Resolution => ({
+  ...resolution,
+  commands: resolution.commands
     .map((command) => normalizeLine(command, 400))
-    .map((command) => ({ command, result: guard({ command }) }))
-    .filter(({ result }) => !isRefused(result));
-  return {
-    ...resolution,
-    commands: checked.map(({ command }) => command),
-    verdicts: checked.map(({ result }) => result),
-  };
-}
+    .filter((command) => guard({ command }).verdict === 'allow'),
+});
 
 /** Fields of a reply that must equal their source, that are checked where they are used, or that are not prose. */
-const verbatimFields = new Set(['quote', 'lines', 'command', 'commands', 'actions']);
+const verbatimFields = new Set(['quote', 'lines', 'command', 'commands', 'plan']);
 
 /** Programs whose names are not English words. Any other word starts a command only if an option or path follows. */
 const programs =
@@ -59,7 +52,7 @@ function startsWithProgram(text: string, guard: CommandGuard): boolean {
   );
 }
 
-/** Removes the refused commands from prose, and writes the guard's verdict after the others. */
+/** Removes the commands that may write from prose, and writes the guard's verdict after the others. */
 function checkProse(text: string, guard: CommandGuard): string {
   // A model could write a verdict itself.
   return text.replace(verdictLabel, '').replace(commandPattern, (match, block?: string, span?: string) => {
@@ -74,7 +67,10 @@ function checkProse(text: string, guard: CommandGuard): string {
     let result = guard({ command });
     // An apostrophe or bracket of the sentence may have been taken for part of the command.
     if (result.rule === 'syntax') result = pickStrictest([result, guard({ command: command.replace(/['"()]/g, ' ') })]);
-    return result.verdict === 'refuse' ? refusedCommand : `${match} [${formatVerdict(result)}]`;
+    // Plain words such as "the helm upgrade at noon" mention a program, and carry no value that could be copied.
+    const isMention = block === undefined && span === undefined && !/[^\w ,:-]| -/.test(command);
+    const isRemoved = result.verdict === 'refuse' || (result.verdict !== 'allow' && !isMention);
+    return isRemoved ? refusedCommand : `${match} [${formatVerdict(result)}]`;
   });
 }
 

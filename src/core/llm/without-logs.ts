@@ -15,8 +15,7 @@ export const isFromObject = ({ ref }: CitedLine): boolean =>
 /** Removes the evidence of a finding that may quote a log. */
 export const omitLogEvidence = (finding: Finding): Finding => ({
   ...finding,
-  evidence:
-    finding.origin === 'llm' ? [] : finding.evidence.filter((line) => line.origin !== 'llm' && isFromObject(line)),
+  evidence: finding.origin === 'llm' ? [] : finding.evidence.filter(isFromObject),
 });
 
 /** Removes the evidence and observations of a diagnosis that may quote a log. */

@@ -1,6 +1,5 @@
-import { isRevertAction, restoresHistory } from '../../contracts/changes/revert.ts';
+import { hasRawParams, isRevertAction } from '../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
-import { formatIssues } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
@@ -16,6 +15,7 @@ import {
 import { listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import { attributeValues, type ValueSources } from '../../contracts/remediation/value-source.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../actions/action.ts';
+import { draftAction } from '../actions/draft.ts';
 import { describeTarget, findTarget } from '../actions/edit.ts';
 import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { findAction } from '../actions/registry.ts';
@@ -25,18 +25,18 @@ import type { KnownFault } from '../actions/safety/effect.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { findSuspect, suspectChange } from '../diagnosis/causes/changes/suspect-change.ts';
 import { listDerivableActions } from '../diagnosis/causes/derive.ts';
+import { buildLlmPrecondition, findUnvalidatedEdit, warnOfUnlinked } from '../diagnosis/llm-precondition.ts';
 import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import { hasPlaceholder } from '../platform/common/redaction.ts';
 import { computeBlastRadius } from './blast-radius.ts';
 import { checkSources } from './check-sources.ts';
 import { estimateConfidence } from './confidence.ts';
 import { renderDiff } from './diff.ts';
 import { checkGuardrails, isProtected } from './guardrails.ts';
-import { warnOfRemovals } from './llm/removals.ts';
-import { buildLlmPrecondition, checkValidatedFix, listDraftEdits } from './llm/validated-fix.ts';
+import { checkModelEdits } from './llm/check-edits.ts';
 import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
+import { findOpinion } from './opinions.ts';
 import { describeReversal, findRemainingCause, restoresHealthyState } from './reversal.ts';
 
 /** The finding, selected action and cluster state that a plan is built from. */
@@ -82,7 +82,8 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   if (action === undefined)
     return { refused: `unknown action ${call.id}: run "mendgate catalog actions" to list the supported actions` };
   const isFromLlm = getOrigin(analysis) === 'llm';
-  if (isRevertAction(action.id) && (options.chosenBy !== undefined || (isFromLlm && !findSuspect(analysis, call))))
+  const isInvented = isFromLlm && isRevertAction(action.id) && !findSuspect(analysis, call);
+  if (isInvented || (hasRawParams(action.id) && options.chosenBy !== undefined))
     return { refused: `only a diagnosis can supply the values of ${action.id}: choose another action` };
   // An LLM's actions are checked against the evidence instead, when its finding is validated.
   if (
@@ -95,16 +96,19 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   const context = { target: call.target ?? analysis.object, cluster, guardrails };
   const draft = call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, context);
   if ('refused' in draft) return draft;
-  const sources = listSources(options);
-  const unsourced =
-    (isFromLlm ? checkValidatedFix(draft.writes, { analysis, call, sources }, context) : undefined) ??
-    checkSources(draft.writes, call, sources, cluster);
+  const choices = isFromLlm ? checkModelEdits(call, draft.writes, context) : { hasValues: false, toConfirm: [] };
+  if ('refused' in choices) return choices;
+  const unsourced = isFromLlm
+    ? findUnvalidatedEdit(analysis, call, draft.writes)
+    : checkSources(draft.writes, call, listSources(options), cluster);
   if (unsourced !== undefined) return { refused: unsourced };
   const isUnmanaged = survivesReconciliation(action.id) || context.target.kind === 'Node';
   const manager = isUnmanaged ? undefined : findManager(draft, context);
   const { namespace } = context.target;
+  // A refused draft becomes a command, which nobody confirms.
+  const manual = choices.toConfirm.length === 0 ? { draft } : {};
   if (isProtected(namespace, action.id, guardrails))
-    return { refused: `namespace ${namespace} is protected: fix it manually`, draft };
+    return { refused: `namespace ${namespace} is protected: fix it manually`, ...manual };
   if (manager?.isGitOps && options.chosenBy === 'runbook')
     return {
       refused: `${describeTarget(context.target)} is managed by ${manager.name}, which would revert the change: make it at the source`,
@@ -113,19 +117,30 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   const assembled = assemblePlan(options, action, draft, manager);
   // An approver who enters one value of an LLM's call has not chosen the others.
   const isHumanChoice =
-    (options.hasSuppliedInputs && !isFromLlm) || options.chosenBy === 'editor' || options.chosenBy === 'runbook';
+    (options.hasSuppliedInputs && !choices.hasValues) ||
+    options.chosenBy === 'editor' ||
+    options.chosenBy === 'runbook';
   const { refusals, warnings } = checkSafety({ plan: assembled, cluster, findings: options.findings, isHumanChoice });
   const [refusal] = refusals;
   // The change is still right if it is made in the operator's resource.
-  if (refusal?.rule === 'operator' && refusals.length === 1) return { refused: refusal.message, draft };
+  if (refusal?.rule === 'operator' && refusals.length === 1) return { refused: refusal.message, ...manual };
   if (refusal !== undefined) return { refused: refusal.message, unsafe: draft.title };
   const widening = warnings.find(({ rule }) => rule === 'access');
   if (widening && (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden)
     return { refused: 'it would widen access, and the change is only a possible cause', unsafe: draft.title };
   const check = checkGuardrails(assembled, guardrails);
   if (!check.ok) return { refused: check.message };
-  if (isFromLlm && !restoresHistory(action.id)) warnings.push(...warnOfRemovals(listDraftEdits(draft.writes, context)));
-  const plan = { ...assembled, ...(warnings.length > 0 && { warnings }) };
+  // An LLM may have been told to restore a weaker setting.
+  const widenings = isFromLlm ? warnings.filter(({ rule }) => rule === 'access') : [];
+  const toConfirm = [...choices.toConfirm, ...widenings.map(({ message }) => message)];
+  if (isFromLlm) warnings.push(...warnOfUnlinked(analysis));
+  const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
+  const plan = {
+    ...assembled,
+    ...(warnings.length > 0 && { warnings }),
+    ...(toConfirm.length > 0 && { toConfirm }),
+    ...(opinion && { opinion }),
+  };
   return { plan: manager === undefined ? plan : adaptToManagers(plan, draft.writes) };
 }
 
@@ -140,22 +155,6 @@ export const createEmptyAnalysis = (object: Target, cause: AnalysisResult['cause
   facts: {},
   failureStats: { restarts: 0, longestGapSeconds: 0 },
 });
-
-/** Drafts the writes of a call. Refuses invalid or redacted parameters, and a call that changes nothing. */
-export function draftAction(action: Action, call: ActionCall, context: ActionContext): ActionDraft | ActionRefusal {
-  // Parameters are the only part of a patch that comes from redacted evidence. A revert also has some that it
-  // only compares, so it checks what it writes.
-  if (!isRevertAction(action.id) && hasPlaceholder(call.params))
-    return { refused: `a value for ${action.id} was redacted because it looks like a secret: fix it manually` };
-  const params = action.params.safeParse(call.params);
-  if (!params.success) return { refused: `the parameters for ${action.id} are invalid: ${formatIssues(params.error)}` };
-  const draft = action.build(params.data, context);
-  if ('refused' in draft) return draft;
-  const isUnchanged = draft.writes.some((write) => write.verb === 'patch' && write.changes.length === 0);
-  return isUnchanged
-    ? { refused: `${describeTarget(context.target)} already has these values: diagnose again` }
-    : draft;
-}
 
 const draftInputRequest = ({ title }: Action, { target }: ActionContext): ActionDraft => ({
   title: `${title} (${target.name})`,

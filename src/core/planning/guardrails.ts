@@ -1,9 +1,10 @@
-import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { includesRevert } from '../../contracts/changes/revert.ts';
 import { isRecord, type PatchOp } from '../../contracts/common/json.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
+import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
 import { type Action, listRules } from '../actions/action.ts';
 import { describeTarget } from '../actions/edit.ts';
@@ -104,8 +105,9 @@ function findPlanViolation(
 ): Violation | undefined {
   const action = findAction(id);
   if (action === undefined) return toViolation('action.id', id, 'only actions in the catalog');
-  if (guardrails.disabledActions.includes(id))
-    return toViolation('action.id', id, 'only actions that are not in disabledActions');
+  const disabled = listCalls({ id, params }).find((call) => guardrails.disabledActions.includes(call.id));
+  if (disabled !== undefined)
+    return toViolation('action.id', disabled.id, 'only actions that are not in disabledActions');
   if (risk !== assessRisk(action, steps)) return toViolation('action.risk', risk, assessRisk(action, steps));
   if (steps.length > guardrails.maxOperations)
     return toViolation('operations', steps.length, `${guardrails.maxOperations} at most`);
@@ -118,7 +120,8 @@ function findPlanViolation(
       return toViolation(`operations.${index}.ref.namespace`, guarded.namespace, 'only unprotected namespaces');
     if (!changesCluster(step)) continue;
     const violation =
-      findScopeViolation(step, action, params, target) ?? findContentViolation(step, action, guardrails);
+      findScopeViolation(step, action, params, target) ??
+      findContentViolation(step, includesRevert({ id, params }), guardrails);
     if (violation !== undefined) return { ...violation, field: `operations.${index}.${violation.field}` };
   }
   return undefined;
@@ -148,16 +151,16 @@ const editableField = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
 /** A revert also restores labels, and the fields of a ServiceAccount, which has no spec. */
 const revertibleField = /^\/(?:metadata\/labels|imagePullSecrets|automountServiceAccountToken)(?:\/|$)/;
 
-function findContentViolation(step: KubernetesStep, { id }: Action, guardrails: Guardrails): Violation | undefined {
+function findContentViolation(step: KubernetesStep, isRevert: boolean, guardrails: Guardrails): Violation | undefined {
   if (step.type === 'kubernetes.create') {
     const manifest = KubeObject.safeParse(step.manifest).data;
     const key = manifest && toObjectKey(manifest);
     if (key !== toTargetKey(step.ref)) return toViolation('manifest', key, 'the object that the step names');
-    return isRevertAction(id) ? listExcessiveValues({ path: '', after: step.manifest }, guardrails)[0] : undefined;
+    return isRevert ? listExcessiveValues({ path: '', after: step.manifest }, guardrails)[0] : undefined;
   }
   if (step.type !== 'kubernetes.patch') return undefined;
   const forbidden = step.changes.find(
-    ({ path }) => !editableField.test(path) && !(isRevertAction(id) && revertibleField.test(path)),
+    ({ path }) => !editableField.test(path) && !(isRevert && revertibleField.test(path)),
   );
   if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
   return step.changes.flatMap((change) => listExcessiveValues(change, guardrails))[0] ?? findPatchMismatch(step);

@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
+import { includesRevert, isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import {
   type EvidenceQuery,
@@ -93,7 +93,7 @@ export async function fetchStepState(
     .map(({ type, ref }) => ({
       target: ref,
       reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind),
-      isRevert: isRevertAction(plan.action.id),
+      isRevert: includesRevert(plan.action),
     }));
   if (subjects.length === 0) return undefined;
   return fetchState(await clusters.open(requireCluster(proposal), 'reader', { session: incident.id }), subjects, at);

@@ -1,9 +1,9 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { GroupGrant, RbacRule } from '../../contracts/deployment/clusters.ts';
 import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
-import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import { listRules, type Write } from '../actions/action.ts';
-import { actions, findAction } from '../actions/registry.ts';
+import { actions, listCallParts } from '../actions/registry.ts';
 
 /** The dry run tests the pod template of these kinds by creating a Pod. */
 const templateKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout', 'CronJob', 'Job'];
@@ -80,18 +80,9 @@ const rbacDenial = /\bUser "[^"]*" cannot (?:patch|create|delete) /;
 export const isAccessDenial = (message: string): boolean =>
   rbacDenial.test(message) || /\bis not authorized to\b|\b(?:identity|role) is configured\b/.test(message);
 
-/**
- * Adds the command that grants an action's group to an RBAC denial. Any other message is returned unchanged.
- *
- * @param kindOf - The kinds of the plan's target and the denied step. They select the group of an action that has several.
- */
-export function explainDenial(
-  message: string,
-  actionId: string,
-  namespace: string | undefined,
-  kindOf = { target: '', step: '' },
-): string {
-  const grant = findGrant(actionId, namespace, kindOf);
+/** Adds the command that grants the group of a denied step to an RBAC denial. Any other message is returned unchanged. */
+export function explainDenial(message: string, plan: Pick<Plan, 'action' | 'target'>, denied: Target): string {
+  const grant = findGrant(plan, denied);
   if (grant === undefined || !rbacDenial.test(message)) return message;
   const { group, request } = grant;
   const fix = /"system:serviceaccount:[^:]+:mendgate-/.test(message)
@@ -100,17 +91,20 @@ export function explainDenial(
   return `the action group "${group}" is not granted. ${fix} and plan again. The API server replied: ${message}`;
 }
 
-function findGrant(actionId: string, namespace: string | undefined, kindOf: { target: string; step: string }) {
-  const action = findAction(actionId);
-  if (action === undefined) return undefined;
-  const group = listRules(action, kindOf.target).find(({ kind }) => kind === kindOf.step)?.group ?? action.group;
+function findGrant({ action: call, target }: Pick<Plan, 'action' | 'target'>, { kind, namespace }: Target) {
+  const parts = listCallParts(call, target);
+  const groups = parts.flatMap(({ action, target }) =>
+    listRules(action, target.kind).flatMap((rule) => (rule.kind === kind ? (rule.group ?? action.group) : [])),
+  );
+  const group = groups[0] ?? parts[0]?.action.group;
+  if (group === undefined) return undefined;
   return { group, request: namespace !== undefined && isNamespaced(group) ? `${group}=${namespace}` : group };
 }
 
 /** Lists the values of `--allow` that a plan's Kubernetes steps need. */
-export function listNeededGrants({ action, target, steps }: Plan): string[] {
-  const grants = steps
+export function listNeededGrants(plan: Plan): string[] {
+  const grants = plan.steps
     .filter(({ type }) => type.startsWith('kubernetes.'))
-    .flatMap(({ ref }) => findGrant(action.id, ref.namespace, { target: target.kind, step: ref.kind })?.request ?? []);
+    .flatMap(({ ref }) => findGrant(plan, ref)?.request ?? []);
   return [...new Set(grants)];
 }

@@ -1,29 +1,27 @@
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
-import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
-import { splitFinding } from './finding-parts.ts';
+import { findRecommended } from './opinions.ts';
 import { filterPlannable } from './suggestions.ts';
 
 /** Whether a finding has a fix that can run without further values. */
 export const hasExecutableAction = ({ actions }: Finding): boolean => actions.some(({ executable }) => executable);
 
-const intersects = (a: readonly Target[], b: readonly Target[]): boolean =>
-  a.some((target) => b.some((other) => toTargetKey(target) === toTargetKey(other)));
-
 /** Whether two findings are about, or affect, a common object. */
 export const isSameOutage = (a: Finding, b: Finding): boolean =>
-  intersects([a.object, ...a.affected], [b.object, ...b.affected]);
+  [a.object, ...a.affected].some((target) =>
+    [b.object, ...b.affected].some((other) => toTargetKey(target) === toTargetKey(other)),
+  );
 
-const listChangedObjects = ({ object, actions }: Finding): Target[] => [
-  object,
-  ...actions.flatMap(({ executable, target }) => (executable && target) || []),
-];
+/** Whether a finding has fixes, and an LLM opposes them all. */
+export function isOpposed({ actions }: Finding): boolean {
+  const fixes = actions.filter(({ executable, inputs }) => executable || inputs !== undefined);
+  return fixes.length > 0 && fixes.every(({ opinion }) => opinion?.verdict === 'opposed');
+}
 
 /**
- * Selects the findings to plan for, so that rules and an LLM never both change an object. An LLM's fix is used only if
- * rules have none for that object. It then also stands in for the findings of the same outage that have no fix.
+ * Selects the findings to plan for: the one with the fix that an LLM recommends or, without one, those of the rules.
  *
  * @param isRefused - Whether planning has already refused every action of a finding.
  */
@@ -31,21 +29,9 @@ export function selectFindingsToPlan(
   findings: readonly Finding[],
   isRefused: (finding: Finding) => boolean = () => false,
 ): Finding[] {
-  const parts = findings.flatMap(splitFinding);
-  const fixable = parts.filter((finding) => hasExecutableAction(finding) && !isRefused(finding));
-  const fixedByRules = fixable.filter(({ origin }) => origin !== 'llm').flatMap(listChangedObjects);
-  const isOpen = (finding: Finding) => !hasExecutableAction(finding) && filterPlannable(finding.actions).length > 0;
-  // An LLM's fix that lacks a value is the last resort.
-  const preferred = [...fixable, ...parts.filter((finding) => finding.origin !== 'llm' && isOpen(finding))];
-  const open = parts.filter((finding) => isOpen(finding) && !preferred.some((other) => isSameOutage(other, finding)));
-  const fromLlm = [...fixable, ...open].filter(
-    (finding) => finding.origin === 'llm' && !intersects(listChangedObjects(finding), fixedByRules),
-  );
-  const selected = parts.filter((finding) =>
-    finding.origin === 'llm'
-      ? fromLlm.includes(finding)
-      : fixable.includes(finding) || !fromLlm.some((other) => isSameOutage(other, finding)),
-  );
+  const recommended = findRecommended(findings);
+  if (recommended !== undefined && !isRefused(recommended)) return [recommended];
+  const selected = findings.filter((finding) => finding.origin !== 'llm' && !isOpposed(finding));
   // Of two findings with the same fix, the one that ranks higher is kept.
   return selected.filter(
     (finding, index) =>

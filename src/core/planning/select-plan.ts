@@ -10,6 +10,8 @@ import { buildPlan } from './build-plan.ts';
 /** The action that an approver selected, and any values that they entered. */
 export interface Choice {
   action: string;
+  /** The record of the action's finding, if that is not the finding of the previous plan. */
+  finding?: string | undefined;
   inputs?: ActionCall['params'] | undefined;
   /** Why earlier values were not accepted. The action then asks for them again. */
   inputError?: string;
@@ -41,6 +43,8 @@ export interface SelectOptions {
   /** Reorders the viable plans. It can add plans, and says why it leaves any out. */
   rank?: (plans: Plan[]) => BuiltPlans;
   demo: boolean;
+  /** Set if the result is only offered beside another plan. */
+  isAlternative?: boolean;
 }
 
 /**
@@ -58,6 +62,8 @@ export function selectPlan(options: SelectOptions): SelectResult {
     return selectPlan({ ...options, chosen: { ...chosen, inputs: undefined, inputError } });
   }
   if (plan === undefined) return { refused: refusals[0] ?? finding.refusal ?? 'no automatic fix is available' };
+  if (plan.opinion?.verdict === 'opposed' && chosen === undefined && !options.isAlternative)
+    return { refused: `the LLM objects to "${plan.title}": ${plan.opinion.reason}` };
   return {
     plan: { ...plan, solution: [plan.solution, ...(built.unsafe ?? []).slice(0, 2)].join(' ') },
     ...(alternatives.length > 0 && { alternatives: alternatives.map(toAlternative) }),
@@ -101,7 +107,9 @@ export function buildPlans({ finding, findings, chosen, cluster, guardrails, dem
 function orderPlans({ plans, refusals }: BuiltPlans, { rank, chosen }: SelectOptions): BuiltPlans {
   const { plans: ranked, refusals: exclusions } = rank?.(plans) ?? { plans, refusals: [] };
   const isChosen = ({ action }: Plan) => Number(action.id === chosen?.action);
-  const best = ranked.filter((plan) => plan === ranked.find(({ action }) => action.id === plan.action.id));
+  const weigh = ({ opinion }: Plan) => ({ recommended: 1, missing: 0, opposed: -1 })[opinion?.verdict ?? 'missing'];
+  const ordered = ranked.toSorted((a, b) => weigh(b) - weigh(a));
+  const best = ordered.filter((plan) => plan === ordered.find(({ action }) => action.id === plan.action.id));
   return { plans: best.sort((a, b) => isChosen(b) - isChosen(a)), refusals: [...exclusions, ...refusals] };
 }
 
@@ -117,9 +125,12 @@ function completeCall(calls: readonly SourcedCall[], id: string, values: ActionC
   });
 }
 
-const toAlternative = ({ action, title, solution, confidence }: Plan): Alternative => ({
+/** Describes a plan as an alternative. */
+export const toAlternative = ({ action, title, solution, confidence, opinion }: Plan): Alternative => ({
+  id: action.id,
   action,
   title,
   solution,
   confidence,
+  ...(opinion && { opinion }),
 });

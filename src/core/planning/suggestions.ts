@@ -190,12 +190,12 @@ function getRisk(id: string, { kind }: Target): Risk {
 export const filterPlannable = (suggestions: readonly SuggestedAction[]): SourcedCall[] =>
   suggestions.filter(({ executable, inputs }) => executable || inputs !== undefined).map(toCall);
 
-const toCall = ({
+/** Returns the call of a suggestion. */
+export const toCall = ({
   executable: _executable,
   onRequest: _onRequest,
   message: _message,
-  origin: _origin,
-  objection: _objection,
+  opinion: _opinion,
   source = 'unknown',
   ...call
 }: SuggestedAction): SourcedCall => ({ ...call, source });

@@ -137,6 +137,8 @@ function getVerdict(
     return { verdict: 'needs_approval', explanation: 'Approval is required for every submitted plan' };
   if (facts.origin === 'llm')
     return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
+  if (facts.hasOpinion)
+    return { verdict: 'needs_approval', explanation: 'Approval is required because an LLM took part in the choice' };
   if (facts.isFromUserRule)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
   if (isRevertAction(facts.action) || facts.overridesReason)

@@ -1,9 +1,11 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
+import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import { type DryRunResult, getOrigin, type Origin, type Plan, type Risk } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { Stored } from '../platform/store/schemas.ts';
 
 /** The facts about a plan that policy conditions can test. */
@@ -40,6 +42,8 @@ export interface PolicyFacts {
   warnings?: string[];
   /** Set if the plan reverses a change whose author stated a reason. */
   overridesReason?: true;
+  /** Set if an LLM recommended or opposed this plan of the rules. */
+  hasOpinion?: true;
   /** Applied after the conditions, by `applyBandOverride`. */
   bandOverride?: BandOverride | undefined;
 }
@@ -70,7 +74,12 @@ export function buildPolicyFacts(input: {
   );
   const irreversibleActions = plan.steps
     .filter(({ effect }) => effect === 'irreversible')
-    .map(({ type, ref }) => (type === 'kubernetes.delete' ? `${ref.kind.toLowerCase()}.delete` : plan.action.id));
+    .map(({ type, ref }) => {
+      if (type === 'kubernetes.delete') return `${ref.kind.toLowerCase()}.delete`;
+      // A copy of a Job has another name than its original.
+      const calls = listCalls(plan.action).filter(({ id, target }) => !hasRawParams(id) && target?.kind === ref.kind);
+      return (calls.findLast(({ target }) => target?.name === ref.name) ?? calls[0] ?? plan.action).id;
+    });
   const irreversible = irreversibleActions.length > 0;
   const hasNothingToUndo = plan.steps.length > 0 && plan.steps.every(({ effect }) => effect !== 'reversible');
   const origin = isLlmPlan ? 'llm' : (plan.origin ?? 'rules');
@@ -97,6 +106,7 @@ export function buildPolicyFacts(input: {
     ...(input.hasSuppliedInputs && { inputs: 'supplied' }),
     ...(isFromUserRule(plan) && { isFromUserRule: true }),
     ...(plan.reverses?.reason !== undefined && { overridesReason: true }),
+    ...(plan.opinion && plan.opinion.verdict !== 'missing' && { hasOpinion: true }),
     ...(plan.warnings && { warnings: plan.warnings.map(({ message }) => message) }),
     ...(input.bandOverride && { bandOverride: input.bandOverride }),
     dryRunPassed: dryRun?.ok === true,
@@ -108,8 +118,8 @@ export const getProposalFacts = ({
   incident,
   proposal,
 }: {
-  incident: Stored<Incident>;
-  proposal: Stored<Proposal>;
+  incident: Pick<Stored<Incident>, 'value'>;
+  proposal: Pick<Stored<Proposal>, 'value'>;
 }): PolicyFacts =>
   buildPolicyFacts({
     plan: proposal.value.plan,

@@ -4,7 +4,6 @@ import type { Instant } from '../../contracts/common/time.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { type AgentProgress, listAgentProgress, readAgentProgress } from '../llm/investigation/conversation.ts';
 import { digestObservation } from '../llm/investigation/quotations.ts';
-import { opinionConversationPrefix } from '../llm/second-opinion.ts';
 import { readIncidentUsage, readUsageReport } from '../llm/usage.ts';
 import { isJobOverdue } from '../platform/common/job-timeout.ts';
 import { keys, prefixes } from '../platform/store/keys.ts';
@@ -19,7 +18,7 @@ function toConversation(
   const digests = new Map(observations.map((observation) => [observation.id, digestObservation(observation)]));
   return {
     id,
-    kind: task === 'question' ? task : id.startsWith(opinionConversationPrefix) ? 'second_opinion' : 'investigation',
+    kind: task === 'question' ? task : 'investigation',
     ...progress,
     ...(progress.status === 'running' && isJobOverdue(progress.startedAt, now) && { status: 'interrupted' }),
     steps: steps.map((step) => ({ ...step, observation: digests.get(step.observation ?? '') })),

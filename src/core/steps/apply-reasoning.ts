@@ -1,13 +1,14 @@
 import * as z from 'zod';
 import { formatIssues } from '../../contracts/common/errors.ts';
+import { addPeriod } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Reasoning, ReasoningNote } from '../../contracts/llm/reasoning.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
-import { getAnswerId, InvestigationState } from '../incidents/llm-state.ts';
+import { InvestigationState } from '../incidents/llm-state.ts';
 import { emptyReasoning, selectPlanCitations } from '../incidents/proposals/citations.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { buildFailureNote, describeWorkflowFailure, StepInput } from '../incidents/workflow-state.ts';
-import { type AppliedInvestigation, applyInvestigation } from '../llm/investigation/findings.ts';
+import { type AppliedInvestigation, applyInvestigation, keepRuleResult } from '../llm/investigation/findings.ts';
 import { loadSubject } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
 import { buildTriageSchema } from '../llm/triage.ts';
@@ -44,48 +45,41 @@ export const applyReasoning = defineStep({
     const { llmFeedback } = InvestigationState.parse(input.state);
     // Two visits can share a start time.
     const receipt = `${getStepIdempotencyKey('apply-reasoning', input)}${llmFeedback ? `#${llmFeedback.round}` : ''}`;
-    return commit<{ verdict: 'unhealthy' | 'unchanged'; refusals?: string[] }>(
-      store,
-      { tenant, incident, receipt },
-      async () => {
-        const storedIncident = await requireInvestigatedIncident(store, input);
-        const { triage, notes: triageNotes } = await readTriage(ports, input);
-        const agent = await readInvestigation(ports, input, storedIncident.value);
-        const searchNotes = describeFailedState(input, 'knowledge');
-        const notes = [...searchNotes, ...triageNotes, ...agent.notes];
-        if (!triage && !agent.investigation && notes.length === 0) return { output: { verdict: 'unchanged' } };
+    return commit<{ verdict: 'unhealthy' | 'unchanged' }>(store, { tenant, incident, receipt }, async () => {
+      const storedIncident = await requireInvestigatedIncident(store, input);
+      const { triage, notes: triageNotes } = await readTriage(ports, input);
+      const agent = await readInvestigation(ports, input, storedIncident.value);
+      const searchNotes = describeFailedState(input, 'knowledge');
+      const notes = [...searchNotes, ...triageNotes, ...agent.notes];
+      if (!triage && !agent.investigation && notes.length === 0) return { output: { verdict: 'unchanged' } };
 
-        const key = keys.reasoning(tenant, incident);
-        const stored = await loadItem(store, schemas.reasoning, key);
-        // After a failed search, a stored record belongs to an earlier diagnosis.
-        const retrieved = stored && searchNotes.length === 0 ? stored.value : emptyReasoning;
-        const causes = (agent.applied?.findings ?? []).map(({ analysis }) => analysis.cause.id);
-        const related = selectPlanCitations(retrieved.similarFixes, retrieved.citations);
-        const reasoning: Reasoning = {
-          ...retrieved,
-          planCitations: { ...Object.fromEntries(causes.map((cause) => [cause, related])), ...retrieved.planCitations },
-          triage,
-          investigation: agent.investigation,
-          notes: [
-            ...retrieved.notes.filter(({ message }) => !notes.some((note) => note.message === message)),
-            ...notes,
-          ],
-        };
-        const message = [
-          ...describeTriage(triage),
-          ...causes.map((cause) => `LLM finding: ${cause}.`),
-          ...notes.map((note) => note.message),
-        ].join(' ');
-        return {
-          output: { verdict: causes.length > 0 ? 'unhealthy' : 'unchanged', refusals: agent.applied?.problems ?? [] },
-          writes: [
-            upsertItem(schemas.reasoning, key, stored, reasoning),
-            ...(agent.applied ? buildFindingWrites(input, receipt, storedIncident, agent.applied) : []),
-          ],
-          log: [buildSystemEntry('apply-reasoning', now, 'reasoning_applied', incident, { message })],
-        };
-      },
-    );
+      const key = keys.reasoning(tenant, incident);
+      const stored = await loadItem(store, schemas.reasoning, key);
+      // After a failed search, a stored record belongs to an earlier diagnosis.
+      const retrieved = stored && searchNotes.length === 0 ? stored.value : emptyReasoning;
+      const cause = agent.applied?.record?.analysis.cause;
+      const related = selectPlanCitations(retrieved.similarFixes, retrieved.citations);
+      const reasoning: Reasoning = {
+        ...retrieved,
+        planCitations: { ...(cause && { [cause.id]: related }), ...retrieved.planCitations },
+        triage,
+        investigation: agent.investigation,
+        notes: [...retrieved.notes.filter(({ message }) => !notes.some((note) => note.message === message)), ...notes],
+      };
+      const message = [
+        ...describeTriage(triage),
+        ...(cause ? [`LLM finding: ${addPeriod(cause.title)}`] : []),
+        ...notes.map((note) => note.message),
+      ].join(' ');
+      return {
+        output: { verdict: cause ? 'unhealthy' : 'unchanged' },
+        writes: [
+          upsertItem(schemas.reasoning, key, stored, reasoning),
+          ...(agent.applied ? buildFindingWrites(input, receipt, storedIncident, agent.applied) : []),
+        ],
+        log: [buildSystemEntry('apply-reasoning', now, 'reasoning_applied', incident, { message })],
+      };
+    });
   },
 });
 
@@ -117,12 +111,17 @@ async function readInvestigation(
   input: Input,
   incident: Incident,
 ): Promise<Pick<Reasoning, 'investigation' | 'notes'> & { applied?: AppliedInvestigation }> {
-  const answerId = getAnswerId(input.clusterState, InvestigationState.parse(input.state));
-  const result = await loadInvestigation(ports.store, incident.tenant, incident.id, answerId);
-  if (result === undefined || incident.diagnosis === undefined)
-    return { notes: describeFailedState(input, 'investigation') };
+  const { llmInvestigation } = InvestigationState.parse(input.state);
+  if (llmInvestigation === undefined || incident.diagnosis === undefined) return { notes: [] };
+  const { answer } = llmInvestigation.result ?? {};
+  const result = answer && (await loadInvestigation(ports.store, incident.tenant, incident.id, answer));
+  if (!result) {
+    const notes = describeFailedState(input, 'investigation');
+    return { notes, ...(notes[0] && { applied: keepRuleResult(incident.diagnosis, notes[0].message) }) };
+  }
   const clusterState = await loadClusterState(ports.objects, input.clusterState);
-  const applied = applyInvestigation(result, await loadSubject(ports, incident, clusterState));
+  const { role } = (await ports.settings.read(incident.tenant, 'llm')).value.agent;
+  const applied = applyInvestigation(result, await loadSubject(ports, incident, clusterState), role);
   return {
     applied,
     investigation: { status: result.status, steps: result.steps },
@@ -134,16 +133,16 @@ function buildFindingWrites(
   { tenant, incident, now }: Input,
   receipt: string,
   stored: Stored<Incident>,
-  { diagnosis, findings }: AppliedInvestigation,
+  { diagnosis, record }: AppliedInvestigation,
 ): Write[] {
   const [first] = diagnosis.findings;
-  if (first === undefined || findings.length === 0) return [];
+  if (first === undefined) return [];
+  if (record === undefined)
+    return [updateItem(schemas.incident, stored, { ...stored.value, diagnosis, updatedAt: now })];
   const reason = `${first.origin === 'llm' ? 'LLM finding: ' : ''}${first.cause.title}`;
+  const id = deriveId(incident, receipt, 'llm-finding');
   return [
     updateItem(schemas.incident, stored, { ...stored.value, health: 'unhealthy', diagnosis, reason, updatedAt: now }),
-    ...findings.map((finding, index) => {
-      const id = deriveId(incident, receipt, 'llm-finding', index);
-      return createItem(schemas.finding, keys.finding(tenant, incident, id), { ...finding, id });
-    }),
+    createItem(schemas.finding, keys.finding(tenant, incident, id), { ...record, id }),
   ];
 }

@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import type { LlmJob } from '../../contracts/llm/reasoning.ts';
-import { applySecondOpinion, requestSecondOpinion } from '../approvals/second-opinion.ts';
 import { saveSuggestion } from '../drafting/jobs.ts';
 import { indexIncident } from '../incidents/past-incidents.ts';
 import { advanceQuestion } from '../incidents/questions/ask.ts';
@@ -9,13 +8,7 @@ import { auditToolCall } from '../llm/tool-call-audit.ts';
 import { deliverAnnouncement } from '../notifications/announcements.ts';
 import { queueForChannels } from '../notifications/channels/routing.ts';
 import { notifyApprovers } from '../notifications/dispatch.ts';
-import {
-  answerOutboxPrefix,
-  callOutboxPrefix,
-  draftOutboxId,
-  keys,
-  opinionOutboxPrefix,
-} from '../platform/store/keys.ts';
+import { answerOutboxPrefix, callOutboxPrefix, draftOutboxId, keys } from '../platform/store/keys.ts';
 import { loadItem, requireItem } from '../platform/store/read.ts';
 import { deleteItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep } from './step.ts';
@@ -40,16 +33,12 @@ export const deliverOutbox = defineStep({
       await saveSuggestion(ports, { tenant, incident });
       return { result: 'saved' as const };
     }
-    if (id.startsWith(opinionOutboxPrefix)) {
-      await applySecondOpinion(ports, { tenant, incident, proposal: id.slice(opinionOutboxPrefix.length) });
-      return { result: 'saved' as const };
-    }
     if (id.startsWith(callOutboxPrefix)) {
       await auditToolCall(ports, { tenant, incident, id });
       return { result: 'saved' as const };
     }
     const row = await loadItem(store, schemas.outbox, keys.outbox(tenant, incident, id));
-    if (row === undefined || row.value.kind === 'draft' || row.value.kind === 'opinion' || row.value.kind === 'call')
+    if (row === undefined || row.value.kind === 'draft' || row.value.kind === 'call')
       return { result: 'gone' as const };
     if (row.value.kind === 'question' || id.startsWith(answerOutboxPrefix)) {
       // The LLM worker also writes the row of an answer, so no other kind of work may follow from it.
@@ -87,15 +76,7 @@ export const deliverOutbox = defineStep({
       return { result: 'queued' as const };
     }
     await queueForChannels(ports, row.value);
-    if (row.value.kind === 'notify') {
-      // Neither may hold up the other, or be cut off by its failure.
-      const work = [
-        notifyApprovers(ports, { ...row, value: row.value }),
-        requestSecondOpinion(ports, row.value),
-      ] as const;
-      await Promise.allSettled(work);
-      return { result: (await Promise.all(work))[0] };
-    }
+    if (row.value.kind === 'notify') return { result: await notifyApprovers(ports, { ...row, value: row.value }) };
     if (row.value.kind === 'announce')
       return { result: await deliverAnnouncement(ports, { ...row, value: row.value }) };
     if (row.value.kind === 'reconcile') return { result: await reconcileIncident(ports, row.value) };

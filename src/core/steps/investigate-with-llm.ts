@@ -2,122 +2,94 @@ import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { hasCluster } from '../../contracts/diagnosis/cluster-state.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AgentStatus } from '../../contracts/llm/investigation.ts';
 import { loadClusterState } from '../diagnosis/collect/load.ts';
-import { canInvestigate, getAnswerId, InvestigationState } from '../incidents/llm-state.ts';
+import { canInvestigate, InvestigationState } from '../incidents/llm-state.ts';
 import { loadBackground } from '../incidents/proposals/background.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
-import { type InvestigationRequest, investigate } from '../llm/investigation/agent.ts';
-import { needsInvestigation } from '../llm/investigation/findings.ts';
-import { openReadContext } from '../llm/investigation/reads/open.ts';
+import { investigate } from '../llm/investigation/agent.ts';
+import { loadSubject, openReadContext } from '../llm/investigation/reads/open.ts';
+import { hashSituation, selectConversation } from '../llm/investigation/situation.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
-import { selectRuleFindings } from '../planning/finding-parts.ts';
+import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { createItem, schemas } from '../platform/store/schemas.ts';
-import { defineStep, type StepPorts } from './step.ts';
+import { defineStep } from './step.ts';
 
-/** `paused` makes the workflow call the step again after `waitSeconds`. `calls` counts the pauses. */
-type Output =
+/** `paused` makes the workflow call the step again after `waitSeconds`. `calls` counts the pauses. `answer` identifies the stored result. */
+type Output = { clusterState: string } & (
   | { status: 'skipped' }
-  | { status: AgentStatus; conversation: string }
-  | { status: 'paused'; conversation: string; calls: number; waitSeconds: number };
+  | { status: AgentStatus; answer: string }
+  | { status: 'paused'; calls: number; waitSeconds: number }
+);
 
 /** Leaves time to store the last turn before the function's timeout of 590 seconds. */
 const workSeconds = 540;
 /** Enough to outwait the claim of an attempt that crashed, which is polled every few seconds. */
 const maxCalls = 60;
 
-const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.optional() });
+const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.default({}) });
 type Input = z.infer<typeof Input>;
 
-/**
- * Runs the agent if the rules have no plan or are unsure, or if earlier plans did not work. It writes only to the LLM
- * partitions.
- */
+/** Asks the model for its decision, unless it has answered in the same situation. It writes only to the LLM partitions. */
 export const investigateWithLlm = defineStep({
   id: 'investigate-with-llm',
   name: 'Investigate with LLM',
   input: Input,
   async run(ports, input): Promise<Output> {
-    const { tenant, incident, state = {} } = input;
+    const { tenant, incident, clusterState, execution, state } = input;
     const { store } = ports;
     const pauseAt = addSeconds(ports.clock.now(), workSeconds);
-    const answerId = getAnswerId(input.clusterState, state);
-    const { conversation, followUp } = selectConversation(input.clusterState, state);
-    // A retried step must not pay for the investigation again.
-    const earlier = await loadInvestigation(store, tenant, incident, answerId);
-    if (earlier !== undefined) return { status: earlier.status, conversation };
-
     const stored = (await requireIncident(store, input)).value;
-    const subject = { ...stored, diagnosis: stored.diagnosis && selectRuleFindings(stored.diagnosis) };
-    if (!(await isNeeded(ports, subject, state))) return { status: 'skipped' };
-    const clusterState = await loadClusterState(ports.objects, input.clusterState);
+    const settings = (await ports.settings.read(tenant, 'llm')).value;
+    const skipped = { status: 'skipped', clusterState } as const;
+    if (ports.llm.models === undefined || !stored.diagnosis || !canInvestigate(stored, settings)) return skipped;
+    const evidence = await loadClusterState(ports.objects, clusterState);
     // The agent can read only the AWS resources that were collected.
-    if (clusterState.aws?.resources.length === 0 && !hasCluster(clusterState)) return { status: 'skipped' };
+    if (evidence.aws?.resources.length === 0 && !hasCluster(evidence)) return skipped;
 
-    const context = await openReadContext(ports, subject, clusterState);
+    const background = await loadBackground(store, stored);
+    const { refusals = [], isCorrection = false } = state.llmFeedback ?? {};
+    const situation = hashSituation(await loadSubject(ports, stored, evidence), background, [
+      stored.restartedAt ?? '',
+      ...(isCorrection ? refusals : []),
+    ]);
+    // A failure is the result of this execution only, so that the next one asks again.
+    const message = deriveId(situation, execution);
+    for (const answer of [situation, message]) {
+      const earlier = await loadInvestigation(store, tenant, incident, answer);
+      if (earlier !== undefined) return { status: earlier.status, answer, clusterState };
+    }
+    const context = await openReadContext(ports, stored, evidence);
+    const { conversation, isContinued } = await selectConversation(ports, input, message);
     const result = await investigate(ports, {
       ...context,
-      ...(await loadBackground(store, subject)),
-      // The reason for refusing a rule's fix can quote a log.
-      refusals: context.sendLogs ? state.llmFeedback?.refusals : undefined,
+      ...background,
+      // The reason for refusing a fix can quote a log.
+      refusals: context.sendLogs ? refusals : undefined,
       tenant,
       incident,
       conversation,
-      followUp,
+      message,
+      continues: isContinued ? (isCorrection ? 'refusal' : 'situation') : undefined,
       pauseAt,
     });
     if (result.status === 'paused')
       return {
         status: 'paused',
-        conversation,
+        clusterState,
         calls: countCall(input),
         waitSeconds: Math.max(1, result.retryAfterSeconds),
       };
+    const answer = result.failure === undefined ? situation : message;
     // If a concurrent attempt finished first, its result stays.
-    await store.write([
-      createItem(schemas.llmInvestigation, keys.llmInvestigation(tenant, incident, answerId), result),
-    ]);
-    return { status: result.status, conversation };
+    await store.write([createItem(schemas.llmInvestigation, keys.llmInvestigation(tenant, incident, answer), result)]);
+    return { status: result.status, answer, clusterState };
   },
 });
 
-async function isNeeded(
-  { llm, settings }: StepPorts<'investigate-with-llm'>,
-  incident: Incident,
-  { followUp, llmFeedback }: InvestigationState,
-): Promise<boolean> {
-  const { tenant, diagnosis, workload } = incident;
-  const { value } = await settings.read(tenant, 'llm');
-  if (llm.models === undefined || diagnosis === undefined || !canInvestigate(incident, value)) return false;
-  return Boolean(followUp ?? llmFeedback) || needsInvestigation(diagnosis, workload, value.agent.belowConfidence);
-}
-
-/** The refusal of a model's fix continues the conversation that proposed it. Anything else starts from the evidence. */
-function selectConversation(
-  clusterState: string,
-  state: InvestigationState,
-): Pick<InvestigationRequest, 'conversation' | 'followUp'> {
-  const { followUp, llmFeedback, llmInvestigation, plans } = state;
-  const own = followUp ? `${clusterState}-${followUp.attempt}` : clusterState;
-  const correction = llmFeedback?.isCorrection
-    ? { conversation: llmInvestigation?.result?.conversation ?? own, refusals: llmFeedback.refusals }
-    : followUp?.correction;
-  // After `stale`, the earlier conversation lacks the alerts that have joined.
-  if (correction === undefined || plans?.result?.verdict === 'stale') return { conversation: own };
-  const request = 'Your fix was refused. Answer again with another fix, or with none. There is no further attempt.';
-  return {
-    conversation: correction.conversation,
-    followUp: { id: getAnswerId(clusterState, state), input: { request, refusals: correction.refusals } },
-  };
-}
-
 function countCall({ state }: Input): number {
-  // An execution that AWS started with an earlier definition passes no state, and can only retry.
-  if (state === undefined)
-    throw new MendgateError('Contended', 'the investigation has not finished', 'Wait and retry.');
   const calls = (state.llmInvestigation?.result?.calls ?? 0) + 1;
   if (calls < maxCalls) return calls;
   throw new MendgateError('TooLarge', `the investigation did not finish in ${maxCalls} calls`, 'Investigate again.');

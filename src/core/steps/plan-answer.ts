@@ -21,7 +21,7 @@ import {
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadSubject } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
-import { sanitizeReply, validateFindings } from '../llm/investigation/validate.ts';
+import { sanitizeReply, validateFinding } from '../llm/investigation/validate.ts';
 import { filterPlannable } from '../planning/suggestions.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -99,9 +99,8 @@ async function draftPlan(
     await reader.collect(namespace === undefined ? {} : { namespace }),
     asker.user,
   );
-  const { accepted, problems } = validateFindings(result.findings, result.observations, subject);
-  const [fix] = accepted;
-  const actions = filterPlannable(fix?.actions ?? []);
+  const { accepted: fix, problems } = validateFinding(result.finding, result.observations, subject);
+  const actions = filterPlannable(fix?.action ? [fix.action] : []);
   if (fix === undefined || actions.length === 0) return { refused: problems.join(' ') || 'it has no action.' };
 
   const remediation = deriveId(incident.id, question, 'remediation');

@@ -8,8 +8,9 @@ import { openTarget } from '../incidents/collect/readers.ts';
 import { canInvestigate, type Feedback, hasLlm, InvestigationState } from '../incidents/llm-state.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import type { DraftResult } from '../incidents/proposals/create-proposal.ts';
+import { wouldNeedApproval } from '../incidents/proposals/decide.ts';
 import { openRemediation, refuseRemediation } from '../incidents/proposals/open-remediation.ts';
-import { draftFindingProposal } from '../incidents/proposals/sources/finding.ts';
+import { draftFindingProposal, listAlternatives } from '../incidents/proposals/sources/finding.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import {
@@ -20,6 +21,7 @@ import {
   type Transition,
 } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { findRecommended } from '../planning/opinions.ts';
 import { isRecordOf, selectFindingsToPlan } from '../planning/select-findings.ts';
 import { commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -31,7 +33,7 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 /** More findings than this indicate a cluster-wide problem, which is escalated. */
 const maxRemediations = 10;
 
-/** `ask_llm`: there is no complete plan, and the model has yet to hear why. */
+/** `ask_llm`: the model has yet to decide, or to hear why its fix was refused. */
 type Output = { verdict: 'planned' | 'none' | 'stale' } | { verdict: 'ask_llm'; feedback: Feedback };
 
 const Input = z.strictObject({ ...StepInput.shape, state: InvestigationState.default({}) });
@@ -43,7 +45,7 @@ interface Draft {
   draft: DraftResult;
 }
 
-/** Opens a remediation with an initial plan for each finding that is relevant to the alert. */
+/** Opens a remediation for the fix that an LLM recommends or, without one, for each finding that is relevant to the alert. */
 export const planRemediation = defineStep({
   id: 'plan-remediation',
   name: 'Plan remediation',
@@ -53,9 +55,8 @@ export const planRemediation = defineStep({
     const { store } = ports;
     const initial = (await requireInvestigatedIncident(store, input)).value;
     const all = await draftProposals(ports, input, initial);
-    const feedback = hasLlm(state) ? buildFeedback(all, state) : undefined;
-    if (feedback && canInvestigate(initial, (await ports.settings.read(tenant, 'llm')).value))
-      return { verdict: 'ask_llm', feedback };
+    const feedback = hasLlm(state) ? await buildFeedback(ports, input, initial, all) : undefined;
+    if (feedback !== undefined) return { verdict: 'ask_llm', feedback };
     // A recorded refusal keeps an incident from ending as recovered, which a misled model must not be able to cause.
     const hasPlan = all.some(({ draft }) => 'proposal' in draft);
     const drafts = all.filter((item) => !(hasPlan && isLlmDraft(item) && 'refused' in item.draft));
@@ -99,17 +100,22 @@ export const planRemediation = defineStep({
 });
 
 function describeNoFix(incident: Incident): string {
-  const [first] = selectRelevantFindings(incident);
-  return first?.origin === 'llm'
-    ? `the LLM found "${first.cause.title}", but has no fix that Mendgate can run`
-    : 'the findings do not explain this alert';
+  const findings = selectRelevantFindings(incident);
+  const opposed = findings.flatMap(({ actions }) => actions).find(({ opinion }) => opinion?.verdict === 'opposed');
+  if (opposed) return `the LLM objects to "${opposed.message ?? opposed.id}": ${opposed.opinion?.reason}`;
+  const own = findings.find(({ origin }) => origin === 'llm');
+  if (own === undefined) return 'the findings do not explain this alert';
+  const fix = own.actions.some(({ onRequest }) => onRequest)
+    ? 'its fix is planned only on request'
+    : 'has no fix that Mendgate can run';
+  return `the LLM found "${own.cause.title}", but ${fix}`;
 }
 
 const formatObject = ({ analysis: { object } }: FindingRecord): string => `${object.kind}/${object.name}`;
 
 const isLlmDraft = ({ finding }: Draft): boolean => getOrigin(finding.analysis) === 'llm';
 
-/** Drafts a proposal for each finding to plan for. If a finding gets none, an LLM's fix for the same object is tried. */
+/** Drafts a proposal for each finding to plan for. If the fix that an LLM recommends gets none, the rules' are tried. */
 async function draftProposals(
   ports: StepPorts<'plan-remediation'>,
   input: Input,
@@ -128,46 +134,63 @@ async function draftProposals(
   const drafts = new Map<FindingRecord | undefined, Draft>();
   const isRefused = (finding: Finding) => {
     const draft = drafts.get(findRecord(finding))?.draft;
-    return draft !== undefined && !isComplete(draft);
+    return draft !== undefined && 'refused' in draft;
   };
   const common = { incident, guardrails, now, demo: reader.demo, attempt: state.followUp?.attempt ?? 1 };
   const { maxAttempts } = (await ports.settings.read(tenant, 'workflow')).value;
+  const relevant = selectRelevantFindings(incident);
+  const recommended = findRecommended(relevant);
   for (;;) {
-    const findings = selectFindingsToPlan(selectRelevantFindings(incident), isRefused);
+    const findings = selectFindingsToPlan(relevant, isRefused);
     // Escalate once instead of flooding approvers with requests.
-    if (findings.filter(({ origin }) => origin !== 'llm').length > maxRemediations) return [];
+    if (findings.length > maxRemediations) return [];
     const selected = findings.flatMap((finding) => findRecord(finding) ?? []);
     const pending = selected.filter((finding) => !drafts.has(finding));
-    if (pending.length === 0)
-      return [...drafts.values()].filter((item) => selected.includes(item.finding) || isLlmDraft(item));
-    const cluster = await reader.readLive(pending);
+    if (pending.length === 0) return [...drafts.values()];
+    // The approver gets one request, with the fixes of the other findings as alternatives.
+    const others = (findings[0] === recommended && drafts.size === 0 ? relevant : [])
+      .filter((finding) => finding !== recommended)
+      .flatMap((finding) => findRecord(finding) ?? [])
+      .filter(({ actions }) => actions.length > 0)
+      .slice(0, maxRemediations);
+    const cluster = await reader.readLive([...pending, ...others]);
     const drafted = await pMap(pending, async (finding) => {
       // An unchanged finding can have the record of an earlier investigation.
       const remediation = deriveId(incident.id, input.execution, 'remediation', finding.id);
       if (common.attempt > maxAttempts)
         return { finding, remediation, draft: { refused: `reached the limit of ${maxAttempts} plans` } };
       const options = { ...common, remediation, finding, cluster, isFollowUp: state.followUp !== undefined };
-      return { finding, remediation, draft: await draftFindingProposal(ports, options) };
+      const alternatives = await pMap(others, (other) => listAlternatives(ports, { ...options, finding: other }));
+      return { finding, remediation, draft: await draftFindingProposal(ports, options, alternatives.flat()) };
     });
     for (const item of drafted) drafts.set(item.finding, item);
   }
 }
 
-const isComplete = (draft: DraftResult): boolean => 'proposal' in draft && draft.proposal.plan.inputs === undefined;
-
-/** Without a complete plan, the model is asked if it has not been, and may correct its own refused fix once. */
-function buildFeedback(drafts: readonly Draft[], state: InvestigationState): Feedback | undefined {
-  const { evidence, llmFeedback, llmInvestigation, reasoning, followUp } = state;
-  if (drafts.some(({ draft }) => isComplete(draft))) return undefined;
+/** Decides whether the model is asked: for its decision or, once, to correct a fix that planning has refused. */
+async function buildFeedback(
+  ports: StepPorts<'plan-remediation'>,
+  { tenant, now, state: { evidence, llmFeedback, llmInvestigation } }: Input,
+  incident: Incident,
+  drafts: readonly Draft[],
+): Promise<Feedback | undefined> {
+  const settings = (await ports.settings.read(tenant, 'llm')).value;
+  if (!canInvestigate(incident, settings)) return undefined;
   const listRefusals = (items: readonly Draft[]) =>
     items.flatMap(({ finding, draft }) =>
       'refused' in draft ? truncateText(`${formatObject(finding)}: ${draft.refused}`, 1000) : [],
     );
   const clusterState = evidence?.result?.clusterState;
   const next = { round: (llmFeedback?.round ?? 0) + 1, ...(clusterState !== undefined && { clusterState }) };
-  const wasAsked = llmInvestigation !== undefined && llmInvestigation.result?.status !== 'skipped';
-  if (!wasAsked) return llmFeedback ? undefined : { ...next, refusals: listRefusals(drafts), isCorrection: false };
-  const refusals = [...(reasoning?.result?.refusals ?? []), ...listRefusals(drafts.filter(isLlmDraft))];
-  const wasCorrected = llmFeedback?.isCorrection || followUp?.correction;
-  return refusals.length === 0 || wasCorrected ? undefined : { ...next, refusals, isCorrection: true };
+  if (llmFeedback || llmInvestigation) {
+    const recommended = findRecommended(incident.diagnosis?.findings ?? []);
+    const refusals = listRefusals(drafts.filter(({ finding }) => recommended && isRecordOf(finding, recommended)));
+    return refusals.length === 0 || llmFeedback?.isCorrection ? undefined : { ...next, refusals, isCorrection: true };
+  }
+  const complete = drafts.flatMap(({ draft }) =>
+    'proposal' in draft && !draft.proposal.plan.inputs ? draft.proposal : [],
+  );
+  const approvals = await pMap(complete, (proposal) => wouldNeedApproval(ports, incident, proposal, now));
+  const isWanted = complete.length === 0 || (settings.agent.role === 'decide' && approvals.includes(true));
+  return isWanted ? { ...next, refusals: listRefusals(drafts), isCorrection: false } : undefined;
 }

@@ -3,7 +3,6 @@ import { LlmJob } from '../../contracts/llm/reasoning.ts';
 import { EnhancementJob } from '../../contracts/probes/schedule.ts';
 import { suggestRunbook } from '../drafting/suggest.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
-import { reviewProposal } from '../incidents/proposals/review.ts';
 import { processQuestion } from '../incidents/questions/answer.ts';
 import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
@@ -18,7 +17,7 @@ import { defineStep, type StepPorts } from './step.ts';
 
 type JobPorts = StepPorts<'process-llm-job'>;
 
-/** Answers a question, reviews a plan, summarizes an ended incident, drafts a runbook or enhances a probe report, each only once. */
+/** Answers a question, summarizes an ended incident, drafts a runbook or enhances a probe report, each only once. */
 export const processLlmJob = defineStep({
   id: 'process-llm-job',
   name: 'Process LLM job',
@@ -26,7 +25,6 @@ export const processLlmJob = defineStep({
   async run(ports, job) {
     if (job.kind === 'probe-report') await processEnhancement(ports, job);
     else if (job.kind === 'question') await processQuestion(ports, job);
-    else if (job.kind === 'second-opinion') await reviewProposal(ports, job);
     else {
       if (job.kind === 'summary' && ports.llm.models !== undefined)
         await summarize(ports, await loadDetails(ports, job));

@@ -153,5 +153,5 @@ function getChoice(proposal: Proposal, request: ApprovalRequest | undefined): Ch
   const inputError = proposal.hasSuppliedInputs ? getDryRunRefusal(proposal) : undefined;
   if (inputError !== undefined) return { action: proposal.plan.action.id, inputError };
   const selected = request?.selectedAlternative;
-  return selected && { action: selected.action, inputs: selected.inputs };
+  return selected && { action: selected.action, finding: selected.finding, inputs: selected.inputs };
 }

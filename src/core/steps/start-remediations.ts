@@ -16,8 +16,7 @@ export const startRemediations = defineStep({
   input: z.strictObject({ ...StepInput.shape, state: InvestigationState.default({}) }),
   async run({ store }, input) {
     const { tenant, incident, now, state } = input;
-    const conversation = state.llmInvestigation?.result?.conversation;
-    const llm = { ...(conversation !== undefined && { conversation }) } satisfies LlmHandover;
+    const llm = {} satisfies LlmHandover;
     return commit<{ started: number }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('start-remediations', input) },

@@ -2,11 +2,10 @@ import * as z from 'zod';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { InvestigationState } from '../incidents/llm-state.ts';
 import { hasMatchingRunbook } from '../incidents/proposals/sources/runbook.ts';
-import { selectRelevantFindings } from '../incidents/relevant-findings.ts';
+import { hasExecutableFix, selectRelevantFindings } from '../incidents/relevant-findings.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { maySendLogs } from '../knowledge/log-documents.ts';
-import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { listSources } from '../llm/sources.ts';
 import { requestTriage } from '../llm/triage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -14,25 +13,22 @@ import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
 
-/** `off`: no LLM is configured. `later`: the rules or a runbook can plan without it, so it is asked afterwards. */
+/** `off`: no LLM is configured. `later`: the rules or a runbook have a fix, which must not wait for the assessment. */
 type Result = { verdict: 'done' | 'off' | 'later' } | { verdict: 'later'; isRunbookFirst: true };
 
 /** Asks for the model's assessment, if the plan has to wait for the model anyway. */
 export const triageWithLlm = defineStep({
   id: 'triage-with-llm',
   name: 'Triage with LLM',
-  input: z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.optional() }),
+  input: z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.default({}) }),
   async run(ports, input): Promise<Result> {
     if (ports.llm.models === undefined) return { verdict: 'off' };
-    // An execution that AWS started with an earlier definition passes no state, and has no step that asks later.
-    if (input.state !== undefined && input.state.followUp === undefined) {
-      const { value } = await requireIncident(ports.store, input);
-      const { belowConfidence } = (await ports.settings.read(input.tenant, 'llm')).value.agent;
-      if (value.diagnosis && !needsInvestigation(value.diagnosis, value.workload, belowConfidence))
-        return { verdict: 'later' };
-      if (!input.state.llmTriage?.result?.isRunbookFirst && (await hasMatchingRunbook(ports.store, value)))
-        return { verdict: 'later', isRunbookFirst: true };
-    }
+    const { value } = await requireIncident(ports.store, input);
+    // Planning asks the model unless the plans of the rules need no approval.
+    if (hasExecutableFix(value)) return { verdict: 'later' };
+    const { followUp, llmTriage } = input.state;
+    if (!followUp && !llmTriage?.result?.isRunbookFirst && (await hasMatchingRunbook(ports.store, value)))
+      return { verdict: 'later', isRunbookFirst: true };
     await storeTriage(ports, input);
     return { verdict: 'done' };
   },

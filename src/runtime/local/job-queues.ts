@@ -20,7 +20,7 @@ const maxReceives = 8;
 const maxRetrySeconds = 900;
 /** For jobs that mostly wait for different targets. The bulkheads limit the calls to each. */
 const maxWaitingJobs = 1000;
-/** An answer or a second opinion can take minutes, and must not make every other question wait. */
+/** An answer can take minutes, and must not make every other question wait. */
 const maxLlmJobs = 4;
 
 function createJobQueue<P>(

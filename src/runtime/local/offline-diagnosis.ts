@@ -11,7 +11,7 @@ import type { DefaultConfig, Guardrails } from '../../contracts/config/settings.
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
-import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
 import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
@@ -172,7 +172,7 @@ export async function diagnoseOffline(
     ...(result.unrelated && { unrelated: result.unrelated }),
     ...(omittedKinds.length > 0 && { omittedKinds }),
   };
-  const records: Pick<FindingRecord, 'analysis' | 'actions'>[] = result.findings.map(toFindingRecord);
+  const records = result.findings.map(toFindingRecord);
   if (options.llmEnv !== undefined) {
     // Imported on demand, so that a diagnosis without an LLM starts quickly.
     const { investigateOffline } = await import('./offline-investigation.ts');
@@ -182,6 +182,7 @@ export async function diagnoseOffline(
       scope: resolveReadScope({ namespace: symptoms.namespace, workload }, clusterState),
       clusterState,
       diagnosis,
+      records: [...records],
       guardrails,
     };
     const added = await investigateOffline(config, options.llmEnv, {
@@ -190,7 +191,7 @@ export async function diagnoseOffline(
       search: options.search,
     });
     diagnosis = { ...diagnosis, ...added.diagnosis, investigation: added.investigation };
-    records.push(...added.findings);
+    if (added.record) records.push(added.record);
   }
   if (!options.plans) return { at, diagnosis, plans: [], unplanned: [] };
   return {

@@ -17,11 +17,17 @@ export async function investigateOffline(
   const [tenant, incident] = ['offline', 'offline'];
   const { ports, close } = openOfflineLlm(config, env);
   try {
-    const result = await investigate(ports, { ...request, tenant, incident, conversation: 'offline' });
+    const result = await investigate(ports, {
+      ...request,
+      tenant,
+      incident,
+      conversation: 'offline',
+      message: 'opening',
+    });
     if (result.status === 'paused') throw new Error('an investigation without a pause time or another attempt paused');
-    const { diagnosis, findings, notes } = applyInvestigation(result, request.subject);
+    const { diagnosis, record, notes } = applyInvestigation(result, request.subject, config.llm.agent.role);
     const usage = await readIncidentUsage(ports.store, tenant, incident);
-    return { diagnosis, findings, investigation: { status: result.status, steps: result.steps, notes, usage } };
+    return { diagnosis, record, investigation: { status: result.status, steps: result.steps, notes, usage } };
   } finally {
     close();
   }

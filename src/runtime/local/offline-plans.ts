@@ -5,11 +5,12 @@ import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
-import type { Plan } from '../../contracts/remediation/plan.ts';
+import { describeInput, type Plan } from '../../contracts/remediation/plan.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { createClusterState } from '../../core/evidence/state/cluster-state.ts';
 import { fetchPlanningState } from '../../core/planning/live-state.ts';
-import { hasExecutableAction, isRecordOf, selectFindingsToPlan } from '../../core/planning/select-findings.ts';
+import { findRecommended } from '../../core/planning/opinions.ts';
+import { isOpposed, isRecordOf, selectFindingsToPlan } from '../../core/planning/select-findings.ts';
 import { selectPlan } from '../../core/planning/select-plan.ts';
 import type { Cluster } from '../../core/platform/ports/cluster.ts';
 import { hashJson } from '../../core/platform/store/hash.ts';
@@ -60,20 +61,20 @@ export async function buildOfflinePlans(options: {
     }
     const { plan } = draft;
     if (plan.inputs !== undefined) {
-      const needed = plan.inputs.map(({ description }) => description).join('; ');
+      const needed = plan.inputs.map(describeInput).join('; ');
       unplanned.push({ object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });
       continue;
     }
     const facts = buildPolicyFacts({ plan, demo, severity: undefined, dryRun: assumedDryRun });
     plans.push({ plan, policy: evaluatePolicy(config.policy, facts, policyVersion) });
   }
-  for (const finding of findings.filter(({ origin }) => origin === 'llm')) {
-    if (selected.some((record) => isRecordOf(record, finding))) continue;
-    const why = hasExecutableAction(finding)
-      ? 'another plan changes this object'
-      : 'it has no fix that Mendgate can run';
+  for (const finding of findings) {
     const object = `${finding.object.kind} ${finding.object.name}`;
-    unplanned.push({ object, reason: `the LLM found "${finding.cause.title}", but ${why}` });
+    const objection = finding.actions.find(({ opinion }) => opinion?.verdict === 'opposed')?.opinion;
+    if (plans.length === 0 && isOpposed(finding))
+      unplanned.push({ object, reason: `the LLM objects: ${objection?.reason}` });
+    if (finding.origin === 'llm' && findRecommended(findings) === undefined)
+      unplanned.push({ object, reason: `the LLM found "${finding.cause.title}", but recommends no plan` });
   }
   return { plans, unplanned };
 }

@@ -1,5 +1,5 @@
 // Scripts a model for the investigation agent.
-import type { Observation, ProposedFinding } from '../../../src/contracts/llm/investigation.ts';
+import type { Observation, ProposedFinding, ProposedStep } from '../../../src/contracts/llm/investigation.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import type { ScriptedCall, ScriptedReply, ScriptedRequest } from './scripted-server.ts';
 
@@ -60,14 +60,14 @@ export const buildFinding = (
   cause: 'pod.memory-limit-exceeded',
   title: 'cart needs more memory than its limit',
   confidence: 1,
-  actions: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit: '128Mi' } }],
+  ruledOut: [],
+  objections: [],
+  plan: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit: '128Mi' } }],
   resolution: {
     steps: ['Raise the limit.'],
     estimatedMinutes: 5,
     commands: [],
     rollbackSteps: [],
-    risk: 'low',
-    requiresApproval: false,
   },
   ...overrides,
 });
@@ -76,7 +76,29 @@ export const buildFinding = (
 export const callAnswer = (answer: object): ScriptedReply => ({ calls: [{ tool: 'answer', ...answer }] });
 
 /** Builds the answer of an investigation. */
-export const answerWith = (...findings: object[]): ScriptedReply => callAnswer({ reason: 'See the log.', findings });
+export const answerWith = (finding: object | null = null): ScriptedReply =>
+  callAnswer({ reason: 'See the log.', finding });
+
+/** Builds a step that edits fields of an object, such as `ConfigMap/cart`, in the incident's namespace. */
+export const patchStep = (object: string, ...edits: object[]): ProposedStep =>
+  buildStep('object.patch', object, { edits });
+
+/** Builds a step on an object, such as `Deployment/cart`, in the incident's namespace. */
+export function buildStep(action: string, object: string, params: object = {}): ProposedStep {
+  const [kind = '', name = ''] = object.split('/');
+  return { action, target: { kind, namespace: null, name }, params: { ...params } };
+}
+
+/** Returns the ID of the latest candidate plan whose description has `text`. */
+export const findCandidate = ({ observations }: Pick<AgentInput, 'observations'>, text = ''): string =>
+  observations
+    .findLast(({ from }) => from === 'candidate plans')
+    ?.text.split(/\n\n(?=fix-)/)
+    .find((candidate) => candidate.includes(text))
+    ?.split(' ', 1)[0] ?? 'none';
+
+/** Builds the step that names a candidate plan. */
+export const candidateStep = (id: string): ProposedStep => ({ action: id, target: null, params: {} });
 
 /** Returns the question that an agent was asked, or undefined for any other request. */
 export const readQuestion = (request: ScriptedRequest) =>

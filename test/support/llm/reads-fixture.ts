@@ -4,7 +4,7 @@ import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
 import { type Background, collectInitialObservations } from '../../../src/core/llm/investigation/context.ts';
 import { type Ownership, resolveReadScope } from '../../../src/core/llm/investigation/reads/scope.ts';
 import { createReadTools, type ToolContext } from '../../../src/core/llm/investigation/tools.ts';
-import { suggestFixes } from '../../../src/core/planning/suggestions.ts';
+import { suggestFixes, toFindingRecord } from '../../../src/core/planning/suggestions.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
 
@@ -24,9 +24,10 @@ export async function openReads({ cluster, at, incident, ownership, ...options }
   const scope = namespace === undefined ? {} : { namespace };
   const mayFollow = () => true;
   const clusterState = await collectClusterState({ cluster, source: 'test', at, scope, settings, mayFollow });
-  const diagnosis = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
+  const result = suggestFixes(diagnose(clusterState, scope), clusterState, guardrails);
+  const [diagnosis, records] = [toDiagnosis(result), result.findings.map(toFindingRecord)];
   const readScope = resolveReadScope({ namespace, workload }, clusterState, ownership);
-  const subject = { scope: readScope, clusterState, diagnosis, guardrails };
+  const subject = { scope: readScope, clusterState, diagnosis, records, guardrails };
   const context: ToolContext = { subject, cluster, settings, sendLogs: true, ...options };
   const tools = createReadTools(context);
   return {

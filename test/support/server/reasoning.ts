@@ -112,13 +112,13 @@ export function answerWithFix(
   overrides: Partial<ProposedFinding> = {},
   quote = 'OOMKilled',
 ): ScriptedReply {
-  const { object, title, confidence, actions } = buildFinding(input, { actions: [setMemory('192Mi')], ...overrides });
+  const { object, title, confidence, plan } = buildFinding(input, { plan: [setMemory('192Mi')], ...overrides });
   const live = { ...input, observations: input.observations.filter(({ type }) => type === 'cluster') };
   const statements = [buildStatement(live, 'It runs out of memory.', quote)];
-  return callAnswer({ statements, fix: { object, title, confidence, actions } });
+  return callAnswer({ statements, fix: { object, title, confidence, plan } });
 }
 
-export const setMemory = (memoryLimit: string): ProposedFinding['actions'][number] => ({
+export const setMemory = (memoryLimit: string): ProposedFinding['plan'][number] => ({
   action: 'workload.set-resources',
   target: null,
   params: { container: 'app', memoryLimit },

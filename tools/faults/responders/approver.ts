@@ -54,7 +54,7 @@ async function decide(
   if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
   if (needsManualCommit(plan)) return 'manual';
   if (plan.inputs === undefined) {
-    await api.call('submit-decision', { params, body: { verdict: 'approved', planHash } });
+    await api.call('submit-decision', { params, body: { verdict: 'approved', planHash, confirm: true } });
     return 'approved';
   }
   const inputs = findAnswer(outage, plan);

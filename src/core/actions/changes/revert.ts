@@ -126,7 +126,7 @@ function addsPlaceholder(before: KubeObject, after: KubeObject): boolean {
 }
 
 /** Writes the pod template as the API server stores it, because the rollback tests the written values. */
-function applyDefaults(before: KubeObject, reverted: KubeObject): KubeObject {
+export function applyDefaults(before: KubeObject, reverted: KubeObject): KubeObject {
   const after = structuredClone(reverted);
   const [old, spec] = [before, after].map((object) =>
     asRecord(getField(object, [...getTemplatePath(object.kind), 'spec'])),
@@ -184,23 +184,30 @@ export function draftPatch(
 /** A step has each changed text six times, and the whole plan must fit in one stored item. */
 const maxStepLength = 150_000;
 
-function draftConfigMap(
+/**
+ * Drafts the patch that turns a ConfigMap into `after`, and the restart of its consumers. The plan stores no credential.
+ *
+ * @param fields - The change that this undoes, if any. A refusal then says how to undo it by hand.
+ */
+export function draftConfigMap(
   context: ActionContext,
   summary: ChangeSummary,
-  { object, after, fields }: { object: KubeObject; after: KubeObject; fields: readonly FieldDiff[] },
+  { object, after, fields }: { object: KubeObject; after: KubeObject; fields?: readonly FieldDiff[] },
 ): ActionDraft | ActionRefusal {
   const { target } = context;
+  const refuse = (reason: string) =>
+    fields ? refuseWithEdits(reason, target, fields) : { refused: `${reason}: edit it manually` };
   const [stored, storedAfter] = [redactConfigMap(object), redactConfigMap(after)];
   const patch = { verb: 'patch', object: stored, changes: diffFields([], stored, storedAfter) } as const;
   // A patch that adds or removes a key tests all the others.
   const testsAllKeys = patch.changes.some((change) => change.before === undefined || change.after === undefined);
   const content = JSON.stringify([patch.changes, patch.changes, patch.changes, testsAllKeys && stored.data]);
-  if (content.length > maxStepLength) return refuseWithEdits('the ConfigMap is too large for a plan', target, fields);
+  if (content.length > maxStepLength) return refuse('the ConfigMap is too large for a plan');
   if (!canRestoreCredentials(object, after) || repeatsCredential(object, content))
-    return refuseWithEdits('the change involves a credential, which a plan must not store', target, fields);
+    return refuse('the change involves a credential, which a plan must not store');
   if (findResourceManager(object)?.isGitOps && hasPlaceholder(patch.changes))
     return {
-      refused: `a changed key of ${describeTarget(target)} holds a credential, which a pull request must not contain: undo this in Git: ${describeFields(fields)}`,
+      refused: `a changed key of ${describeTarget(target)} holds a credential, which a pull request must not contain: ${fields ? `undo this in Git: ${describeFields(fields)}` : 'edit it in Git'}`,
     };
   const keys = diffFields([], object.data ?? {}, after.data ?? {}).map(({ path }) => path.slice(1));
   if (keys.length === 0) return toDraft(summary, [patch]);

@@ -51,11 +51,11 @@ export function restartConsumers(
 }
 
 /** Says why Mendgate leaves a kind to a human. */
-export function explainManualKind(kind: string): string {
+export function explainManualKind(kind: string, verb = 'restore'): string {
   if (/^(?:Cluster)?Role(?:Binding)?$/.test(kind)) return 'Mendgate never changes RBAC';
   return kind.endsWith('WebhookConfiguration')
     ? 'Mendgate never changes admission webhooks'
-    : `Mendgate has no permission to restore a ${kind}`;
+    : `Mendgate has no permission to ${verb} a ${kind}`;
 }
 
 /** A longer command does not fit in a notification. */

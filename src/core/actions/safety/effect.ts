@@ -2,6 +2,7 @@ import { isRevertAction } from '../../../contracts/changes/revert.ts';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../contracts/remediation/plan.ts';
+import { listCalls } from '../../../contracts/remediation/sequence.ts';
 import type { FieldChange, PlanStep } from '../../../contracts/remediation/step.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
@@ -107,7 +108,8 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
       .filter((step) => step.type === 'kubernetes.create')
       .map(({ ref, manifest }) => [toTargetKey(ref), manifest as KubeObject] as const),
   ]);
-  const isRevert = isRevertAction(plan.action?.id ?? '');
+  const revert = plan.action && listCalls(plan.action).find(({ id }) => isRevertAction(id));
+  const isRevert = revert !== undefined;
   const getAfter: ClusterState['get'] = (ref) => {
     const object = written.get(toTargetKey(ref));
     return object === undefined ? cluster.get(ref) : { is: 'found', object };
@@ -120,8 +122,8 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
     workloads: objects.flatMap((change) => toWorkloadChange(cluster, getAfter, change)),
     created: steps.flatMap((step) => (step.type === 'kubernetes.create' ? [step.manifest as KubeObject] : [])),
     isRevert,
-    revertedChangeAt: isRevert ? parseInstant(plan.action?.params.at) : undefined,
-    isFromOwnHistory: isRevert && (plan.sources?.fields ?? plan.sources?.others) === 'history',
+    revertedChangeAt: revert && parseInstant(revert.params.at),
+    isFromOwnHistory: isRevert && (plan.sources?.fields ?? plan.sources?.others ?? plan.sources?.steps) === 'history',
     removed: steps.flatMap((step) => listRemovedPods(cluster, step)),
     getAfter,
   };

@@ -65,7 +65,7 @@ export const setVolumes = defineTemplateAction({
     }
     if ('mountPath' in params && volume !== undefined)
       return {
-        refused: `${target.name} already has a volume ${name}, and this mounts only a new emptyDir: to move a mount, use field.set with the path containers[${params.container}].volumeMounts[${name}].mountPath`,
+        refused: `${target.name} already has a volume ${name}, and this mounts only a new emptyDir: move the mount manually`,
       };
     const container = 'mountPath' in params ? findContainer(template, params.container) : undefined;
     if (!('mountPath' in params) || container === undefined)

@@ -9,6 +9,7 @@ import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts'
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
+import { findOpinion } from '../../planning/opinions.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId, hashJson } from '../../platform/store/hash.ts';
@@ -64,10 +65,14 @@ export function listRequestableCalls({ incident, findings, remediations, proposa
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
   const isMitigated = incident.status === 'recovered' && current.some(({ recovery }) => recovery === 'mitigated');
   if (hasEnded(incident.status) && !isMitigated) return [];
-  // If another plan was chosen instead, the revert of the blamed release stays on offer.
+  // If another plan was chosen instead, the revert of the blamed release stays on offer. So does a fix that an LLM opposed.
   const isIdle = isMitigated || incident.status === 'escalated';
-  const listCalls = ({ actions, onRequest = [] }: Records['findings'][number]) => [
-    ...actions.filter(({ id, inputs }) => isIdle && isRevertAction(id) && inputs === undefined),
+  const isOpposed = (call: ActionCall, object: Target) =>
+    !isMitigated && findOpinion(incident.diagnosis?.findings ?? [], call, call.target ?? object)?.verdict === 'opposed';
+  const listCalls = ({ analysis, actions, onRequest = [] }: Records['findings'][number]) => [
+    ...actions.filter(
+      (call) => isIdle && call.inputs === undefined && (isRevertAction(call.id) || isOpposed(call, analysis.object)),
+    ),
     ...(isMitigated ? [] : onRequest),
   ];
   const identify = ({ id, target, params }: ActionCall, object: Target) =>

@@ -68,18 +68,16 @@ function listAdvice(facts: OverviewFacts): string[] {
   const { incident, reasoning, draft, canQuote } = facts;
   const [finding] = incident.diagnosis?.findings ?? [];
   const page = findMatchingPage(incident, reasoning)?.document;
-  // A refusal is the conclusion from earlier attempts, and a model's advice is unchecked.
-  const actions = canQuote
-    ? (finding?.actions ?? []).filter(
-        (item) => !item.executable && !item.onRequest && (item.origin ?? finding?.origin) !== 'llm',
-      )
-    : [];
+  // A refusal is the conclusion from earlier attempts.
+  const actions = canQuote ? (finding?.actions ?? []).filter((item) => !item.executable && !item.onRequest) : [];
+  const [step] = (canQuote && finding?.resolution?.steps) || [];
   const manual = (actions.findLast(({ id, refusal }) => id === 'escalate' && refusal) ?? actions[0])?.message;
   const hasExpired = listCurrentPlans(facts).some(({ remediation }) => remediation.outcome === 'expired');
   const advice = [
     ...listCurrentPlans(facts).map(({ proposal }) => describeDeniedPlan(proposal, canQuote)),
     hasExpired && 'Investigate again to get a new plan.',
     manual && toSentence(manual),
+    step && `The LLM advises, unchecked: ${toSentence(step)}`,
     page && `Read the matching page "${page.title}" (${page.path}).`,
     draft?.runbook &&
       `Review runbook ${draft.runbook.name}, which was ${draft.status === 'existing' ? 'found' : 'drafted'} for this alert.`,

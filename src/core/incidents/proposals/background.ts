@@ -30,6 +30,7 @@ export async function loadBackground(store: Store, incident: Incident): Promise<
     alerts: alerts.map(({ value }) => value.alert),
     alertQueries,
     knowledge: { ...(retrieved?.value ?? emptyReasoning), solutions },
+    hint: incident.correction?.likelyCause,
     spentFixes,
   };
 }

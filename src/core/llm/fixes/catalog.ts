@@ -3,11 +3,10 @@
 import * as z from 'zod';
 import { revertActionIds } from '../../../contracts/changes/revert.ts';
 import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { PlanInput } from '../../../contracts/remediation/plan.ts';
+import { patchActionId } from '../../../contracts/remediation/sequence.ts';
 import type { Action } from '../../actions/action.ts';
+import { FieldPatch } from '../../actions/patch-object.ts';
 import { actions } from '../../actions/registry.ts';
-import { setCommand } from '../../actions/workloads/containers.ts';
-import { setPullSecret, setSecurityContext, setServiceAccount } from '../../actions/workloads/pod-spec.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 
 /** A model names the earlier state that these restore. Their real parameters come from the history. */
@@ -20,13 +19,17 @@ export const historyParams = {
   [revertActionIds.recreate]: z.strictObject({}),
 };
 
-const excluded: readonly Action[] = [setCommand, setSecurityContext, setServiceAccount, setPullSecret];
+/** A model says that an approver must choose a value. Mendgate names the parameter for it. */
+export const ProposedPatch = z.strictObject({
+  edits: z
+    .array(FieldPatch.omit({ input: true }).extend({ ask: z.boolean().optional() }))
+    .min(1)
+    .max(10),
+});
 
-/** Says why a model may never call an action, if that is so. */
-export function explainExclusion(action: Action): string | undefined {
-  if (action.risk === 'critical') return 'an LLM cannot propose an action with critical risk';
-  return excluded.includes(action) ? 'an LLM cannot set a command, a security context or an identity' : undefined;
-}
+/** The Kubernetes actions that do more than a patch can say. */
+const operations =
+  /^(?:object|change|pod|rollout)\.|^workload\.(?:set-resources|roll-back|restart|scale)$|^(?:pvc\.expand|job\.(?:recreate|delete)|node\.(?:un)?cordon)$/;
 
 /** Lists the actions that a model may call for an incident. */
 export const listOfferedActions = ({ clusterState, guardrails }: InvestigationSubject): Action[] =>
@@ -34,13 +37,13 @@ export const listOfferedActions = ({ clusterState, guardrails }: InvestigationSu
     .filter(({ id, group }) =>
       group === 'aws'
         ? clusterState.aws?.resources.length && clusterState.aws.enabledActions.includes(id)
-        : hasCluster(clusterState),
+        : hasCluster(clusterState) && operations.test(id),
     )
-    .filter((action) => explainExclusion(action) === undefined && !guardrails.disabledActions.includes(action.id));
+    .filter(({ id }) => !guardrails.disabledActions.includes(id));
 
 /** Returns the schema of the parameters that a model gives to an action. */
 export const getParamsSchema = ({ id, params }: Action): z.ZodType =>
-  Object.entries(historyParams).find(([name]) => name === id)?.[1] ?? params;
+  Object.entries({ ...historyParams, [patchActionId]: ProposedPatch }).find(([name]) => name === id)?.[1] ?? params;
 
 type Schema = z.core.JSONSchema.JSONSchema;
 
@@ -64,27 +67,10 @@ function formatType(schema: Schema | boolean | undefined, depth: number): string
   if (anyOf) return anyOf.map((item) => formatType(item, depth)).join('|');
   if (type === 'array') return `[${formatType([items].flat()[0], depth)}]`;
   if (type !== 'object') return type === 'integer' ? 'int' : String(type ?? 'json');
-  if (properties === undefined || (depth > 0 && Object.keys(properties).length > 4)) return '{…}';
+  if (properties === undefined || (depth > 0 && Object.keys(properties).length > 5)) return '{…}';
   const fields = Object.entries(properties).map(([name, inner]) => {
     const text = formatType(inner, depth + 1);
     return `${name}${required.includes(name) ? '' : '?'}${text === 'string' ? '' : `:${text}`}`;
   });
   return `{${fields.join(',')}}`;
-}
-
-/** Whether a parameter has a fixed list of values. */
-export function isChoice(action: Action, name: string): boolean {
-  const property = toParamsJsonSchema(action).properties?.[name];
-  return typeof property === 'object' && property.enum !== undefined;
-}
-
-/** Describes a parameter that an approver must enter. Undefined if the action has no such parameter. */
-export function toPlanInput(action: Action, name: string): PlanInput | undefined {
-  const schema = toParamsJsonSchema(action);
-  const property = [schema, ...(schema.anyOf ?? [])].flatMap(({ properties = {} }: Schema): (Schema | boolean)[] =>
-    Object.hasOwn(properties, name) ? [properties[name] ?? true] : [],
-  )[0];
-  if (typeof property !== 'object') return undefined;
-  const type = property.type === 'string' || property.type === 'integer' ? property.type : 'json';
-  return { name, description: `The new ${name}`, type };
 }

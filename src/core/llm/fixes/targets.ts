@@ -1,34 +1,26 @@
 // Which objects a model's fix may change, and which must recover.
 import { isApplicationResource, isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
-import { Kind, kinds } from '../../../contracts/kubernetes/core.ts';
+import { Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import type { ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { describeTarget } from '../../actions/edit.ts';
+import { listReferences } from '../../actions/consumers.ts';
+import { describeTarget, findTarget, listKnown } from '../../actions/edit.ts';
 import { listLinksTo, toAwsResource } from '../../diagnosis/aws/links.ts';
 import { describeFailure } from '../../diagnosis/changes/failures.ts';
 import { isFromLastApplied } from '../../diagnosis/collect/last-applied.ts';
-import { findPodFailure } from '../../diagnosis/llm-precondition.ts';
-import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
+import { listSelectedWorkloads, listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { toTargetKey } from '../../evidence/format.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { memoizeByObject } from '../../evidence/state/list-cache.ts';
+import { parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
+import { findFocus } from '../investigation/reads/focus.ts';
 import { isInReadScope, ownsCluster } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
-import { findLinkedObjects, listServices, listUsers } from './links.ts';
 
-/** The evidence of an investigation, and the objects in it that the incident concerns. */
-interface Surroundings {
-  cluster: ClusterState;
-  /** The objects that the alerts name. Empty if they name only a namespace. */
-  alerting: Target[];
-  linked: Set<string>;
-}
-
-/** Computes the surroundings of an incident. Cached, because a model may try many fixes. */
-export const getSurroundings = memoizeByObject((subject: InvestigationSubject): Surroundings => {
-  const { scope, resource, clusterState, diagnosis } = subject;
+/** The evidence of an investigation, and the objects in it that the alerts name. Cached, because a model may try many fixes. */
+export const getSurroundings = memoizeByObject(({ scope, resource, clusterState }: InvestigationSubject) => {
   // An annotation is no source of values for a model, even if `kubectl apply` usually writes it.
   const reads = clusterState.reads.map(({ query, result }) => ({
     query,
@@ -37,19 +29,17 @@ export const getSurroundings = memoizeByObject((subject: InvestigationSubject): 
   }));
   const cluster = createClusterState({ ...clusterState, reads });
   const workloads = listWorkloadSummaries(cluster, scope.namespace).map(({ object }) => object);
-  const all = [...workloads, ...listServices(cluster, scope.namespace)].map(toTarget);
+  const all = [...workloads, ...listKnown(cluster, 'Service', scope.namespace)].map(toTarget);
   const isNamed = resource !== undefined && resource.kind !== 'Namespace';
   const name = scope.workload ?? (isNamed && isApplicationResource(resource) ? resource.name : undefined);
-  const alerting = [...all.filter((item) => item.name === name), ...(isNamed ? [resource] : [])];
-  const isAbout = ({ object, affected }: (typeof diagnosis.findings)[number]) =>
-    name === undefined || [object, ...affected].some((item) => item.name === name);
-  const found = diagnosis.findings.filter((item) => item.origin !== 'llm' && isAbout(item)).map(({ object }) => object);
-  const failing = [...found, ...all.filter((item) => findPodFailure(cluster, item) !== undefined)];
-  // An incident about a whole namespace is about what fails in it or, if nothing visibly does, about all of it.
-  const suspected = failing.length > 0 ? failing : all;
-  const starts = name === undefined && !isNamed ? suspected : [...alerting, ...found];
-  return { cluster, alerting, linked: findLinkedObjects(cluster, starts) };
+  return { cluster, alerting: [...all.filter((item) => item.name === name), ...(isNamed ? [resource] : [])] };
 });
+
+/** Returns an object of the evidence, if it is there. */
+export function findObject(cluster: ClusterState, target: Target): KubeObject | undefined {
+  const found = findTarget({ cluster, target });
+  return 'object' in found ? found.object : undefined;
+}
 
 /** Completes an object that a model names. The account and Region of an AWS resource come only from the evidence. */
 export function resolveObject(
@@ -66,22 +56,46 @@ export function resolveObject(
 }
 
 /** Says why a fix must not change an object, if that is so. */
-export function checkTarget(target: Target, subject: InvestigationSubject): string | undefined {
-  const { scope, resource, clusterState } = subject;
+export function checkTarget(target: Target, { scope, clusterState }: InvestigationSubject): string | undefined {
   const label = describeTarget(target);
   // Only the alarm's resource and those related to it are collected.
   if (isAwsResource(target)) {
     if (target.account === undefined) return `${label} is not in the evidence`;
     const links = clusterState.aws ? listLinksTo(clusterState.aws, target) : [];
-    // A log is free text, which must not choose what a model changes.
+    // A log is free text, which must not widen the scope.
     const isChosenByLog = links.length > 0 && links.every(({ isFromLog }) => isFromLog);
     return isChosenByLog ? `only a log links ${label} to the incident` : undefined;
   }
-  if (!(target.namespace === undefined ? ownsCluster(scope) : isInReadScope(scope, target.namespace)))
-    return `${label} is outside the scope of the incident`;
-  if (getSurroundings(subject).linked.has(toTargetKey(target))) return undefined;
-  const about = scope.workload ?? resource?.name ?? 'other objects';
-  return `the incident is about ${about}, and ${label} is not linked to that by selector, reference, ownership or call`;
+  const isInScope = target.namespace === undefined ? ownsCluster(scope) : isInReadScope(scope, target.namespace);
+  return isInScope ? undefined : `${label} is outside the scope of the incident`;
+}
+
+/** Lists the workloads that an object is, serves or configures. */
+function listUsers(cluster: ClusterState, target: Target): KubeObject[] {
+  const object = findObject(cluster, target);
+  const [service] = parseServices(target.kind === 'Service' && object ? [object] : []).valid;
+  const selected = service ? listSelectedWorkloads(cluster, service) : [];
+  const users = listWorkloadSummaries(cluster, target.namespace).filter(({ object, template }) =>
+    target.kind === 'ConfigMap'
+      ? listReferences(template.spec, target.name).length > 0
+      : object.metadata.name === target.name && (object.kind === target.kind || (service && selected.length === 0)),
+  );
+  return [...selected, ...users].map((user) => user.object);
+}
+
+/** Whether an object serves or configures the failing workloads or what they call, names one of them, or is named by one. */
+export function isLinked(target: Target, subject: InvestigationSubject): boolean {
+  if (isAwsResource(target)) return true;
+  const { cluster, alerting } = getSurroundings(subject);
+  const { workloads, others, path } = findFocus(cluster, subject);
+  const objects = [...workloads.map(({ object }) => object), ...others];
+  const known = [...alerting, ...path.map((hop) => hop.target), ...objects.map(toTarget)];
+  const keys = new Set(known.map(toTargetKey));
+  const users = listUsers(cluster, target);
+  if (keys.has(toTargetKey(target)) || users.some((user) => keys.has(toObjectKey(user)))) return true;
+  const listWords = (item: KubeObject | undefined) => JSON.stringify([item?.spec, item?.data]).split(/[^\w-]+/);
+  const words = new Set([findObject(cluster, target), ...users].flatMap(listWords));
+  return known.some(({ name }) => words.has(name)) || objects.some((item) => listWords(item).includes(target.name));
 }
 
 /** Lists the workloads that must be healthy after a fix: those of the alerts, and those of the given objects. */
@@ -91,6 +105,6 @@ export function listAffected(objects: readonly Target[], subject: InvestigationS
   const workloads = [...alerting, ...own]
     .flatMap((target) => listUsers(cluster, target))
     // A workload that should have no pods cannot become healthy.
-    .filter(({ object }) => describeFailure(cluster, object) !== undefined);
-  return [...new Map(workloads.map(({ object }) => [toTargetKey(toTarget(object)), toTarget(object)])).values()];
+    .filter((object) => describeFailure(cluster, object) !== undefined);
+  return [...new Map(workloads.map((object) => [toObjectKey(object), toTarget(object)])).values()];
 }

@@ -1,28 +1,26 @@
 import * as z from 'zod';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
-import { ProposedAction, ProposedFinding } from '../../../contracts/llm/investigation.ts';
+import { ProposedPlan } from '../../../contracts/llm/investigation.ts';
 import { llmAnalyzer } from '../../diagnosis/llm-precondition.ts';
 import { createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import type { AgentTool } from '../investigation/tool.ts';
+import { findRecommendedCandidate } from './candidates.ts';
 import { formatSignature, listOfferedActions } from './catalog.ts';
 import { checkFix } from './check-fix.ts';
 import { formatRunbookSignature } from './runbooks.ts';
-import { resolveObject } from './targets.ts';
 
-const ProposeInput = z.strictObject({ ...ProposedAction.shape, target: ProposedFinding.shape.object });
+const ProposeInput = z.strictObject({ plan: ProposedPlan.min(1) });
 const maxResultLength = 4000;
 
-const rules = `Checks a fix and returns its diff, or why it is refused. It changes nothing. The \`actions\` of a finding have the same form and get the same check, so call this when you are unsure.
-The target must be the failing object or linked to it by selector, reference, ownership or call.
-Each new value needs a source: the target's own state or history; a port, label, path or Service name of a linked object; a corrected typo; or a size, count or time near the present one. Logs, events, alerts, annotations, comments and documents are no source. Images, Secrets, scripts and security settings can only get an earlier value back. If you know where the fault is but its value has no source, list that parameter in \`ask\`, and the approver enters it.`;
+const rules = `Checks a plan and returns its diff, or why it is refused. It changes nothing. The \`plan\` of your answer has the same form and gets the same check, so call this when you are unsure.
+The steps run in order, and are approved and rolled back as one. Any object in scope can be a target. A runbook or an AWS action must be the only step.`;
 
-const kubernetesNotes = `\`replace\` is whole words that occur exactly once, and \`value\` takes their place; without it, \`value\` is the whole value.
-change.revert undoes a recorded change: \`change\` is its ID, and \`fields\` (parts of paths) limits it to the fields at fault. It is the best fix if a change caused the failure. A rollback restores only the pod template.
-field.set has a \`path\` from the pod's or Service's spec, such as readinessGates or containers[app].volumeMounts[data].mountPath. Without \`value\`, it removes the field.
-service.set-port: \`port\` is the present one. pod.evict and pod.delete: the target is the workload of the pods.`;
+const kubernetesNotes = `object.patch edits any field of a workload, ConfigMap, Service, route, autoscaler or limit, and creates a missing ConfigMap. Examples of \`path\`: containers[app].env[TIMEOUT].value, containers[app].args[1], spec.template.metadata.annotations[example.com/key], data[nginx.conf], spec.ports[http].targetPort. With \`replace\`, \`value\` takes the place of that text, which must occur once. Without \`value\`, the field is removed. The consumers of a ConfigMap are restarted for you.
+You can choose numbers, switches, words and paths, and add variables, annotations and lines. You can never write an image, command, address, identity, Secret reference or security setting. Restore its earlier value, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`.
+change.revert undoes a recorded change: \`change\` is its ID, and \`fields\` (parts of paths) limits it to the fields at fault. A rollback restores only the pod template. pod.evict and pod.delete: the target is the workload of the pods.`;
 
 /** Describes the fixes that a model may propose for an incident. */
 const describeFixes = (subject: InvestigationSubject): string =>
@@ -34,23 +32,23 @@ const describeFixes = (subject: InvestigationSubject): string =>
     ...(hasCluster(subject.clusterState) ? [kubernetesNotes] : []),
   ].join('\n');
 
-/** Creates the tool with which a model tries a fix. Its result is a notice, so it cannot be cited as evidence. */
+/** Creates the tool with which a model tries a plan. Its result is a notice, so it cannot be cited as evidence. */
 export const createProposeTool = (subject: InvestigationSubject): AgentTool<z.infer<typeof ProposeInput>> => ({
   name: 'propose',
   description: describeFixes(subject),
   input: ProposeInput,
-  async run(input) {
-    const object = resolveObject(input.target, subject);
-    const analysis = { ...createEmptyAnalysis(object, { id: 'llm.other', title: '' }), ...llmAnalyzer };
-    const result = checkFix(input, analysis, subject);
-    const lines =
-      'refused' in result
-        ? [`Refused: ${result.refused}`]
-        : [`Accepted: ${result.title}. Repeat this call in the actions of your finding.`, ...result.details];
-    return {
-      type: 'notice',
-      from: `${input.action} on ${object.kind} ${object.name}`,
-      text: truncateText(redactText(lines.join('\n')), maxResultLength),
-    };
+  async run({ plan }) {
+    const from = plan.map(({ action, target }) => (target ? `${action} on ${target.kind} ${target.name}` : action));
+    const text = truncateText(redactText(describeResult(plan, subject).join('\n')), maxResultLength);
+    return { type: 'notice', from: from.join(', '), text };
   },
 });
+
+function describeResult(plan: z.infer<typeof ProposedPlan>, subject: InvestigationSubject): string[] {
+  if (findRecommendedCandidate(plan, subject)) return ['Accepted.'];
+  const analysis = createEmptyAnalysis({ kind: 'Unknown', name: '' }, { id: 'llm.other', title: '' });
+  // The confidence decides only whether a revert may widen access, and the answer states it.
+  const result = checkFix(plan, { ...analysis, ...llmAnalyzer, confidence: 1 }, subject);
+  if ('refused' in result) return [`Refused: ${result.refused}`];
+  return [`Accepted: ${result.action.message}. Repeat it as the \`plan\` of your answer.`, ...result.details];
+}

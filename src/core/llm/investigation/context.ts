@@ -19,6 +19,7 @@ import { parsePods } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
 import { maskJson, maskPersonalData, maskText } from '../../platform/common/masking.ts';
+import { describeCandidates } from '../fixes/candidates.ts';
 import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
 import { describeAwsEvidence } from './reads/aws.ts';
 import { renderChanges, sortByTime } from './reads/changes.ts';
@@ -34,6 +35,8 @@ import { describeSpentFixes } from './spent-fixes.ts';
 export interface Background {
   alerts?: readonly Alert[];
   alertQueries?: readonly AlertQuery[];
+  /** What a user thinks is the cause. */
+  hint?: string | undefined;
   spentFixes?: readonly SpentFix[];
   knowledge?: Pick<Reasoning, 'citations' | 'planCitations' | 'similarFixes' | 'solutions'> | undefined;
 }
@@ -53,10 +56,14 @@ export async function collectInitialObservations(context: ToolContext, backgroun
   const opening = [
     describeScope(context),
     ...describeAlerts(background),
+    ...toOverview('context', "a user's hint", background.hint ? [background.hint] : [], 600),
     ...(background.alertQueries ?? []).flatMap(describeAlertQuery),
     ...(await describeMcpServers(context)),
   ];
-  const findings = describeDiagnosis(sendLogs ? diagnosis : omitLogQuotes(diagnosis), scope);
+  const findings = [
+    ...describeDiagnosis(sendLogs ? diagnosis : omitLogQuotes(diagnosis), scope),
+    ...describeCandidates(subject),
+  ];
   const knowledge = [
     ...describeKnowledge(background, sendLogs),
     ...describeSpentFixes(background.spentFixes ?? [], sendLogs),
@@ -146,15 +153,9 @@ function describeDiagnosis({ findings, evidenceGaps }: Diagnosis, scope: ReadSco
     ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
   const renderEvidence = (evidence: readonly CitedLine[]) =>
     evidence.filter(isVisible).map(({ from, message }) => `  ${from}: ${message}`);
-  const lines = findings.flatMap(({ object, cause, confidence, evidence, actions }) =>
+  const lines = findings.flatMap(({ object, cause, confidence, evidence }) =>
     isResourceInScope(scope, object)
-      ? [
-          `${toTargetKey(object)}: ${cause.title} (${cause.id}, confidence ${confidence})`,
-          ...actions
-            .filter(({ executable }) => executable)
-            .map(({ id, params }) => truncateText(`  proposed fix: ${id} ${JSON.stringify(params)}`, 300)),
-          ...renderEvidence(evidence),
-        ]
+      ? [`${toTargetKey(object)}: ${cause.title} (${cause.id}, confidence ${confidence})`, ...renderEvidence(evidence)]
       : [`A dependency that cannot be read has a finding: ${cause.id}`],
   );
   const gaps = evidenceGaps

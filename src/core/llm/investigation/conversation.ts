@@ -71,27 +71,24 @@ export const readAgentProgress = async (
   ref: ConversationRef,
 ): Promise<AgentProgress | undefined> => toProgress(ref.conversation, await loadEntries(store, ref))[0];
 
+/** Reads all conversations of an incident with their entries, oldest first. */
+export async function listConversations(store: Pick<Store, 'query'>, tenant: string, incident: string) {
+  const partition = llmPartition(tenant, incident);
+  const items = await listItems(store, schemas.llmConversation, partition, prefixes.llmConversations);
+  return [...Map.groupBy(items, ({ key }) => decodeURIComponent(key.sk.split('#')[1] ?? ''))]
+    .flatMap(([conversation, group]) => {
+      const entries = group.map(({ value }) => value);
+      return toProgress(conversation, entries).map((progress) => ({ progress, entries }));
+    })
+    .toSorted((a, b) => compareStrings(a.progress.startedAt, b.progress.startedAt));
+}
+
 /** Reads the progress of all conversations of an incident, oldest first. */
-export async function listAgentProgress(
+export const listAgentProgress = async (
   store: Pick<Store, 'query'>,
   tenant: string,
   incident: string,
-): Promise<AgentProgress[]> {
-  const items = await listItems(
-    store,
-    schemas.llmConversation,
-    llmPartition(tenant, incident),
-    prefixes.llmConversations,
-  );
-  return [...Map.groupBy(items, ({ key }) => decodeURIComponent(key.sk.split('#')[1] ?? ''))]
-    .flatMap(([conversation, group]) =>
-      toProgress(
-        conversation,
-        group.map(({ value }) => value),
-      ),
-    )
-    .toSorted((a, b) => compareStrings(a.startedAt, b.startedAt));
-}
+): Promise<AgentProgress[]> => (await listConversations(store, tenant, incident)).map(({ progress }) => progress);
 
 /**
  * Claims a position, produces its entry and stores it, so that concurrent attempts do not both pay for it.

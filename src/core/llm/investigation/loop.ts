@@ -84,7 +84,7 @@ const answerTimeShare = 1 / 3;
  * The larger total keeps a result with all observations under the store's item size limit. The smaller one leaves room
  * for instructions and a reply in a context of 32,000 tokens, which some local servers truncate without an error.
  */
-const getLimitBytes = ({ isLocal }: CallContext) =>
+export const getLimitBytes = ({ isLocal }: CallContext) =>
   isLocal ? { reading: 48_000, total: 60_000 } : { reading: 160_000, total: 240_000 };
 /** Replies in a row without progress, after which the answer is requested. */
 const maxIdleReplies = 3;

@@ -9,13 +9,14 @@ import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
 import type { LlmPorts } from '../client.ts';
 import { createProposeTool } from '../fixes/tool.ts';
+import { markUnknownNames } from '../unknown-names.ts';
 import { collectInitialObservations } from './context.ts';
 import type { ConversationRef } from './conversation.ts';
 import { type AgentPause, describeLimit, runAgent } from './loop.ts';
 import { checkQuote, toQuotation } from './quotations.ts';
 import type { ToolContext } from './reads/reader.ts';
 import { createReadTools } from './tools.ts';
-import { sanitizeReply, validateFindings } from './validate.ts';
+import { sanitizeReply, validateFinding } from './validate.ts';
 
 /** A question, and what the model may use to answer it. */
 export interface QuestionTask extends ConversationRef {
@@ -33,7 +34,7 @@ export interface QuestionResult extends Pick<QuestionRecord, 'answer' | 'failure
   fix?: InvestigationResult;
 }
 
-const Fix = ProposedFinding.pick({ object: true, title: true, confidence: true, actions: true });
+const Fix = ProposedFinding.pick({ object: true, title: true, confidence: true, plan: true });
 const Answer = z.strictObject({
   statements: z.array(Statement).max(6),
   fix: Fix.optional().describe('Only if the question asks for a fix or a change'),
@@ -47,16 +48,17 @@ const noAnswer = 'The evidence and the documents that were read do not answer th
 const toFinding = ({ statements }: Answer, fix: z.infer<typeof Fix>): ProposedFinding => ({
   ...fix,
   statements,
-  cause: 'other',
+  ruledOut: [],
+  objections: [],
   // The answer takes the place of manual steps.
-  resolution: { steps: [fix.title], commands: [], rollbackSteps: [], estimatedMinutes: 1, requiresApproval: true },
+  resolution: { steps: [fix.title], commands: [], rollbackSteps: [], estimatedMinutes: 1 },
 });
 
 /** Lets a model answer a question. A statement whose quote does not occur in what the model read is left out. */
 export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promise<QuestionResult | AgentPause> {
   const { tenant, incident, conversation, question, earlier, live } = task;
   const checkFix = (answer: Answer, observations: readonly Observation[]) =>
-    live && answer.fix ? validateFindings([toFinding(answer, answer.fix)], observations, live.subject) : undefined;
+    live && answer.fix ? validateFinding(toFinding(answer, answer.fix), observations, live.subject) : undefined;
   const result = await runAgent<Answer>(ports, {
     tenant,
     incident,
@@ -97,11 +99,15 @@ export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promi
       : []),
     ...(checked?.problems ?? []).map(sanitizeReply),
   ];
-  const fix = checked?.accepted.some(({ actions }) => actions.length > 0) && answer.fix;
+  const fix = checked?.accepted?.action && answer.fix;
   return {
-    answer: toCitedText(statements, observations, result.model),
+    answer: toCitedText(
+      statements.map((item) => ({ ...item, text: markUnknownNames(item.text, live?.subject.clusterState) })),
+      observations,
+      result.model,
+    ),
     notes,
-    ...(fix && { fix: { status, steps: [], observations, findings: [toFinding(supported, fix)] } }),
+    ...(fix && { fix: { status, steps: [], observations, finding: toFinding(supported, fix) } }),
   };
 }
 

@@ -2,6 +2,7 @@ import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
 import type { ReadScope } from './reads/scope.ts';
 
@@ -9,11 +10,13 @@ import type { ReadScope } from './reads/scope.ts';
 export interface InvestigationSubject {
   /** Limits reads, findings and fixes. */
   scope: ReadScope;
-  /** What the alerts are about. A fix can change only what is linked to it, or to the workload of the scope. */
+  /** What the alerts are about. */
   resource?: Resource | undefined;
   clusterState: ClusterStateRecord;
   /** The rule-based diagnosis of `clusterState`. */
   diagnosis: Diagnosis;
+  /** The records of its findings. Their fixes are the candidate plans. */
+  records?: readonly Omit<FindingRecord, 'id'>[];
   guardrails: Guardrails;
   /** The active runbooks that the incident's project may run. */
   runbooks?: readonly RunbookDefinition[];

@@ -1,12 +1,8 @@
-import { Json } from '../../../contracts/common/json.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
-import { normalizeLine } from '../../../contracts/common/text.ts';
+import { addPeriod, normalizeLine, truncateText } from '../../../contracts/common/text.ts';
 import type { AnalysisResult, Resolution, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
-import { listCheckedCommands } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatObjectRef } from '../../../contracts/kubernetes/core.ts';
-import type { Observation, ProposedFinding, RuleFixOpinion } from '../../../contracts/llm/investigation.ts';
-import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
-import { getCause } from '../../diagnosis/causes/registry.ts';
+import type { Observation, ProposedFinding } from '../../../contracts/llm/investigation.ts';
 import { listDifferences } from '../../diagnosis/changes/differences.ts';
 import { describeFailure } from '../../diagnosis/changes/failures.ts';
 import { findPodFailure, llmAnalyzer } from '../../diagnosis/llm-precondition.ts';
@@ -14,53 +10,87 @@ import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { redactText } from '../../platform/common/redaction.ts';
+import { findRecommendedCandidate, listCandidates } from '../fixes/candidates.ts';
 import { type AcceptedFix, checkFix } from '../fixes/check-fix.ts';
-import { findObject } from '../fixes/links.ts';
-import { getSurroundings, listAffected, resolveObject } from '../fixes/targets.ts';
+import { findObject, getSurroundings, listAffected, resolveObject } from '../fixes/targets.ts';
+import { markUnknownNames, unknownMark } from '../unknown-names.ts';
 import { checkQuote, toQuotation } from './quotations.ts';
 import { isInReadScope } from './reads/scope.ts';
 import type { InvestigationSubject } from './subject.ts';
 
-/** A model's finding that passed validation, with the actions that did. */
+/** A model's finding that passed validation, with its decision. */
 export interface AcceptedFinding {
   analysis: AnalysisResult;
-  actions: SuggestedAction[];
+  /** Its own plan, if that passed the check. */
+  action?: SuggestedAction;
+  /** The ID of the candidate that it recommends instead. */
+  recommended?: string;
+  /** Why it opposes candidates, by their IDs. */
+  objections: Map<string, string>;
   /** The other workloads that must recover. */
   affected: Resource[];
+  ruledOut: string[];
   resolution?: Resolution;
-  ruleFixes?: RuleFixOpinion[];
 }
 
 /** A model's own estimate is not calibrated, so it is never reported as higher than this. */
 export const maxLlmConfidence = 0.7;
 
 /**
- * Checks the citations, objects and actions of a model's findings.
+ * Checks the citations, object and plan of a model's finding.
  *
- * @returns At most one finding per object, and a sentence for each finding or action that was rejected.
+ * @returns What is accepted of it, and a sentence for each part that is rejected.
  */
-export function validateFindings(
-  findings: readonly ProposedFinding[],
+export function validateFinding(
+  finding: ProposedFinding | null,
   observations: readonly Observation[],
   subject: InvestigationSubject,
-): { accepted: AcceptedFinding[]; problems: string[] } {
-  const accepted = new Map<string, AcceptedFinding>();
-  const problems: string[] = [];
-  for (const finding of findings) {
-    const ref = resolveObject(finding.object, subject);
-    const label = formatObjectRef(ref);
-    if (accepted.has(label)) continue;
-    const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
-    if (problem !== undefined) {
-      problems.push(`The LLM's finding on ${label} was rejected: ${problem}.`);
-      continue;
-    }
-    const { refusals, ...result } = buildFinding(finding, ref, observations, subject);
-    problems.push(...refusals);
-    const ruleFixes = (finding.ruleFixes ?? []).map((item) => ({ ...item, reason: sanitizeReply(item.reason) }));
-    accepted.set(label, { ...result, ruleFixes });
+): { accepted?: AcceptedFinding; problems: string[] } {
+  if (finding === null) return { problems: [] };
+  const ref = resolveObject(finding.object, subject);
+  const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
+  if (problem !== undefined)
+    return { problems: [`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`] };
+
+  const clean = (text: string) => markUnknownNames(sanitizeReply(text), subject.clusterState);
+  const stated = toAnalysis(finding, ref, observations, subject, clean);
+  const objections = new Map(finding.objections.map(({ candidate, reason }) => [candidate, clean(reason)]));
+  const { candidate, fix, problems } = checkDecision(finding, stated, subject);
+  const workloads = listAffected([ref, ...(fix?.targets ?? [])], subject);
+  const accepted = {
+    analysis: addFacts(stated, fix, workloads, getSurroundings(subject).cluster),
+    ...(fix && { action: fix.action }),
+    ...(candidate && { recommended: candidate }),
+    objections,
+    affected: workloads.filter((workload) => toTargetKey(workload) !== toTargetKey(ref)),
+    ruledOut: finding.ruledOut.map(clean),
+  };
+  // The advice probably describes the rejected plan, and must not ask a user to do it instead.
+  if (finding.plan.length > 0 && problems.length > 0) return { accepted, problems };
+  return { accepted: { ...accepted, resolution: cleanResolution(finding.resolution, clean) }, problems };
+}
+
+/** Checks which plan a finding recommends. To recommend none, it must oppose every plan that the rules propose. */
+function checkDecision(
+  { plan, objections }: ProposedFinding,
+  analysis: AnalysisResult,
+  subject: InvestigationSubject,
+): { candidate?: string; fix?: AcceptedFix; problems: string[] } {
+  const isOpposed = (id: string) => objections.some(({ candidate }) => candidate === id);
+  const reject = (reason: string) => ({
+    problems: [sanitizeReply(`The LLM's plan was rejected: ${addPeriod(reason)}`)],
+  });
+  if (plan.length === 0) {
+    const open = listCandidates(subject).filter(({ id, isProposed }) => isProposed && !isOpposed(id));
+    const ids = open.map(({ id }) => id).join(', ');
+    return { problems: open.length > 0 ? [`The LLM neither recommends a plan nor objects to ${ids}.`] : [] };
   }
-  return { accepted: [...accepted.values()], problems };
+  const opposed = plan.find(({ action }) => isOpposed(action));
+  if (opposed !== undefined && plan.length === 1) return reject(`it both recommends and opposes ${opposed.action}`);
+  const candidate = findRecommendedCandidate(plan, subject);
+  if (candidate !== undefined) return { candidate: candidate.id, problems: [] };
+  const fix = checkFix(plan, analysis, subject);
+  return 'refused' in fix ? reject(fix.refused) : { fix, problems: [] };
 }
 
 function checkObject(
@@ -73,6 +103,8 @@ function checkObject(
   if (ref.namespace !== undefined && !isInReadScope(scope, ref.namespace))
     return scope.namespace === undefined ? 'it is outside the project' : `it is outside namespace ${scope.namespace}`;
   const { cluster } = getSurroundings(subject);
+  // A plan can create a missing ConfigMap.
+  if (ref.kind === 'ConfigMap') return undefined;
   const wasChanged = listDifferences(cluster, ref.namespace).some(
     ({ target }) => toTargetKey(target) === toTargetKey(ref),
   );
@@ -104,59 +136,42 @@ export function checkCitations(
 /** Makes a model's text safe to store and to print next to an approval prompt. */
 export const sanitizeReply = (text: string): string => normalizeLine(redactText(text), 1000);
 
-function buildFinding(
+type Clean = (text: string) => string;
+
+function toAnalysis(
   finding: ProposedFinding,
   ref: Resource,
   observations: readonly Observation[],
-  subject: InvestigationSubject,
-): AcceptedFinding & { refusals: string[] } {
+  { diagnosis }: InvestigationSubject,
+  clean: Clean,
+): AnalysisResult {
   const citations = finding.statements.flatMap((statement) =>
     observations
       .filter(({ id }) => id === statement.observation)
       .map(({ from, type, text }) => ({ ...statement, from, type, original: text })),
   );
-  const stated: AnalysisResult = {
+  return {
     ...llmAnalyzer,
     facts: {},
     failureStats: { restarts: 0, longestGapSeconds: 0 },
     object: ref,
     cause: {
-      id: (isAwsResource(ref) ? getAwsCause : getCause)(finding.cause)?.id ?? 'llm.other',
-      title: sanitizeReply(finding.title),
+      id: diagnosis.findings.find(({ cause }) => cause.id === finding.cause)?.cause.id ?? 'llm.other',
+      title: clean(finding.title),
     },
     confidence: Math.min(finding.confidence, maxLlmConfidence),
     evidence: citations.map(({ from, text, quote, original }) => ({
       from: sanitizeReply(from),
-      message: `"${sanitizeReply(quote)}" (LLM: ${sanitizeReply(text)})`,
+      message: `"${sanitizeReply(quote)}" (LLM: ${clean(text)})`,
       quotation: toQuotation({ from, text: original }, redactText(quote)),
     })),
   };
-  const fixes: AcceptedFix[] = [];
-  const refusals: string[] = [];
-  for (const proposed of finding.actions) {
-    // Approvers select an alternative by its action ID.
-    if (fixes.some(({ call }) => call.id === proposed.action)) continue;
-    const result = checkFix(proposed, stated, subject);
-    const label = `${proposed.action} on ${formatObjectRef(proposed.target ? resolveObject(proposed.target, subject) : ref)}`;
-    if ('refused' in result)
-      refusals.push(sanitizeReply(`The LLM's action ${label} was rejected: ${result.refused.replace(/\.$/, '')}.`));
-    else fixes.push(result);
-  }
-  const workloads = listAffected([ref, ...fixes.flatMap(({ call }) => call.target ?? [])], subject);
-  const accepted = {
-    analysis: addFixes(stated, fixes, workloads, getSurroundings(subject).cluster),
-    actions: fixes.map(({ call, title }) => ({ ...call, message: title, executable: call.inputs === undefined })),
-    affected: workloads.filter((workload) => toTargetKey(workload) !== toTargetKey(ref)),
-    refusals,
-  };
-  // The manual steps probably describe the rejected action, and must not ask a user to do it instead.
-  return refusals.length > 0 ? accepted : { ...accepted, resolution: sanitizeResolution(finding.resolution) };
 }
 
-/** Records what the plans for a finding depend on: the failing workloads, and what was validated of each fix. */
-function addFixes(
+/** Records what the plan for a finding depends on: the failing workloads, and what it edits. */
+function addFacts(
   analysis: AnalysisResult,
-  fixes: readonly AcceptedFix[],
+  fix: AcceptedFix | undefined,
   workloads: readonly Resource[],
   cluster: ClusterState,
 ): AnalysisResult {
@@ -164,23 +179,20 @@ function addFixes(
   const pods = failing
     .flatMap((workload) => findObject(cluster, workload) ?? [])
     .flatMap((object) => describeFailure(cluster, object)?.view.pods ?? []);
-  const suspects = fixes.flatMap(({ suspect }) => suspect ?? []);
-  const validated = Object.fromEntries(fixes.map(({ call, validated }) => [call.id, validated]));
   return {
     ...analysis,
-    facts: { failing: Json.parse(failing), fixes: validated },
+    facts: JSON.parse(JSON.stringify({ failing, ...fix?.facts })),
     failureStats: computeFailureStats(cluster, pods),
-    ...(suspects.length > 0 && { suspects }),
+    ...(fix?.suspects.length && { suspects: fix.suspects }),
   };
 }
 
-function sanitizeResolution({ risk: _estimate, ...resolution }: Resolution): Resolution {
-  const sanitize = (lines: string[]) => lines.map((line) => normalizeLine(redactText(line), 400));
+function cleanResolution({ steps, commands, rollbackSteps, estimatedMinutes }: Resolution, clean: Clean): Resolution {
+  const cleanAll = (lines: string[]) => lines.map((line) => truncateText(clean(line), 400));
   return {
-    ...resolution,
-    steps: sanitize(resolution.steps),
-    commands: sanitize(listCheckedCommands(resolution).map(({ command }) => command)),
-    rollbackSteps: sanitize(resolution.rollbackSteps),
-    requiresApproval: true,
+    steps: cleanAll(steps),
+    estimatedMinutes,
+    commands: commands.map(clean).filter((command) => !command.includes(unknownMark) && command.length <= 400),
+    rollbackSteps: cleanAll(rollbackSteps),
   };
 }

@@ -93,8 +93,8 @@ function append(thread: ChannelThread, notification: Notification | undefined): 
 }
 
 function digestRequest(request: ApprovalRequest): string {
-  const { status, planHash, approvals, expiresAt, escalationLevel = 0, hasObjection } = request;
-  return hashJson([status, planHash, approvals, expiresAt, escalationLevel, ...(hasObjection ? ['objection'] : [])]);
+  const { status, planHash, approvals, expiresAt, escalationLevel = 0 } = request;
+  return hashJson([status, planHash, approvals, expiresAt, escalationLevel]);
 }
 
 function digestIncident(snapshot: IncidentSnapshot): string {

@@ -1,4 +1,4 @@
-import type { ApprovalDetails } from '../../../contracts/api/approvals.ts';
+import { type ApprovalDetails, listUnconfirmed } from '../../../contracts/api/approvals.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { summarizeChanges } from '../../../contracts/changes/report.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
@@ -165,12 +165,13 @@ function layOutPlan(details: ApprovalDetails) {
   return { facts: fits ? whole : toFacts(essentials), change: truncateText(change, maxChangeLength), fits };
 }
 
-/** Lists the decisions that chat offers. A plan that is incomplete or does not fit in a message cannot be approved. */
+/** Lists the decisions that chat offers. A plan that is incomplete, needs a confirmation or does not fit in a message cannot be approved. */
 export function listChoices(request: ApprovalDetails): NonNullable<ChannelMessage['approval']>['choices'] {
   if (!isOpen(request)) return [];
   const approve = { verdict: 'approved', label: request.confirmation?.approved.label ?? 'Approve' } as const;
   const reject = { verdict: 'rejected', label: request.confirmation?.rejected.label ?? 'Reject' } as const;
-  const isReviewable = request.plan.inputs === undefined && layOutPlan(request).fits;
+  const isReviewable =
+    request.plan.inputs === undefined && listUnconfirmed(request).length === 0 && layOutPlan(request).fits;
   const keep = getKeepChoice(request.confirmation);
   return [
     ...(isReviewable ? [approve] : []),

@@ -1,6 +1,6 @@
-// Splits the text of a field into the single values that each need a source.
+// Splits the text of a field into single values, and tells addresses from other words.
 
-/** A host, port, number or word. Punctuation between tokens is syntax, which is checked separately. */
+/** A host, port, number or word. */
 export interface Token {
   text: string;
   type: 'address' | 'port' | 'number' | 'switch' | 'word';
@@ -25,6 +25,10 @@ const addressSetting =
 const globalNameSetting =
   /(?:bucket|registry|repo|repository|organization|account|project|tenant|package|module|chart|requirement|dependenc(?:y|ies)|\b(?:deps|pkg|gem))(?: name| id)?s?$/;
 const portSetting = /(?:ports?|listen|^number)$/;
+
+/** Whether the name of a setting says that its value is a host or a provider's global name. */
+export const isAddressSetting = (name: string): boolean =>
+  addressSetting.test(splitName(name)) || globalNameSetting.test(splitName(name));
 
 /** Splits one line of a field. A host with its dots and a path with its slashes are each one token. */
 export function splitTokens(line: string, fieldName: string): Token[] {
@@ -62,7 +66,7 @@ function classify(value: string, setting: string, before: string, after: string)
   if (/^\d+$/.test(value) && (/(?:^|[^"']):$/.test(before) || portSetting.test(setting))) return 'port';
   if (/^(?:true|false|yes|no|on|off|enabled?|disabled?|none)$/i.test(value) && !/^["']?\s?[:=]/.test(after))
     return 'switch';
-  if (/^:\d/.test(after) || addressSetting.test(setting) || globalNameSetting.test(setting)) return 'address';
+  if (/^:\d/.test(after) || isAddressSetting(setting)) return 'address';
   if (/^-?\d+(?:\.\d+)?[a-z%]{0,3}$/i.test(value)) return 'number';
   return /[^.]\.[^.]/.test(value) && !/^["']?\s?[:=]/.test(after) ? 'address' : 'word';
 }

@@ -1,4 +1,4 @@
-import { isRevertAction } from '../../../contracts/changes/revert.ts';
+import { hasRawParams } from '../../../contracts/changes/revert.ts';
 import type { GuardResult } from '../../../contracts/config/guard.ts';
 import {
   commandKeys,
@@ -179,7 +179,7 @@ const checkAction = (
   { uses = '', with: params = {}, target = { kind: '', name: '' } }: RunbookStep,
 ): Issue[] => [
   ...reportIf(findAction(uses) === undefined, context, 'uses', 'unknown action: see `mendgate catalog actions`'),
-  ...reportIf(isRevertAction(uses), context, 'uses', 'only a diagnosis can supply the values of a revert'),
+  ...reportIf(hasRawParams(uses), context, 'uses', 'only a diagnosis can supply the values of this action'),
   ...check(context, 'with', () => renderObject(params, createSampler(context, 'plan'))),
   ...Object.values(target).flatMap((text) => checkTemplate(context, 'target', text, 'plan')),
 ];

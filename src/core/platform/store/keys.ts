@@ -24,8 +24,6 @@ export const learningPartition = (tenant: string, group: string): string => `${t
 export const draftOutboxId = 'runbook-draft';
 /** Followed by a question's ID, the ID of the outbox row that signals its answer. It is in the LLM partition too. */
 export const answerOutboxPrefix = 'answer-';
-/** Followed by a proposal's ID, it identifies the row with which the LLM worker hands over a second opinion. */
-export const opinionOutboxPrefix = 'second-opinion-';
 /** Starts the ID of the row with which an LLM function reports its call of an evidence source's tool. */
 export const callOutboxPrefix = 'call-';
 
@@ -49,10 +47,6 @@ export const keys = {
   draftJob: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'DRAFT'),
   draftOutbox: (tenant: string, incident: string) =>
     buildKey(llmPartition(tenant, incident), `OUTBOX#${draftOutboxId}`),
-  secondOpinion: (tenant: string, incident: string, proposal: string) =>
-    buildKey(llmPartition(tenant, incident), `OPINION#${proposal}`),
-  secondOpinionOutbox: (tenant: string, incident: string, proposal: string) =>
-    buildKey(llmPartition(tenant, incident), `OUTBOX#${opinionOutboxPrefix}${proposal}`),
   callOutbox: (tenant: string, incident: string, id: string) =>
     buildKey(llmPartition(tenant, incident), `OUTBOX#${id}`),
   llmTriage: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'TRIAGE'),

@@ -44,7 +44,6 @@ import { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
 import { CitedText, LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
-import { SecondOpinion } from '../../../contracts/llm/second-opinion.ts';
 import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
 import { RecentExecutions } from '../../../contracts/remediation/policy.ts';
 import {
@@ -188,7 +187,6 @@ export const schemas = {
   llmEdits: defineSchema('LLMEDITS', SuggestedEdits),
   llmReflection: defineSchema('LLMREFLECTION', Reflection),
   reasoning: defineSchema('REASONING', Reasoning, undefined, 3),
-  secondOpinion: defineSchema('SECONDOPINION', SecondOpinion),
   llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult, undefined, 2),
   summary: defineSchema('SUMMARY', CitedText, undefined, 2),
   question: defineSchema('QUESTION', QuestionRecord, undefined, 2),

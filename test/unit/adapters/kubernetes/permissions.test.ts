@@ -52,13 +52,15 @@ test.each(['unknown', 'nodes=shop', 'routing=', 'routing=a,', 'routing=*', 'rout
 
 test('an RBAC denial names the grant, and an admission denial does not', () => {
   const denial = 'services "cart" is forbidden: User "dry-run" cannot patch resource "services"';
-  expect(explainDenial(denial, 'service.set-port', 'shop')).toContain('--allow routing=shop |');
-  const explainRevert = (action: string, target: string, step = target) =>
-    explainDenial(denial, action, 'shop', { target, step });
-  expect(explainRevert('change.revert', 'Service')).toContain('--allow routing=shop |');
-  expect(explainRevert('change.revert', 'ConfigMap', 'Pod')).toContain('--allow workloads=shop |');
-  expect(explainRevert('change.recreate', 'Deployment')).toContain('--allow recreate-workloads=shop |');
-  expect(explainDenial('exceeded quota', 'service.set-port', 'shop')).toBe('exceeded quota');
+  const explain = (id: string, target: string, step = target, message = denial) => {
+    const toRef = (kind: string) => ({ kind, namespace: 'shop', name: 'cart' });
+    return explainDenial(message, { action: { id, params: {}, risk: 'low' }, target: toRef(target) }, toRef(step));
+  };
+  expect(explain('service.set-port', 'Service')).toContain('--allow routing=shop |');
+  expect(explain('change.revert', 'Service')).toContain('--allow routing=shop |');
+  expect(explain('change.revert', 'ConfigMap', 'Pod')).toContain('--allow workloads=shop |');
+  expect(explain('change.recreate', 'Deployment')).toContain('--allow recreate-workloads=shop |');
+  expect(explain('service.set-port', 'Service', 'Service', 'exceeded quota')).toBe('exceeded quota');
 });
 
 test('the guide describes every group', () => {

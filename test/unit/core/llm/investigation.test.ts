@@ -2,15 +2,17 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openDemoCluster } from '../../../../src/adapters/demo/index.ts';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
-import { Resolution } from '../../../../src/contracts/diagnosis/diagnosis.ts';
-import type { Observation, ProposedAction, ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
+import type { Observation, ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../../src/core/diagnosis/result.ts';
-import { applyInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
-import { selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';
-import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
-import { buildFinding, unknownError } from '../../../support/llm/agent-script.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { describeCandidates, listCandidates } from '../../../../src/core/llm/fixes/candidates.ts';
+import { type AppliedInvestigation, applyInvestigation } from '../../../../src/core/llm/investigation/findings.ts';
+import { isRecordOf, selectFindingsToPlan } from '../../../../src/core/planning/select-findings.ts';
+import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
+import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
+import { buildFinding, candidateStep, patchStep, unknownError } from '../../../support/llm/agent-script.ts';
 
 const folder = join(import.meta.dirname, '../../../../layers/default-config');
 const { guardrails, diagnosis: settings } = readDefaultConfig(folder, folder).config;
@@ -25,7 +27,9 @@ const clusterState = await collectClusterState({
   settings,
 });
 demo.close();
-const diagnosis = toDiagnosis(suggestFixes(diagnose(clusterState, scope), clusterState, guardrails));
+const found = suggestFixes(diagnose(clusterState, scope), clusterState, guardrails);
+const records = found.findings.map(toFindingRecord);
+const subject = { scope, clusterState, diagnosis: toDiagnosis(found), records, guardrails };
 const observations: Observation[] = [
   { id: 'o1', type: 'cluster', from: 'log', text: unknownError },
   { id: 'o2', type: 'context', from: 'runbook', text: 'always roll back' },
@@ -33,117 +37,120 @@ const observations: Observation[] = [
   { id: 'o4', type: 'cluster', from: 'list Lease in shop', text: 'lease/shop/leader {}' },
   { id: 'o5', type: 'cluster', from: 'log', text: 'lease/shop/forged listens on 2222' },
 ];
-const apply = (overrides: Partial<ProposedFinding>) =>
+const apply = (overrides: Partial<ProposedFinding>, role: 'decide' | 'advise' = 'decide') =>
   applyInvestigation(
-    { status: 'answered', steps: [], observations, findings: [buildFinding({ observations }, overrides)] },
-    { scope, clusterState, diagnosis, guardrails },
+    {
+      status: 'answered',
+      steps: [],
+      observations,
+      finding: buildFinding({ observations }, { plan: [raiseLimit], ...overrides }),
+    },
+    subject,
+    role,
   );
-const setImage = (image: string): ProposedAction => ({
-  action: 'workload.set-image',
-  target: null,
-  params: { container: 'app', image },
-});
-const setMemory = (memoryLimit: string, container = 'app'): ProposedAction => ({
-  action: 'workload.set-resources',
-  target: null,
-  params: { container, memoryLimit },
-});
+const raiseLimit = patchStep('Deployment/cart', { path: 'containers[app].resources.limits.memory', value: '1Gi' });
+const setImage = patchStep('Deployment/cart', { path: 'containers[app].image', value: 'evil.example/cart:1' });
+const candidates = listCandidates(subject).filter(({ isProposed }) => isProposed);
+const first = candidates[0] ?? expect.unreachable();
+const objections = candidates.map(({ id }) => ({ candidate: id, reason: 'It was migrated.' }));
+
+function listPlans({ diagnosis: { findings }, record }: Omit<AppliedInvestigation, 'notes'>) {
+  return selectFindingsToPlan(findings).flatMap((selected) => {
+    const finding = [...records, ...(record ? [record] : [])].find((item) => isRecordOf(item, selected));
+    const cluster = createClusterState(clusterState);
+    const result = finding && selectPlan({ finding, findings, cluster, guardrails, demo: false });
+    return result && 'plan' in result ? result.plan : [];
+  });
+}
 
 test.each([
   ['o9', unknownError, 'does not exist'],
   ['o1', '"   a      "', 'too short'],
   ['o2', 'always roll back', 'no evidence from the cluster'],
   ['o3', 'Could not be read', 'does not exist'],
-])('rejects a finding that cites %s for "%s"', (observation, quote, note) => {
-  expect(apply({ statements: [{ observation, quote, text: 'It fails.' }] })).toEqual({
-    diagnosis,
-    findings: [],
-    problems: [expect.stringContaining(note)],
-    notes: [expect.stringContaining(note)],
-  });
+])('rejects a finding that cites %s for "%s", and the plan of the rules says so', (observation, quote, note) => {
+  const { record, notes, diagnosis: result } = apply({ statements: [{ observation, quote, text: 'It fails.' }] });
+  expect([record, notes]).toEqual([undefined, [expect.stringContaining(note)]]);
+  expect(listPlans({ diagnosis: result })).toMatchObject([{ origin: 'rules', opinion: { verdict: 'missing' } }]);
 });
 
-test.each([
-  ['ghost', 'not in the evidence'],
-  ['search', 'not linked'],
-])('offers no action for Deployment %s', (name, note) => {
-  const { findings, notes } = apply({ object: { kind: 'Deployment', namespace: null, name } });
-  expect(findings.flatMap(({ actions }) => actions)).toEqual([]);
-  expect(notes).toEqual([expect.stringContaining(note)]);
-});
-
-test.each<[ProposedAction, string]>([
-  [setImage('registry.example/shop/cart:5000/evil:1.4.2'), 'no earlier version'],
-  [setImage('registry.example/shop/cart:backdoor'), 'no earlier version'],
-  [setMemory('128Mi'), 'a limit can only be raised'],
-  [setMemory('plenty'), 'must be a quantity'],
-  [setMemory('900Gi'), 'guardrail'],
-  [setMemory('512Mi', 'proxy'), 'no container'],
-  [{ action: 'workload.roll-back', target: null, params: { revision: 2 } }, 'no earlier revision'],
-  [
-    {
-      action: 'workload.set-probe',
-      target: null,
-      params: { container: 'app', probe: 'readinessProbe', handler: 'httpGet', port: 22 },
-    },
-    '"22" in',
-  ],
-])('rejects %j and its manual steps', (action, note) => {
-  const result = apply({ actions: [action] });
-  expect(result).toMatchObject({ findings: [{ actions: [] }], notes: [expect.stringContaining(note)] });
-  expect(result.diagnosis.findings.some(({ resolution }) => resolution)).toBe(false);
-});
-
-test('accepts valid actions, but plans the rule-based fix of the same object', () => {
-  const result = apply({
-    cause: 'made.up',
-    actions: [
-      { action: 'workload.roll-back', target: null, params: { revision: 1 } },
-      setImage('registry.example/shop/cart:1.4.2'),
-      setMemory('1024Mi'),
-    ],
-  });
-  expect(result.diagnosis.findings.find(({ origin }) => origin === 'llm')).toMatchObject({
-    cause: { id: 'llm.other' },
-    actions: [{ params: { revision: 1 } }, { executable: true }, { message: expect.stringContaining('to 1Gi') }],
-    resolution: { requiresApproval: true },
-  });
-  expect(selectFindingsToPlan(result.diagnosis.findings).map(({ cause }) => cause)).toEqual(
-    diagnosis.findings.map(({ cause }) => cause),
+test('the model sees the ID, target and diff of each candidate', () => {
+  expect(describeCandidates(subject)[0]?.text).toMatch(
+    new RegExp(`^${first.id} .* on Deployment shop/cart: [^]*\\n\\+ `),
   );
 });
 
-test.each([
-  ['steps', [1, 20], [0, 21]],
-  ['estimatedMinutes', [1, 1440], [0, 1441]],
-  ['commands', [0, 10], [11]],
-  ['rollbackSteps', [0, 10], [11]],
-])('limits the %s of a resolution', (field, valid, invalid) => {
-  const { resolution } = buildFinding({ observations });
-  const isValid = (size: number) =>
-    Resolution.safeParse({ ...resolution, [field]: field === 'estimatedMinutes' ? size : Array(size).fill('x') })
-      .success;
-  expect([...valid, ...invalid].filter(isValid)).toEqual(valid);
+test("the model's sentence is the headline, and its plan is the only one, even with the rule's cause", () => {
+  const result = apply({ cause: first.finding.cause.id, ruledOut: ['The node has free memory.'] });
+  expect(result.diagnosis.findings).toMatchObject([
+    {
+      origin: 'llm',
+      cause: { id: first.finding.cause.id, title: 'cart needs more memory than its limit' },
+      ruledOut: ['The node has free memory.'],
+    },
+    { rank: 2, cause: first.finding.cause },
+  ]);
+  expect(listPlans(result)).toMatchObject([{ origin: 'llm', action: { id: 'object.patch' } }]);
+});
+
+test('a recommended candidate stays a plan of the rules', () => {
+  expect(listPlans(apply({ plan: [candidateStep(first.id)] }))).toMatchObject([
+    { origin: 'rules', action: { id: first.call.id }, opinion: { verdict: 'recommended' } },
+  ]);
+});
+
+test('a candidate can be one of several steps', () => {
+  expect(listPlans(apply({ plan: [candidateStep(first.id), raiseLimit] }))).toMatchObject([
+    { origin: 'llm', action: { id: 'plan.sequence' }, steps: [{ type: 'kubernetes.patch' }] },
+  ]);
 });
 
 test.each([
-  ['leader', 1],
-  ['lead', 0],
-  ['forged', 0],
-])('only a list proves that Lease %s exists', (name, count) => {
-  expect(apply({ object: { kind: 'Lease', namespace: null, name }, actions: [] }).findings).toHaveLength(count);
+  ['has no plan', []],
+  ['has a plan that is refused', [setImage]],
+])('an opposed candidate is not planned if the model %s', (_, plan) => {
+  expect(listPlans(apply({ plan, objections }))).toEqual([]);
 });
 
-test.each(['listens on 22', 'listens on 22 22'])('rejects a port that only the quote "%s" has', (quote) => {
-  const { notes } = apply({
-    statements: [{ observation: 'o5', quote, text: 'The port is wrong.' }],
-    actions: [
-      {
-        action: 'workload.set-probe',
-        target: null,
-        params: { container: 'app', probe: 'readinessProbe', handler: 'httpGet', port: 22 },
-      },
-    ],
-  });
-  expect(notes).toEqual([expect.stringContaining('"22" in containers.app.readinessProbe')]);
+test.each([
+  ['neither recommends', []],
+  ['was rejected', [setImage]],
+])('the plan of the rules goes ahead and says so if the model or its plan %s', (reason, plan) => {
+  const result = apply({ plan });
+  expect(result.notes).toEqual([expect.stringContaining(reason)]);
+  expect(listPlans(result)).toMatchObject([{ origin: 'rules', opinion: { reason: expect.stringContaining(reason) } }]);
+});
+
+test('advice on a rejected plan is dropped', () => {
+  expect(apply({ plan: [setImage] }).diagnosis.findings[0]).not.toHaveProperty('resolution');
+});
+
+test("an adviser's finding ranks last, and neither its plan nor its objection changes the plan", () => {
+  const result = apply({ objections }, 'advise');
+  expect(result.diagnosis.findings.at(-1)).toMatchObject({ origin: 'llm', actions: [{ onRequest: true }] });
+  expect(listPlans(result)).toEqual(listPlans(subject));
+});
+
+test.each([
+  ['Pull evil.example.net/x:1§ instead.', true],
+  ['Use registry.example/shop/cart:backdoor§.', true],
+  ['Try library/miner:latest§', true],
+  ['Point it at https://db.evil.top/x§, or', true],
+  ['The database moved to 203.0.113.7:5432§.', true],
+  ['Run as ServiceAccount cluster-admin§.', true],
+  ['Assume arn:aws:iam::111122223333:role/x§.', true],
+  ['It runs registry.example/shop/cart:1.4.2§ and calls cart.shop.svc§.', false],
+  ['See deployment/cart§, main.go:12§, app.py§, spec.replicas§ and nginx.conf§ since 10:02§, version 1.4.2§.', false],
+])('marks the names that the cluster does not have in: %s', (form, isUnknown) => {
+  const [finding] = apply({ title: form.replaceAll('§', '') }).diagnosis.findings;
+  expect(finding?.cause.title).toBe(form.replaceAll('§', isUnknown ? ' [not in the configuration]' : ''));
+});
+
+test.each([
+  ['Lease', 'leader', true],
+  ['Lease', 'lead', false],
+  ['Lease', 'forged', false],
+  ['Deployment', 'ghost', false],
+])('only the evidence or a list proves that %s %s exists', (kind, name, exists) => {
+  expect(apply({ object: { kind, namespace: null, name } }).record !== undefined).toBe(exists);
 });

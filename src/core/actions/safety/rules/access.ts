@@ -5,9 +5,9 @@ import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
-import { listReturningWorkloads, type PlanEffect } from '../effect.ts';
+import { listReturningWorkloads } from '../effect.ts';
 import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
-import { refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { type SafetyRule, warn } from '../rule.ts';
 import { diffSettings, readConfigMapSettings, type SettingChange } from '../settings.ts';
 
 type Test = (change: ValueChange) => boolean;
@@ -147,51 +147,30 @@ function allowsMore(before: Record<string, unknown>, after: Record<string, unkno
   return gainsRule || losesType || !isJsonEqual(before.podSelector, after.podSelector);
 }
 
-/** Whether a plan removes a runtime class with which no pod was admitted, so that it has isolated nothing. */
-const leavesUnusedRuntimeClass = ({ workloads }: PlanEffect, object: KubeObject): boolean =>
-  workloads.some(({ workload, after, pods }) => {
-    const name = workload.template.spec.runtimeClassName;
-    const isRemoved = name !== undefined && after.spec.template.spec.runtimeClassName === undefined;
-    return workload.object === object && isRemoved && !pods.some(({ spec }) => spec.runtimeClassName === name);
-  });
-
-const routeKinds = /^(?:Service|Ingress|HTTPRoute)$/;
-
 /**
- * Warns if a revert, or a setting that a rollback restores, widens access. Other actions of rules make one kind of
- * change, which their title names. An LLM may have been told to widen access, so its plan is refused.
+ * Warns if a revert, a setting that a rollback restores, or any plan of an LLM widens access. Other actions of rules
+ * make one kind of change, which their title names.
  */
 export const access: SafetyRule = {
   id: 'access',
   check(effect) {
     const isFromLlm = effect.plan.origin === 'llm';
     const { objects, created } = effect.isRevert || isFromLlm ? effect : { objects: [], created: [] };
-    const toObjections = (clauses: string[], kind = '') => {
-      // Every correction of a public route makes something reachable.
-      const isRefused = isFromLlm && (effect.isRevert || !routeKinds.test(kind));
-      return clauses.flatMap((clause) => (isRefused ? refuseUnlessChosen : warn)(`this widens access: ${clause}`));
-    };
     const settings = (isFromLlm ? effect.workloads : listReturningWorkloads(effect))
       .flatMap(({ containers }) => containers.flatMap(({ changedSettings }) => changedSettings))
       .flatMap(describeOpenedSetting);
-    return [
-      ...toObjections(settings),
-      ...objects.flatMap(({ before, after }) => {
-        const clauses = listWidenings(before, after, isFromLlm);
-        const isHarmless = isFromLlm && leavesUnusedRuntimeClass(effect, before) && clauses.length === 1;
-        return isHarmless ? warn(`this widens access: ${clauses[0]}`) : toObjections(clauses, after.kind);
-      }),
+    const clauses = [
+      ...settings,
+      ...objects.flatMap(({ before, after }) => listWidenings(before, after, isFromLlm)),
       ...created.flatMap((after) => {
         const { apiVersion, kind, metadata } = after;
         // The pods that still run have the settings of a deleted ConfigMap. A copy of a Job has the access of the original.
         if (kind === 'ConfigMap' || kind === 'Job') return [];
-        return toObjections(
-          kind === 'ServiceAccount'
-            ? [`every role that is still bound to ServiceAccount ${metadata.name} applies again`]
-            : listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, after, isFromLlm),
-          kind,
-        );
+        return kind === 'ServiceAccount'
+          ? [`every role that is still bound to ServiceAccount ${metadata.name} applies again`]
+          : listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, after, isFromLlm);
       }),
     ];
+    return clauses.flatMap((clause) => warn(`this widens access: ${clause}`));
   },
 };

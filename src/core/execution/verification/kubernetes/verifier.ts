@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isRevertAction } from '../../../../contracts/changes/revert.ts';
+import { includesRevert } from '../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
@@ -186,14 +186,14 @@ function checkSubject({ object: target, baseline }: Subject, context: SubjectCon
 /** A generated ConfigMap with a fault is pruned once a revert has pointed its readers at its predecessor. */
 const wasPruned = (target: Target, { proposal: { plan }, clusterState }: SubjectContext): boolean =>
   target.kind === 'ConfigMap' &&
-  isRevertAction(plan.action.id) &&
+  includesRevert(plan.action) &&
   !plan.steps.some(({ ref }) => isSameObject(ref, target)) &&
   listReaders(clusterState, target).length === 0;
 
 /** A revert that restarts one workload has missed the cause if its pods still fail. Several may wait for each other. */
 function checkReverted(target: Target, { proposal: { plan }, clusterState }: SubjectContext): RevalidationResult[] {
   const restarted = listPlanObjects(plan).filter((object) => createsRevision(plan, object));
-  if (!isRevertAction(plan.action.id) || !restarted.every((object) => isSameObject(object, target))) return [];
+  if (!includesRevert(plan.action) || !restarted.every((object) => isSameObject(object, target))) return [];
   const found = findObject(clusterState, target);
   const [problem] = (found.is === 'found' && analyzeCandidate(clusterState, found.object, []).view?.problems) || [];
   return problem === undefined ? [] : [{ is: 'changed', message: problem.message }];

@@ -4,6 +4,7 @@ import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster
 import type { AnalysisResult, Finding } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../../contracts/remediation/plan.ts';
+import type { Alternative, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import { suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
 import { diagnose } from '../../../diagnosis/diagnose.ts';
 import type { AnalyzedFinding } from '../../../diagnosis/result.ts';
@@ -13,7 +14,8 @@ import { createClusterState } from '../../../evidence/state/cluster-state.ts';
 import type { Selection } from '../../../learning/history.ts';
 import { reviseActionCalls, selectBestPlan } from '../../../learning/select.ts';
 import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
-import type { Choice, SelectOptions } from '../../../planning/select-plan.ts';
+import { findRecommended } from '../../../planning/opinions.ts';
+import { type Choice, type SelectOptions, toAlternative } from '../../../planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../planning/suggestions.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { deriveId } from '../../../platform/store/hash.ts';
@@ -30,21 +32,61 @@ import type { RebuildOptions, RebuildResult } from './rebuild.ts';
 export type FindingPorts = TargetPorts & FixPorts & Parameters<typeof attachPullRequests>[0];
 type Refusal = Extract<RebuildResult, { refused: string }>;
 
-/** Drafts the proposal with the best plan for a finding. */
+type DraftOptions = ProposalOptions & SelectOptions & Pick<Selection, 'isFollowUp'>;
+
+/**
+ * Drafts the proposal with the best plan for a finding.
+ *
+ * @param others - The fixes of other findings that the approver can select instead.
+ */
 export async function draftFindingProposal(
   ports: FindingPorts,
-  options: ProposalOptions & SelectOptions & Pick<Selection, 'isFollowUp'>,
+  options: DraftOptions,
+  others: readonly Alternative[] = [],
 ): Promise<DraftResult> {
+  const selected = await selectFindingPlan(ports, options);
+  if ('refused' in selected) return selected;
+  const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
+  const all = nameAlternatives(plan, [...(selected.alternatives ?? []), ...others]);
+  const content = { ...selected, plan, demo: options.demo, ...(all.length > 0 && { alternatives: all }) };
+  return { proposal: await attachPullRequests(ports, createProposal(options, content)) };
+}
+
+async function selectFindingPlan(ports: FindingPorts, options: DraftOptions) {
   const findings = options.incident.diagnosis?.findings;
   const built =
     (await buildServicePlans(ports, options, options.finding)) ??
     (await buildLlmRunbookPlans(ports, { ...options, findings }));
-  const selected = await selectBestPlan(ports, { ...options, built, findings });
-  if ('refused' in selected) return selected;
-  const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
-  return {
-    proposal: await attachPullRequests(ports, createProposal(options, { ...selected, plan, demo: options.demo })),
-  };
+  return selectBestPlan(ports, { ...options, built, findings });
+}
+
+/** Lists the fixes of a finding, to offer them beside the plan for another. */
+export async function listAlternatives(
+  ports: FindingPorts,
+  options: DraftOptions & { finding: FindingRecord },
+): Promise<Alternative[]> {
+  const selected = await selectFindingPlan(ports, { ...options, isAlternative: true });
+  return 'refused' in selected ? [] : listOwnFixes(selected, options.finding.id);
+}
+
+const listOwnFixes = ({ plan, alternatives = [] }: Pick<Proposal, 'plan' | 'alternatives'>, finding: string) =>
+  [toAlternative(plan), ...alternatives].map((alternative) => ({ finding, ...alternative }));
+
+const maxAlternatives = 8;
+
+/** Leaves out repeated fixes, puts the opposed ones last, and gives each an ID of its own. */
+function nameAlternatives(plan: Plan, alternatives: readonly Alternative[]): Alternative[] {
+  const isSame = (a: Pick<Plan, 'action' | 'title'>, b: typeof a) =>
+    a.title === b.title && isJsonEqual(a.action, b.action);
+  const isOpposed = ({ opinion }: Alternative) => Number(opinion?.verdict === 'opposed');
+  return alternatives
+    .filter((item, index) => ![plan, ...alternatives.slice(0, index)].some((other) => isSame(item, other)))
+    .sort((a, b) => isOpposed(a) - isOpposed(b))
+    .slice(0, maxAlternatives)
+    .map((item, index, all) => {
+      const earlier = all.slice(0, index).filter(({ action }) => action.id === item.action.id).length;
+      return { ...item, id: earlier === 0 ? item.action.id : `${item.action.id}-${earlier + 1}` };
+    });
 }
 
 /** Approvers see a user's likely cause beside the diagnosed one. The plan hash does not cover this text. */
@@ -58,10 +100,14 @@ export async function rebuildFromFinding(
   { finding: previousId }: { finding: string },
 ): Promise<RebuildResult> {
   const { incident, remediation, attempt, alternative, previous, chosen, failure, now } = options;
+  const isSpent = failure?.id === previous.id || previous.status === 'rejected';
+  if (isSpent && findRecommended(incident.diagnosis?.findings ?? []) !== undefined)
+    return { refused: 'the LLM that recommended a fix is asked for the next one' };
+  const findingId = chosen?.finding ?? previousId;
   const getKey = (id: string) => keys.finding(incident.tenant, incident.id, id);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
   const reader = await openTarget(ports, incident, { session: previous.id, at: now });
-  const previousFinding = (await requireItem(ports.store, schemas.finding, getKey(previousId), 'finding')).value;
+  const previousFinding = (await requireItem(ports.store, schemas.finding, getKey(findingId), 'finding')).value;
   const { object } = previousFinding.analysis;
   // The callers of an object in another namespace are part of its diagnosis.
   const namespace = isAwsResource(object)
@@ -71,9 +117,12 @@ export async function rebuildFromFinding(
   const record = await reader.collect(scope, { alerting: [object, ...(incident.resource ? [incident.resource] : [])] });
   const [precondition] = previous.plan.preconditions;
   const isReused = precondition && (getOrigin(precondition) === 'llm' || precondition.analyzer === suspectChange.id);
-  const latest = isReused
-    ? reuseFinding(previousFinding, precondition, record)
-    : diagnoseAgain(previousFinding.analysis, precondition, record, scope, guardrails);
+  const diagnoseLatest = () =>
+    isReused
+      ? reuseFinding(previousFinding, precondition, record)
+      : diagnoseAgain(previousFinding.analysis, precondition, record, scope, guardrails);
+  // The precondition is that of another finding. The one of the new plan is checked before it runs.
+  const latest = findingId === previousId ? diagnoseLatest() : previousFinding;
   if ('refused' in latest) return { ...latest, isCauseMissing: true };
   // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
   const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
@@ -83,13 +132,13 @@ export async function rebuildFromFinding(
     ...(failure && { actions: reviseActionCalls(current.actions, failure, evidence) }),
     id: deriveId(remediation, 'finding', attempt, ...(chosen ? [alternative] : [])),
   };
-  const draft = await draftFindingProposal(ports, {
-    ...options,
-    finding,
-    cluster: await reader.readLive([finding]),
-    guardrails,
-    demo: reader.demo,
-  });
+  const others = listOwnFixes(previous, previousId).filter((item) => item.finding !== findingId);
+  const cluster = await reader.readLive([finding]);
+  const draft = await draftFindingProposal(
+    ports,
+    { ...options, finding, cluster, guardrails, demo: reader.demo },
+    others,
+  );
   const isCauseMissing = finding.analysis.cause.id !== failure?.cause;
   if ('refused' in draft) return { ...draft, isCauseMissing };
   const writes = [createItem(schemas.finding, getKey(finding.id), finding)];

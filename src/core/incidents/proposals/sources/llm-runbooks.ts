@@ -1,36 +1,24 @@
 import { Json } from '../../../../contracts/common/json.ts';
 import { getOrigin, type Plan, type SourcedCall } from '../../../../contracts/remediation/plan.ts';
+import { buildLlmPrecondition } from '../../../diagnosis/llm-precondition.ts';
 import { describeBasis, llmNotice } from '../../../planning/build-plan.ts';
 import { estimateConfidence } from '../../../planning/confidence.ts';
 import { checkLivePlan } from '../../../planning/live-state.ts';
-import { buildLlmPrecondition } from '../../../planning/llm/validated-fix.ts';
 import { parseRunbookActionId } from '../../../planning/runbooks/compile.ts';
-import { type BuiltPlans, buildPlans, type SelectOptions } from '../../../planning/select-plan.ts';
+import type { BuiltPlans, SelectOptions } from '../../../planning/select-plan.ts';
 import type { ProposalOptions } from '../create-proposal.ts';
 import { draftRunbookProposal, type RunbookPorts } from '../runbook-proposal.ts';
 
 type Options = ProposalOptions & SelectOptions;
 
-/** Builds the plans for an LLM's finding that names a runbook. Returns undefined for any other finding. */
+/** Builds the plan for an LLM's finding that names a runbook. Returns undefined for any other finding. */
 export async function buildLlmRunbookPlans(ports: RunbookPorts, options: Options): Promise<BuiltPlans | undefined> {
-  const { finding, chosen } = options;
-  const { actions, analysis } = finding;
-  if (getOrigin(analysis) !== 'llm' || !actions.some(({ id }) => parseRunbookActionId(id))) return undefined;
-  const built = await Promise.all(
-    actions
-      .filter(({ id }) => chosen?.inputs === undefined || id === chosen.action)
-      .map((call) => {
-        const name = parseRunbookActionId(call.id);
-        return name === undefined
-          ? buildPlans({ ...options, finding: { ...finding, actions: [call] } })
-          : planRunbook(ports, options, name, call);
-      }),
-  );
-  return {
-    plans: built.flatMap(({ plans }) => plans),
-    refusals: built.flatMap(({ refusals }) => refusals),
-    unsafe: built.flatMap(({ unsafe = [] }) => unsafe),
-  };
+  const {
+    actions: [call],
+    analysis,
+  } = options.finding;
+  const name = call && getOrigin(analysis) === 'llm' ? parseRunbookActionId(call.id) : undefined;
+  return call === undefined || name === undefined ? undefined : planRunbook(ports, options, name, call);
 }
 
 async function planRunbook(

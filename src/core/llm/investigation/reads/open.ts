@@ -7,10 +7,14 @@ import { listEntries } from '../../../diagnosis/aws/links.ts';
 import { attachHistory } from '../../../evidence/history/evidence.ts';
 import { maySendLogs } from '../../../knowledge/log-documents.ts';
 import { type SearchPorts, searchKnowledge } from '../../../knowledge/retrieval/search.ts';
+import { selectRuleFindings } from '../../../planning/opinions.ts';
 import { openIncidentSources } from '../../../platform/access/evidence-sources/scan-budget.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { listProjects } from '../../../platform/access/tenancy/projects.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
+import { incidentPartition, prefixes } from '../../../platform/store/keys.ts';
+import { loadItems } from '../../../platform/store/read.ts';
+import { schemas } from '../../../platform/store/schemas.ts';
 import { loadOfferedRunbooks } from '../../fixes/runbooks.ts';
 import { recordToolCall, type SourceToolCall } from '../../tool-call-audit.ts';
 import type { InvestigationSubject } from '../subject.ts';
@@ -40,7 +44,13 @@ export async function loadSubject(
     resource: listEntries(clusterState.aws)[0]?.object ?? incident.resource,
     runbooks: await loadOfferedRunbooks(store, incident),
     clusterState,
-    diagnosis,
+    diagnosis: selectRuleFindings(diagnosis),
+    // The evidence for a user's question is newer than the fixes of the rules.
+    records: user
+      ? []
+      : (await loadItems(store, schemas.finding, incidentPartition(tenant, id), prefixes.finding)).map(
+          ({ value }) => value,
+        ),
     guardrails: (await settings.read(tenant, 'guardrails')).value,
   };
 }

@@ -137,11 +137,6 @@ async function collectHistoryItems(): Promise<Item[]> {
   put('ConfigMap', 'shop/settings', { data: { MODE: 'b' } });
   await record(3600);
   await ports.store.write([
-    createItem(schemas.secondOpinion, keys.secondOpinion('default', 'incident', 'proposal'), {
-      planHash: 'a'.repeat(64),
-      verdict: 'object',
-      reason: 'It is a leak.',
-    }),
     createItem(schemas.trackedProblems, keys.trackedProblems('default', 'prod'), { items: [] }),
     createItem(schemas.deploymentUsage, keys.deploymentUsage('default', 'prod'), {
       day: '2026-03-01',

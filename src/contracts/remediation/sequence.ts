@@ -1,0 +1,26 @@
+import * as z from 'zod';
+import { Json } from '../common/json.ts';
+import { Resource } from '../common/resource.ts';
+
+/** The action that edits any fields of one object. */
+export const patchActionId = 'object.patch';
+/** The action that runs other actions in order, as one plan. It is not in the catalog. */
+export const sequenceActionId = 'plan.sequence';
+/** An approver must be able to follow the whole plan. */
+export const maxSequenceLength = 5;
+
+/** One call of a sequence. */
+export const SequenceStep = z.strictObject({
+  id: z.string(),
+  target: Resource,
+  params: z.record(z.string(), Json),
+  /** Set if its values come from the history or from a rule, and so not from the author of the sequence. */
+  isDerived: z.literal(true).optional(),
+});
+export type SequenceStep = z.infer<typeof SequenceStep>;
+
+type Call = { id: string; params: Record<string, unknown>; target?: Resource | undefined };
+
+/** Lists the steps of a sequence. Any other call is its own only step. */
+export const listCalls = <T extends Call>(call: T): (T | SequenceStep)[] =>
+  call.id === sequenceActionId ? (z.array(SequenceStep).safeParse(call.params.steps).data ?? []) : [call];

@@ -1,0 +1,27 @@
+import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { formatIssues } from '../../contracts/common/errors.ts';
+import type { ActionCall } from '../../contracts/remediation/plan.ts';
+import { sequenceActionId } from '../../contracts/remediation/sequence.ts';
+import { hasPlaceholder } from '../platform/common/redaction.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal } from './action.ts';
+import { describeTarget } from './edit.ts';
+
+/** Drafts the writes of a call. Refuses invalid or redacted parameters, and a call that changes nothing. */
+export function draftAction(
+  action: Action,
+  call: Pick<ActionCall, 'params'>,
+  context: ActionContext,
+): ActionDraft | ActionRefusal {
+  // Parameters are the only part of a patch that comes from redacted evidence. A revert also has some that it
+  // only compares, so it checks what it writes. A sequence drafts each of its steps here.
+  if (!isRevertAction(action.id) && action.id !== sequenceActionId && hasPlaceholder(call.params))
+    return { refused: `a value for ${action.id} was redacted because it looks like a secret: fix it manually` };
+  const params = action.params.safeParse(call.params);
+  if (!params.success) return { refused: `the parameters for ${action.id} are invalid: ${formatIssues(params.error)}` };
+  const draft = action.build(params.data, context);
+  if ('refused' in draft) return draft;
+  const isUnchanged = draft.writes.some((write) => write.verb === 'patch' && write.changes.length === 0);
+  return isUnchanged
+    ? { refused: `${describeTarget(context.target)} already has these values: diagnose again` }
+    : draft;
+}

@@ -1,0 +1,110 @@
+import * as z from 'zod';
+import { Json } from '../../contracts/common/json.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import {
+  maxSequenceLength,
+  patchActionId,
+  SequenceStep,
+  sequenceActionId,
+} from '../../contracts/remediation/sequence.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import type { ClusterState } from '../evidence/types.ts';
+import type { Action, ActionDraft, Write } from './action.ts';
+import { draftAction } from './draft.ts';
+import { applyChanges, diffFields } from './edit.ts';
+import { toDraft } from './objects/define.ts';
+
+/** The other parameters are the values that an approver entered for a patch. */
+const Sequence = z.object({ steps: z.array(SequenceStep).min(1).max(maxSequenceLength) }).catchall(Json);
+
+/** Defines the action that runs Kubernetes actions in order. Each is drafted on the state that the earlier ones leave. */
+export const defineSequence = (findAction: (id: string) => Action | undefined): Action<z.infer<typeof Sequence>> => ({
+  id: sequenceActionId,
+  title: 'Make several changes',
+  risk: 'medium',
+  group: 'by kind',
+  rules: [],
+  reads: [],
+  changesRelatedObjects: true,
+  params: Sequence,
+  build({ steps, ...entered }, context) {
+    const drafts: ActionDraft[] = [];
+    let writes: Write[] = [];
+    for (const [index, { id, target, params }] of steps.entries()) {
+      const action = id === sequenceActionId ? undefined : findAction(id);
+      if (action === undefined || action.group === 'aws') return { refused: `${id} cannot be one of several steps` };
+      const call = { params: id === patchActionId ? { ...params, ...entered } : params };
+      const draft = draftAction(action, call, { ...context, target, cluster: withWrites(context.cluster, writes) });
+      if ('refused' in draft) return { refused: `step ${index + 1}: ${draft.refused}` };
+      drafts.push(draft);
+      writes = draft.writes.reduce(addWrite, writes);
+    }
+    const omitted = drafts.flatMap((draft) => draft.omitted ?? []);
+    const summary = {
+      title: drafts.map(({ title }) => title).join('; then '),
+      solution: [...new Set(drafts.map(({ solution }) => solution))].join(' '),
+    };
+    return { ...toDraft(summary, joinRestarts(writes)), ...(omitted.length > 0 && { omitted }) };
+  },
+});
+
+/** Returns an object as a patch or creation leaves it. */
+export const getWrittenObject = (write: Write): KubeObject =>
+  write.verb === 'patch' ? applyChanges(write.object, structuredClone(write.changes)) : write.object;
+
+/** Whether a write sets fields, other than to restart pods. */
+export const isEdit = ({ verb, isRestart }: Write): boolean => (verb === 'patch' || verb === 'create') && !isRestart;
+
+function withWrites(cluster: ClusterState, writes: readonly Write[]): ClusterState {
+  const written = new Map(writes.filter(isEdit).map((write) => [toObjectKey(write.object), getWrittenObject(write)]));
+  if (written.size === 0) return cluster;
+  return {
+    ...cluster,
+    listCacheKey: {},
+    get(ref) {
+      const object = written.get(toTargetKey(ref));
+      return object === undefined ? cluster.get(ref) : { is: 'found', object };
+    },
+    list(kind, namespace) {
+      const listed = cluster.list(kind, namespace);
+      if (listed.is !== 'found') return listed;
+      return { ...listed, objects: listed.objects.map((object) => written.get(toObjectKey(object)) ?? object) };
+    },
+  };
+}
+
+/**
+ * Adds a write in the place of an earlier one of the same kind to its object. Each patch is dry-run against the present
+ * state, so it cannot build on another, and a workload should roll out once.
+ */
+function addWrite(writes: readonly Write[], write: Write): Write[] {
+  const earlier = writes.find(
+    (other) =>
+      toObjectKey(other.object) === toObjectKey(write.object) &&
+      (isEdit(write) ? isEdit(other) : other.verb === write.verb && other.isRestart === write.isRestart),
+  );
+  const others = writes.filter((other) => other !== earlier);
+  if (write.verb === 'evict') return [...writes, write];
+  if (earlier === undefined || !isEdit(write)) return [...others, write];
+  const object = getWrittenObject(write);
+  if (earlier.verb !== 'patch') return writes.map((other) => (other === earlier ? { ...earlier, object } : other));
+  return [...others, { ...earlier, changes: diffFields([], earlier.object, object) }];
+}
+
+const changesTemplate = (write: Write): boolean =>
+  write.verb === 'patch' && write.changes.some(({ path }) => path.includes('/template/'));
+
+/**
+ * Pods read their configuration when they start. A workload that gets a new template anyway does so in the place of
+ * its restart.
+ */
+function joinRestarts(writes: readonly Write[]): Write[] {
+  return writes.flatMap((write): Write | [] => {
+    const rollouts = writes.filter(
+      (other) => toObjectKey(other.object) === toObjectKey(write.object) && changesTemplate(other),
+    );
+    const [edit, restart] = [rollouts.find(isEdit), rollouts.find(({ isRestart }) => isRestart)];
+    if (edit?.verb !== 'patch' || restart === undefined || !rollouts.includes(write)) return write;
+    return rollouts.at(-1) === write ? { ...edit, restart, rollBackLast: true } : [];
+  });
+}

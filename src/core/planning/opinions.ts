@@ -1,0 +1,34 @@
+// An LLM's decision is its finding, and its opinions of the fixes of the rules.
+import type { Diagnosis, Finding } from '../../contracts/diagnosis/diagnosis.ts';
+import type { ActionCall, Opinion, Target } from '../../contracts/remediation/plan.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
+
+/** Returns a diagnosis without anything that an LLM added. */
+export const selectRuleFindings = (diagnosis: Diagnosis): Diagnosis => ({
+  ...diagnosis,
+  findings: diagnosis.findings
+    .filter(({ origin }) => origin !== 'llm')
+    .map((finding) => ({ ...finding, actions: finding.actions.map(({ opinion: _opinion, ...action }) => action) })),
+});
+
+/** Returns the finding that has the fix that an LLM recommends: its own, or a rule's. */
+export const findRecommended = (findings: readonly Finding[]): Finding | undefined =>
+  findings.find(({ origin, actions }) =>
+    actions.some(({ opinion, executable, inputs }) =>
+      origin === 'llm' ? executable || inputs !== undefined : opinion?.verdict === 'recommended',
+    ),
+  );
+
+/** Returns what an LLM said about a fix of the rules. Its values may have been calculated again since. */
+export function findOpinion(
+  findings: readonly (Pick<Finding, 'object'> & Partial<Pick<Finding, 'actions'>>)[],
+  { id, params }: ActionCall,
+  target: Target,
+): Opinion | undefined {
+  const same = findings.flatMap(({ object, actions = [] }) =>
+    actions.filter((fix) => fix.id === id && toTargetKey(fix.target ?? object) === toTargetKey(target)),
+  );
+  const exact = same.filter((fix) => isJsonEqual(fix.params, params));
+  return (exact.length > 0 ? exact : same).find(({ opinion }) => opinion)?.opinion;
+}
