@@ -10,6 +10,7 @@ import {
   isSecretValue,
   isSecretVariable,
 } from './secrets/names.ts';
+import { isRouteSegment } from './secrets/words.ts';
 
 /** Returns the placeholder for a secret. */
 export type Replacer = (secret: string) => string;
@@ -72,7 +73,9 @@ export function createRedactor(replace: Replacer): Redactor {
     // In a configured URL, a long opaque path segment is usually an API key.
     const isUrl = /^(?:http|ws)s?:\/\/\S+$/.test(value);
     const redacted = isUrl
-      ? scanned.replace(/(?<=[^/]\/)(?:[\da-f-]{36}|(?=[a-z]*\d)[a-z\d]{20,})(?=[/?]|$)/gi, replace)
+      ? scanned.replace(/(?<=[^/]\/)(?:[\da-f-]{36}|(?=[a-z]*\d)[a-z\d]{20,})(?=[/?]|$)/gi, (segment) =>
+          isRouteSegment(segment) ? segment : replace(segment),
+        )
       : scanned;
     return redacted !== value && !isPlaceholder(redacted) && isSecretVariable(name, redacted)
       ? replace(value)

@@ -4,22 +4,13 @@
 import type { Span } from '../../../../contracts/common/spans.ts';
 import { vaultUsername } from './find-secrets.ts';
 import { toSnakeCase } from './names.ts';
-
-/** Technical terms that contain digits. */
-const termPattern =
-  /x(?:m[nsx]|ss)\d{1,10}[kmg]?|sha\d{1,3}|md5|(?:aes|rsa|[ehr]s)\d{3,4}|crc32|base\d\d|utf\d\d?(?:mb\d)?|(?:u?int|float)\d\d?|x509|x86|(?:amd|arm|aarch|win)\d\d|(?:ipv?|inet|tcp|udp)[46]|http\d\d?|(?:tls|ssl)v?\d\d?|oauth2|route53|ec2|s3|g1|h2|c3p0|k[38]s|4j2?|i18n|l10n|e2e|pkcs\d\d?|iso\d{4}|rfc\d{3,4}|v\d\d?(?:(?:alpha|beta)\d)?/gi;
-
-/** A term must end its word, so that `s3cret` is not read as `s3`. */
-const withoutTerms = (text: string): string =>
-  text.replace(termPattern, (term, index: number) =>
-    /[a-z\d]/.test(text.charAt(index + term.length)) ? term : term.replace(/\d/g, ''),
-  );
+import { isRouteSegment, splitWords, withoutTerms } from './words.ts';
 
 const hasBothCases = (text: string): boolean => /[a-z]/.test(text) && /[A-Z]/.test(text);
 
 /** Whether letters form words in some naming convention. Random letters change case often or lack vowels. */
 function isWords(letters: string): boolean {
-  const words = letters.match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
+  const words = splitWords(letters);
   const isChoppy = words.length > 3 && letters.length < 3 * words.length;
   return !isChoppy && words.every((word) => word.length <= 30 && !/[^aeiouy]{8}/i.test(word));
 }
@@ -77,7 +68,7 @@ function isExplainedByKey(key: string, value: string): boolean {
 /** The text between the punctuation of YAML, JSON, INI, TOML, XML, nginx and shell syntax, or an escape sequence. */
 const configurationToken = /\\(?:u[\da-f]{4}|[\s\S])|[^\s"'`,;(){}[\]<>=|\\\ue000]+/g;
 /** A URL, path, ARN or image reference. Its segments are judged separately, so that the host and the layout remain. */
-const location = /^(?:[a-z][\w+.:-]{0,40}:\/\/|[.~]{0,2}\/|arn:|@|[a-z\d-]{1,63}[.:/][a-z\d.:-]{1,200}\/)/;
+const location = /^(?:[a-z][\w+.:-]{0,40}:\/\/|[.~^]{0,2}\/|arn:|@|[a-z\d-]{1,63}[.:/][a-z\d.:-]{1,200}\/)/;
 const afterKey = /["']?(?::(?:\s|["'[{])| ?= ?[^\s=,;"']| ?= ?["'][^\s,;}\]])/y;
 
 /** Whether a segment of a token is a host or the tag of an image, judging by the punctuation around it. */
@@ -88,6 +79,16 @@ function isHostOrTag(token: string, start: number, segment: string): boolean {
     return location.test(token);
   return lowerCaseName.test(segment) && (/(?:\/\/|@)$/.test(before) || /^:\d{2,5}(?!\w)/.test(after));
 }
+
+/** Matches the text up to a segment of a path or of a URL's path. */
+const beforePathSegment = /^(?:[a-z]{1,10}:\/\/[^/]+|[.~^]{0,2})\/(?:[^/?#][^?#]*\/)?$/;
+
+/** Whether a segment of a token is an ordinary part of a path. What precedes `@` may be a password. */
+const isInRoute = (token: string, start: number, segment: string): boolean =>
+  start <= 2000 &&
+  isRouteSegment(segment) &&
+  beforePathSegment.test(token.slice(0, start)) &&
+  !token.includes('@', start);
 
 /**
  * Finds the values in configuration that do not have a harmless form. It needs no valid syntax, so it also works on
@@ -110,7 +111,8 @@ export function* findUnknownValues(text: string, name: string): Generator<Span> 
     // In a location, @ introduces a host or digest, and the other symbols separate parameters.
     const segments = [...token.matchAll(isLocation ? /[^/:@?&#]+/g : /(?:[^/:@]|@(?![a-z][\w-]{0,62}[.:]|sha256))+/g)];
     const unknown = segments.filter(
-      (segment) => !isHarmlessWord(segment[0]) && !isHostOrTag(token, segment.index, segment[0]),
+      ({ 0: part, index: start }) =>
+        !isHarmlessWord(part) && !isHostOrTag(token, start, part) && !isInRoute(token, start, part),
     );
     const last = unknown.at(-1);
     if (isLocation) for (const part of unknown) yield [index + part.index, index + part.index + part[0].length];
@@ -127,6 +129,9 @@ const className =
 /** Precedes an ID or a member of a class, as in `request_id=`, `"traceId": "` and `org.example.`. */
 const beforeIdentifier =
   /(?:(?:\b|_|-)(?:id|ID)|[a-z]I[dD]|[Rr]equest|[Tt]race|[Ee][Tt]ag)\\?["']?[ :=]{1,3}\\?["']?$|\w(?:\.|::)$/;
+
+/** Precedes a segment of a path or of a URL's path. */
+const pathInText = /(?::\/\/[^\s"'/]+|[\s"'=])\/(?:[\w.-]+\/)*$/;
 
 /** Whether a token mixes both cases with digits in a way that names of classes, threads and versions do not. */
 function hasPasswordForm(token: string): boolean {
@@ -186,6 +191,7 @@ export function* findPasswordForms(text: string): Generator<Span> {
     const token = /^[.:=]\w/.test(following) ? match[0].replace(/[@&][\w-]{0,63}$/, '') : match[0];
     const before = lookBack(text, match.index);
     const isCode = token === match[0] && /^(?:\(|\.[A-Za-z]|::|=\w)/.test(following);
+    if (isRouteSegment(match[0]) && pathInText.test(before)) continue;
     const isKeyInUrl = /^(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{24,}$/i.test(token) && /:\/\/[^\s"']+\/$/.test(before);
     if (isKeyInUrl || (!isCode && hasPasswordForm(token) && !beforeIdentifier.test(before.slice(-24))))
       yield [match.index, match.index + token.length];

@@ -1,5 +1,6 @@
 // Decides from a name and a value whether the value is a credential.
 import { LRUCache } from 'lru-cache';
+import { isOptionName, isRouteSegment } from './words.ts';
 
 /** `secret`: the value is a credential. `suspect`: it is one unless it reads like a name or a setting. */
 export type NameClass = 'secret' | 'suspect' | 'other';
@@ -68,16 +69,13 @@ export const isReference = (value: string): boolean =>
 const plainWord =
   /^(?:(?:(?:OOM)?[A-Z]?[a-z]{1,15}(?:[A-Z][a-z]{1,14}){0,6}|[A-Z]{1,14})(?:\d|32|64|256|512)?|\d{0,5}[A-Za-z]{0,2}|k8s|x509)$/;
 
-/** Abbreviations in the names of options, as in `ClientIP`. Any other run of capitals suggests a generated value. */
-const abbreviation =
-  /(?<![A-Z])(?:IP|ID|DNS|TCP|UDP|TLS|SSL|HTTPS?|URL|API|JWT|OIDC|LDAP|SAML|IAM|AWS|KMS)(?=[A-Z][a-z]{2}|$)/g;
-const toWord = (capitals: string): string => capitals.charAt(0) + capitals.slice(1).toLowerCase();
-
 /** Whether a value consists of words and small numbers, like `orders.created` or `auth-v2:8080`. */
 export const isPlain = (value: string): boolean =>
-  value
-    .split(/[\s_./:,;=()[\]-]/)
-    .every((word) => plainWord.test(word) || plainWord.test(word.replace(abbreviation, toWord)));
+  value.split(/[\s_./:,;=()[\]-]/).every((word) => plainWord.test(word) || isOptionName(word));
+
+/** Whether a value is a path of words, like `/auth/auth0callback/**`. */
+const isRoute = (value: string): boolean =>
+  value.startsWith('/') && value.split(/[/{}*]/).every((segment) => isPlain(segment) || isRouteSegment(segment));
 
 /** Whether a value mixes letters with digits or symbols in a way that names, versions and quantities do not. */
 export const isPasswordLike = (value: string): boolean =>
@@ -96,7 +94,7 @@ export function isGenerated(value: string): boolean {
 /** Whether a value is a credential, given the class of its name. */
 export function isSecretValue(nameClass: NameClass, value: string): boolean {
   if (nameClass === 'other' || isReference(value)) return false;
-  return nameClass === 'secret' || (value.length >= 6 && !isPlain(value));
+  return nameClass === 'secret' || (value.length >= 6 && !isPlain(value) && !isRoute(value));
 }
 
 /** Matches the names of values that look like keys but are not secret. */
@@ -115,6 +113,6 @@ export function isSecretVariable(name: string, value: string): boolean {
     return (isLikely && !/^\d{1,4}$/.test(value)) || isSecretValue(nameClass, value);
   }
   if (identifierName.test(name)) return false;
-  const isOpaque = /^(?:[a-z\d]{24,}|[\da-f-]{36})$/i.test(value) && /\d/.test(value);
+  const isOpaque = /^(?:[a-z\d]{24,}|[\da-f-]{36})$/i.test(value) && /\d/.test(value) && !isOptionName(value);
   return isOpaque || (/^[^\s:;,."]{12,200}$/.test(value) && !/=[^=]|^-/.test(value) && isGenerated(value));
 }

@@ -74,11 +74,53 @@ test.each([
   ['SIDECAR', `registry.example.com/team/proxy:9f2c4e6a8b0d@sha256:${'9f2c'.repeat(16)}`],
   ['GIT_COMMIT', '9f2c4e6a8b0d1f3e5a7c9e1b3d5f7a909f2c4e6a'],
   ['LIMITS', 'memory=512Mi cpu=250m grace=1h30m since=2026-03-09T08:15:00Z'],
+  ['PROXY', 'oauth2proxy'],
+  ['FAILURE', 'Ec2LaunchTemplateNotFound'],
   ['LEADER', 'cart-7d9f8c6b5-x2k4p'],
   ['CONNECTOR', 'org.apache.coyote.http11.Http11NioProtocol'],
   ['nginx.conf', 'location ~* ^/api/(.*)$ {\n  proxy_pass http://api:8080/$1; # utf8mb4\n}\n'],
 ])('keeps %s', (name, value) => {
   expect(maskJson(configure(name, value))).toEqual(configure(name, value));
+});
+
+/** Puts a path in configuration, under a name that suggests a secret, and in a log. */
+const route = (path: string) => [
+  { name: 'routes.yaml', value: `predicates:\n  - Path=${path}\n  - Regex=^${path}\n` },
+  { name: 'REDIRECT', value: `https://shop.example.com${path}` },
+  { name: 'AUTH_CALLBACK', value: path },
+  { message: `GET https://shop.example.com${path} 502` },
+];
+
+test.each([
+  '/api/v1/oauth2callback/**',
+  '/auth/auth0callback',
+  '/api/top10products',
+  '/b2bportal/orders',
+  '/account/verify2FA',
+  '/api/customer360recommendations',
+  '/v20190125/meshes',
+])('keeps the path %s', (path) => expect(maskJson(route(path))).toEqual(route(path)));
+
+test.each([
+  'https://api.example.com/v1/kqzvhtwx7rmbjpdn/forecast',
+  'https://api.example.com/v1/decade4facade',
+  'https://chat.example.com/hooks/mango7tangotree',
+  'https://api.example.com/?gate=/x&mango7tango',
+  'db.shop/app/mango7tango@replica',
+  '/mango7tango@db.shop',
+])('masks what is not an ordinary path segment in %s', (value) => {
+  expect(maskJson({ name: 'UPSTREAM', value }).value).not.toMatch(/kqzv|decade|mango/);
+});
+
+test('masks random tokens in a path', () => {
+  const token = fc.noBias(fc.uint8Array({ minLength: 18, maxLength: 18 }));
+  fc.assert(
+    fc.property(token, fc.constantFrom('hex', 'base64url'), (bytes, encoding) => {
+      const secret = Buffer.from(bytes).toString(encoding);
+      expect(JSON.stringify(maskJson(route(`/v1/${secret}`)))).not.toContain(secret);
+    }),
+    { seed: 1 },
+  );
 });
 
 test.each([

@@ -196,7 +196,8 @@ test('redactJson is fast on a very long field name', () => {
 });
 
 test('keeps the name of an option that has an abbreviation, unless it is a password', () => {
-  const options = { sessionAffinity: 'ClientIP', authScheme: 'MutualTLS', sessionSource: 'HTTPCookie' };
+  const values = ['ClientIP', 'HTTPCookie', 'InMemoryDB', 'EKSPodIdentity', 'OAuth2Bearer', 'HmacSHA256', 'S3Storage'];
+  const options = values.map((sessionAffinity) => ({ sessionAffinity }));
   expect(redactJson(options)).toEqual(options);
   expect(Object.values(redactJson({ password: 'ClientIP', session: 'xkQZWpIP' }))).toEqual([
     'secret:redacted',
