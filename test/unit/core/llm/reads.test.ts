@@ -65,6 +65,7 @@ describe('scope', () => {
           texts.push(await run('objects', { kind, namespace, ...options }));
       for (const type of ['metrics', 'calls']) texts.push(await run('metrics', { type, namespace }));
       texts.push(await run('changes', { namespace }), await run('logs', { namespace, name: 'ledger' }));
+      texts.push(await run('logs', { namespace, filter: 'a' }), await run('objects', { kind: 'Endpoints', namespace }));
     }
     expect(texts.filter((text) => text.includes(canary))).toEqual([]);
     expect(texts.join()).toMatch(/node\/node-1.*persistentvolume\/db-disk/s);
@@ -131,6 +132,8 @@ describe('objects', async () => {
     ],
     [{ kind: 'Service', fields: ['spec.ports.targetPort', 'spec.none'] }, /^service\/shop\/api \[8080\] not set\n/],
     [{ kind: 'Pod', labels: 'app=api' }, /^pod\/shop\/api-7d9f-p0 Running[^\n]* labels app=api$/],
+    [{ kind: 'Endpoints', name: 'api' }, /^endpointslice\/shop\/api-1 [^\n]*api-7d9f-p0[^\n]*$/],
+    [{ kind: 'Secret', filter: 'billing' }, /^billing-keys: [^\n]*$/],
   ])('selects %j', async (input, expected) => expect(await run('objects', input)).toMatch(expected));
 });
 
@@ -185,6 +188,35 @@ describe('logs', () => {
   test('reads a limited number of logs of a large workload', async () => {
     const { run } = await open({ objects: buildApp('shop/large', { replicas: 60 }) });
     expect(await run('logs', { name: 'large', filter: 'error' })).toContain('20 of 60 requested');
+  });
+
+  test('finds the workloads that log a text, although a CronJob has more pods than are read', async () => {
+    const logs = {
+      'shop/billing': 'ok\nERROR pool exhausted',
+      'shop/web-7d9f-p0': 'ERROR other',
+      data: 'pool exhausted',
+    };
+    const runs = buildApp('shop/backup', { replicas: 60 })
+      .filter(({ kind }) => kind === 'Pod')
+      .map((pod, index) => {
+        const owner = { kind: 'Job', name: `backup-${29_000_000 + index}`, uid: `${index}`, controller: true };
+        return { ...pod, metadata: { ...pod.metadata, ownerReferences: [owner] } };
+      });
+    const { run } = await open({ logs, objects: runs });
+    expect((await run('logs', { filter: 'pool exhausted' })).split('\n')).toEqual([
+      '40 of 64 logs requested. Workloads that match: billing-7d9f',
+      '--- billing-7d9f, container app in billing-7d9f-p0',
+      'ERROR pool exhausted',
+    ]);
+    expect(await run('logs')).toBe('Set `name`, `filter` or both.');
+  });
+
+  test('limits the search of a large namespace, and names the workloads that it left out', async () => {
+    const objects = repeat(40, (index) => `shop/app-${toWord(index)}`).flatMap((path) => buildApp(path));
+    const log = repeat(500, (index) => `ERROR cannot index the category ${toWord(index)}`).join('\n');
+    const text = await (await open({ objects, logs: { shop: log } })).run('logs', { filter: 'error' });
+    expect(text).toMatch(/^40 of 44 logs requested.*\n3 workloads were not searched: \S+ billing\S* web\S*\n/);
+    expect(text.length).toBeLessThan(7500);
   });
 
   test("starts with the alert's own query", async () => {

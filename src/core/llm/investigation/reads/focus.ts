@@ -135,7 +135,7 @@ export async function describeFocus(reader: ScopedReader, cluster: ClusterState,
       describe(object, 3000),
       ...(view?.earlier.length ? [toEvidence(object, 'revisions of ', renderRevisions(view, 1200))] : []),
     ]),
-    ...(needsSecret ? [await describeSecretNames(reader, blocked.namespace, 1000)] : []),
+    ...(needsSecret ? [await describeSecretNames(reader, blocked.namespace, { maxLength: 1000 })] : []),
     ...logs.slice(detailed.length).filter(({ type }) => type === 'cluster'),
     ...detailed.flatMap(({ view }) =>
       listConfigMaps(cluster, view)

@@ -72,7 +72,13 @@ function findType(types: readonly ResourceType[], text: string): ResourceType | 
 async function readObjects(reader: ScopedReader, input: ObjectsInput): Promise<ToolResult> {
   const { name, labels, fields, filter } = input;
   const { scope } = reader.context.subject;
-  if (/^secrets?(?:\.|$)/i.test(input.kind)) return describeSecretNames(reader, input.namespace ?? scope.namespace);
+  if (/^secrets?(?:\.|$)/i.test(input.kind))
+    return describeSecretNames(reader, input.namespace ?? scope.namespace, { filter });
+  if (/^endpoints(?:\.v1)?$/i.test(input.kind)) {
+    // EndpointSlices replace Endpoints. Their names are generated, so a label selects those of a Service.
+    const selector = [labels, name && `kubernetes.io/service-name=${name}`].filter(Boolean).join(',');
+    return readObjects(reader, { ...input, kind: 'EndpointSlice', name: undefined, labels: selector });
+  }
   const builtIn = findType(builtInTypes, input.kind);
   const served = builtIn ? [] : (await reader.listTypes()).filter((type) => !isSecretType(type));
   const type = builtIn ?? findType(served, input.kind);

@@ -4,6 +4,7 @@ import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { formatObjectRef } from '../../../evidence/finding.ts';
 import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
 import { joinLines } from '../render.ts';
+import { createMatcher, withOptions } from './inputs.ts';
 import { type ScopedReader, type ToolResult, toFailure, toNotice } from './reader.ts';
 
 const referringKinds: readonly Kind[] = [
@@ -17,11 +18,11 @@ const maxUsers = 4;
 export async function describeSecretNames(
   reader: ScopedReader,
   namespace: string | undefined,
-  maxLength?: number,
+  { filter, maxLength }: { filter?: string | undefined; maxLength?: number },
 ): Promise<ToolResult> {
   if (namespace === undefined)
     return toNotice('incomplete call', 'Set `namespace`: this investigation has no default.');
-  const from = `names of Secrets referred to in ${namespace}`;
+  const from = withOptions(`names of Secrets referred to in ${namespace}`, { filter });
   const results = await Promise.all(referringKinds.map((kind) => reader.read({ verb: 'list', kind, namespace })));
   if (results[0] && results.every(({ is }) => is !== 'objects')) return toFailure(from, results[0]);
   const objects = results.flatMap((result) => (result.is === 'objects' ? result.objects : []));
@@ -41,7 +42,11 @@ export async function describeSecretNames(
     const use = inUse.has(name) ? 'used by a ready pod' : 'not used by a ready pod';
     return `${name}${keys.length > 0 ? ` (keys ${keys.join(', ')})` : ''}: ${use}, named in ${users.join(', ')}`;
   });
-  return { type: 'cluster', from, text: joinLines([...new Set(missing), ...lines], maxLength) };
+  return {
+    type: 'cluster',
+    from,
+    text: joinLines([...new Set(missing), ...lines].filter(createMatcher(filter)), maxLength),
+  };
 }
 
 function listReferences(value: unknown, field = ''): { name: string; key?: string }[] {
