@@ -103,7 +103,7 @@ function getSubjectKey(event: KubeObject): string | undefined {
  * Compares UIDs, because a recreated StatefulSet pod keeps its name. Nodes are exempt: the kubelet writes the node name
  * in the UID field.
  */
-const isSameInstance = (event: KubeEvent, { kind, metadata }: EventSubject): boolean =>
+export const isSameInstance = (event: KubeEvent, { kind, metadata }: EventSubject): boolean =>
   kind === 'Node' || !event.involvedObject?.uid || !metadata.uid || event.involvedObject.uid === metadata.uid;
 
 function parseReportedTime(text: unknown): Instant | undefined {
@@ -111,7 +111,8 @@ function parseReportedTime(text: unknown): Instant | undefined {
   return isClockSet(millis) ? toInstant(millis) : undefined;
 }
 
-function normalizeEvent(event: KubeEvent): NormalizedEvent {
+/** Reads the count and time range of an event in either format. */
+export function normalizeEvent(event: KubeEvent): NormalizedEvent {
   const series = event.series as { count?: unknown; lastObservedTime?: unknown } | undefined | null;
   const eventTime = parseReportedTime(event.eventTime) ?? parseInstant(event.metadata.creationTimestamp);
   const count = typeof series?.count === 'number' ? series.count : event.count;

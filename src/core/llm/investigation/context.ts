@@ -12,6 +12,7 @@ import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Reasoning, SpentFix } from '../../../contracts/llm/reasoning.ts';
 import { getRecentTermination, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
+import { groupWarnings } from '../../evidence/cluster/pods/warnings.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
@@ -187,12 +188,15 @@ function describeCluster(cluster: ClusterState, scope: ReadScope, focus: Focus):
     ...format(objects.filter((object) => !isInFocus(object))),
   ];
   const healthy = pods.length > 0 ? [`${pods.length - troubled.length} of ${pods.length} pods are healthy`] : [];
-  const warnings = list('Event').filter(({ type }) => type === 'Warning');
+  const { current, earlier, old } = groupWarnings(cluster, list('Event'), troubled, isInFocus);
+  const omitted = old.length > 0 ? [`${old.length} about pods that are healthy or gone. Use the events tool.`] : [];
   return [
     ...toOverview('cluster', 'recent changes', describeChanges(cluster, namespaces, focus), 2000),
     ...toOverview('cluster', 'workload status', renderReplicas(longRunningKinds.flatMap(list)), 1200),
     ...toOverview('cluster', 'pod status', [...healthy, ...render(troubled, renderPods)], 1200),
-    ...toOverview('cluster', 'warning events', render(warnings, renderEvents), 1500),
+    ...toOverview('cluster', 'warning events', render(current, renderEvents), 1500),
+    ...toOverview('cluster', 'warnings about pods that are healthy or gone', render(earlier, renderEvents), 700),
+    ...toOverview('notice', 'older warnings', omitted, 100),
   ];
 }
 

@@ -330,6 +330,29 @@ describe('overview', () => {
     });
   });
 
+  const earlier = 'warnings about pods that are healthy or gone';
+  const minutesAgo = (minutes: number) => new Date(Date.parse(at) - minutes * 60_000).toISOString();
+  const previousInstance = { involvedObject: { kind: 'Pod', name: 'web-7d9f-p0', uid: 'replaced' } };
+
+  test.each([
+    ['a pod that is not ready', 'mailer-7d9f-p0', 50, {}, 'warning events'],
+    ['another kind', 'data', 50, { involvedObject: { kind: 'PersistentVolumeClaim', name: 'data' } }, 'warning events'],
+    ['a healthy pod', 'web-7d9f-p0', 2, {}, earlier],
+    ['a healthy pod', 'web-7d9f-p0', 20, {}, 'older warnings'],
+    ['a healthy pod, which repeats,', 'web-7d9f-p0', 20, { series: { lastObservedTime: at } }, earlier],
+    ["a replaced pod of the incident's workload", 'web-7d9f-gone', 50, {}, earlier],
+    ["a replaced pod of the incident's workload", 'web-7d9f-gone', 90, {}, 'older warnings'],
+    ['a replaced pod of the same name', 'web-7d9f-p0', 50, previousInstance, earlier],
+    ['a replaced pod of another workload', 'billing-7d9f-gone', 20, {}, 'older warnings'],
+  ])('places a warning about %s (%s) after %i minutes', async (_, pod, minutes, fields, expected) => {
+    const mailer = buildApp('shop/mailer').map((object) =>
+      object.kind === 'Pod' ? { ...object, status: { phase: 'Pending' } } : object,
+    );
+    const event = { ...buildEvent(`shop/${pod}`, 'it broke'), lastTimestamp: minutesAgo(minutes), ...fields };
+    const overview = await (await open({ objects: [...mailer, event] })).getOverview();
+    expect(Object.keys(overview).filter((from) => from.includes('warning'))).toEqual([expected]);
+  });
+
   test('stays within its size if everything is long', async () => {
     const words = (seed: number) =>
       Array.from({ length: 3000 }, (_, i) => `error ${(i + seed).toString(26).replace(/\d/g, 'x')} failed`);
