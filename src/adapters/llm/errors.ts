@@ -5,11 +5,6 @@ import type { FailedCompletion } from '../../core/platform/ports/llm.ts';
 import type { LlmConfig } from './config.ts';
 import { ResponseTooLargeError } from './provider.ts';
 
-/** A failed request with the details that decide whether and when to repeat it. */
-export interface FailedAttempt extends FailedCompletion {
-  retryAfterSeconds?: number;
-}
-
 /** The fields that the errors of the three SDKs may have. */
 interface SdkError extends Error {
   code?: unknown;
@@ -74,13 +69,16 @@ export const explainBedrockRefusal = (message: string): string | undefined =>
 const connectErrors = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|UND_ERR_CONNECT_TIMEOUT)$|CERT|SSL/;
 /** After these statuses, the model may have run: a timeout, a model error or a gateway that gave up. */
 const indeterminateStatuses = new Set([408, 424, 502, 504, 524]);
+/** Bedrock's daily quota and OpenAI's credit balance also cause a 429, without `Retry-After`. A short wait does not help. */
+const lastingLimit = /too many tokens per day|insufficient_quota/i;
+const lastingLimitSeconds = 3600;
 
 /** Converts anything that a provider threw to a failure with a corrective hint. */
 export function toFailedAttempt(
   thrown: unknown,
   { provider, apiKey }: Pick<LlmConfig, 'provider' | 'apiKey'>,
-): FailedAttempt {
-  const fail = (reason: keyof typeof apiHints, text: string, mayBeBilled: boolean): FailedAttempt => {
+): FailedCompletion {
+  const fail = (reason: keyof typeof apiHints, text: string, mayBeBilled: boolean): FailedCompletion => {
     // Some servers repeat the key in their error message. Short keys are placeholders for local servers.
     const message = apiKey !== undefined && apiKey.length >= 8 ? text.replaceAll(apiKey, '[API key]') : text;
     const hint = provider === 'bedrock' ? (explainBedrockRefusal(message) ?? bedrockHints[reason]) : apiHints[reason];
@@ -94,9 +92,10 @@ export function toFailedAttempt(
   if (status !== undefined && status >= 300) {
     const message = `the LLM provider returned HTTP ${status}: ${error.message.replace(/^\d{3} /, '')}`;
     const retryAfter = error.headers?.get('retry-after') ?? error.$response?.headers?.['retry-after'];
+    const isLasting = lastingLimit.test(`${error.code} ${message}`);
     return {
       ...fail(classifyStatus(status), message, indeterminateStatuses.has(status)),
-      retryAfterSeconds: Number(retryAfter) || 0,
+      retryAfterSeconds: Number(retryAfter) || (isLasting ? lastingLimitSeconds : 0),
     };
   }
   if (cause instanceof ResponseTooLargeError) return fail('rejected', "the LLM provider's response is too large", true);

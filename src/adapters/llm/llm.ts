@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { transientReasons } from '../../contracts/llm/call.ts';
 import type { Secrets } from '../../core/platform/ports/configuration.ts';
-import type { Completion, CompletionRequest, Llm } from '../../core/platform/ports/llm.ts';
+import type { Completion, CompletionRequest, FailedCompletion, Llm } from '../../core/platform/ports/llm.ts';
 import { isSelfHosted, type LlmConfig } from './config.ts';
 import { disabledLlm } from './disabled.ts';
-import { type FailedAttempt, toFailedAttempt } from './errors.ts';
+import { toFailedAttempt } from './errors.ts';
 import { optionalFeatures, type Provider } from './provider.ts';
 
 /** Dependencies of {@link createLlm}. */
@@ -94,7 +94,7 @@ async function sendRequest(
   { provider, config, secrets, unsupportedByModel }: Connection,
   request: CompletionRequest,
   signal: AbortSignal,
-): Promise<Completion | FailedAttempt> {
+): Promise<Completion | FailedCompletion> {
   const remembered = new Set(unsupportedByModel.get(request.model));
   const unsupported = new Set(remembered);
   let { apiKey } = config;

@@ -54,6 +54,8 @@ export const ConversationEntry = z.discriminatedUnion('type', [
     /** The model's context could not hold the previous results, so they are no longer sent. */
     withdrawsResults: z.literal(true).optional(),
   }),
+  /** The provider throttled a request, which is repeated after a delay. `seconds` includes the delay. */
+  z.strictObject({ type: z.literal('wait'), seconds, delaySeconds: z.int() }),
   /** The agent has finished with the latest message. */
   z.strictObject({ type: z.literal('end'), status: AgentStatus, failure: z.string().optional() }),
 ]);

@@ -107,7 +107,7 @@ export function describeStep({ number, tool, input }: AgentStep): string {
 
 /**
  * Why an agent stopped. It is asked for its answer when it reaches a limit, after three replies that achieve nothing
- * (`no_progress`), and after a request that the provider throttled or did not serve (`interrupted`).
+ * (`no_progress`), and after a request that the provider did not serve (`interrupted`).
  */
 export const AgentStatus = z.enum([
   'answered',

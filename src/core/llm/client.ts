@@ -76,6 +76,8 @@ export interface CallContext {
   guard: CommandGuard;
   system: string;
   deadline: Instant;
+  /** Set if the caller waits for a throttled request's `Retry-After` itself. */
+  canPause?: boolean;
 }
 
 /** Together, these keep a call record under the store's item size limit. */
@@ -280,7 +282,8 @@ export async function makeCall<T>(
   }
 
   let pending = reserved.call;
-  const beforeRetry = async ({ mayBeBilled }: FailedCompletion) => {
+  const beforeRetry = async ({ failure, mayBeBilled, retryAfterSeconds }: FailedCompletion) => {
+    if (context.canPause && failure.reason === 'throttled' && retryAfterSeconds) return false;
     const retried = {
       ...pending,
       ...addCharges(pending, mayBeBilled ? worstCase : noCharge),

@@ -26,6 +26,10 @@ export const selectEntries = <Type extends ConversationEntry['type']>(
   type: Type,
 ): EntryOf<Type>[] => entries.filter((entry): entry is EntryOf<Type> => entry.type === type);
 
+/** Leaves out the waits, which the model does not see. */
+export const omitWaits = (entries: readonly ConversationEntry[]): ConversationEntry[] =>
+  entries.filter(({ type }) => type !== 'wait');
+
 /** Lists everything that the model was shown. */
 export const listObservations = (entries: readonly ConversationEntry[]): Observation[] =>
   entries.flatMap((entry) => ('observations' in entry ? entry.observations : []));

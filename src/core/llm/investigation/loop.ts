@@ -22,10 +22,12 @@ import {
   listObservations,
   listSteps,
   loadEntries,
+  omitWaits,
   selectEntries,
 } from './conversation.ts';
 import { buildPrompt, type Protocol, readReply, selectProtocol, toToolSpec } from './protocol.ts';
 import { type AnswerFormat, describeAnswer, runCalls, toObservations } from './run-calls.ts';
+import { selectDelay } from './throttling.ts';
 import type { AgentTool } from './tool.ts';
 
 /** What an agent is asked, what it can call, and what it must return. */
@@ -42,11 +44,14 @@ export interface AgentRequest<Answer> extends ConversationRef, Omit<LlmTaskReque
   answer: AnswerFormat<Answer>;
   /** Replaces `agent.timeLimitSeconds` if it is lower. The limit applies to each message. */
   timeLimitSeconds?: number;
-  /** When the caller's own time ends. The agent pauses instead of starting a request that might not end by then. */
+  /**
+   * When the caller's own time ends. The agent pauses instead of starting a request that might not end by then. Only a
+   * caller that sets it is also asked to wait while the provider throttles requests.
+   */
   pauseAt?: Instant | undefined;
 }
 
-/** The agent has not finished: `pauseAt` is near, or another attempt is at work. Send the same request again. */
+/** The agent has not finished: `pauseAt` is near, it is throttled, or another attempt is at work. Repeat the request. */
 export interface AgentPause {
   status: 'paused';
   retryAfterSeconds: number;
@@ -55,7 +60,10 @@ export interface AgentPause {
 /** The best result for a message. Steps and observations include those of earlier messages. */
 export interface AgentResult<Answer> {
   status: AgentStatus;
-  /** Says what went wrong and what to do. Set if the status is `failed`, which an earlier answer can accompany. */
+  /**
+   * Says what went wrong and what to do. Set if the status is `failed`, or `time_limit` because of throttling. An earlier
+   * answer can accompany it.
+   */
   failure?: string;
   /** Undefined if the model gave none that matches the schema. */
   answer: Answer | undefined;
@@ -79,6 +87,8 @@ interface Run<Answer> {
 
 /** The part of the time limit that is reserved for the answer. */
 const answerTimeShare = 1 / 3;
+/** The part of the time limit that must remain after a wait. */
+const requestTimeShare = 1 / 10;
 /**
  * The size of the messages at which the answer is requested (`reading`), and above which results are withheld (`total`).
  * The larger total keeps a result with all observations under the store's item size limit. The smaller one leaves room
@@ -129,6 +139,7 @@ export async function runAgent<Answer>(
       for (const settle of run.unsettled) await settle();
     });
     if (entry === undefined) return { status: 'paused', retryAfterSeconds: claimPollSeconds };
+    if (entry.type === 'wait') return { status: 'paused', retryAfterSeconds: entry.delaySeconds };
     entries.push(entry);
   }
 }
@@ -212,15 +223,19 @@ function findEnding(run: Run<unknown>, own: readonly ConversationEntry[]): Entry
 const sumSeconds = (entries: readonly ConversationEntry[]) =>
   entries.reduce((sum, entry) => sum + ('seconds' in entry ? entry.seconds : 0), 0);
 
-/** Returns the seconds that remain for reading, and in total. */
+/** Returns the seconds that remain for reading, for waiting, and in total. */
 function getTimeLeft({ context, request }: Run<unknown>, own: readonly ConversationEntry[]) {
   const limit = Math.min(context.settings.agent.timeLimitSeconds, request.timeLimitSeconds ?? Number.POSITIVE_INFINITY);
   const reserved = limit * answerTimeShare;
   const reachedAt = own.findIndex((entry) => entry.type === 'results' && entry.limit !== undefined);
   const answering = reachedAt === -1 ? [] : own.slice(reachedAt + 1);
   const left = limit - sumSeconds(own);
-  // Slow tools must not use up the time that is reserved for the answer.
-  return { reading: left - reserved, total: Math.max(left, reserved - sumSeconds(answering)) };
+  return {
+    reading: left - reserved,
+    waiting: left - limit * requestTimeShare,
+    // Slow tools must not use up the time that is reserved for the answer.
+    total: Math.max(left, reserved - sumSeconds(answering)),
+  };
 }
 
 async function createMessage({
@@ -251,14 +266,20 @@ async function requestReply(run: Run<unknown>, own: readonly ConversationEntry[]
   const { ports, request, context, entries, tools } = run;
   const startedAt = ports.clock.now();
   const isLast = findLimit(run, own) !== undefined;
-  const isFirst = own.length === 1;
+  const isFirst = omitWaits(own).length === 1;
+  const canPause = request.pauseAt !== undefined;
   const left = getTimeLeft(run, own);
+  const noResults = { type: 'results' as const, seconds: 0, observations: [], steps: [], isProgress: false };
+  const previous = selectEntries(own, 'reply').at(-1);
+  // A wait can use up the time for reading.
+  if (!isLast && previous !== undefined && left.reading <= previous.seconds)
+    return { ...noResults, limit: 'time_limit' };
   const limits = [context.task.deadlineSeconds, isLast || isFirst ? left.total : left.reading];
   if (request.pauseAt !== undefined) limits.push(secondsBetween(startedAt, request.pauseAt));
   const deadline = addSeconds(startedAt, Math.min(...limits));
   const send = async (protocol: Protocol) => {
     const prompt = buildPrompt(entries, { ...context, tools, protocol, isLast });
-    const result = await makeCall(ports, { ...context, deadline }, prompt, (completion) => {
+    const result = await makeCall(ports, { ...context, deadline, canPause }, prompt, (completion) => {
       const { problem, ...reply } = readReply(completion, protocol);
       return problem === undefined ? { ok: true, value: reply } : rejectReply(context, completion, problem);
     });
@@ -281,11 +302,17 @@ async function requestReply(run: Run<unknown>, own: readonly ConversationEntry[]
     const size = usage && { tokens: usage.inputTokens + usage.outputTokens };
     return { type: 'reply', seconds, model: context.model, protocol, truncated, ...reply, ...size };
   }
-  const retry = { type: 'results' as const, seconds, observations: [], steps: [], isProgress: false };
-  const last = own.at(-1);
+  const retry = { ...noResults, seconds };
+  const last = omitWaits(own).at(-1);
   if (completion?.isTooLong && last?.type === 'results' && last.observations.length > 0)
     return { ...retry, limit: 'size_limit', withdrawsResults: true };
-  const { reason } = outcome.failure;
+  const { reason, message, hint } = outcome.failure;
+  if (reason === 'throttled' && canPause) {
+    const delaySeconds = selectDelay(own, left.waiting - seconds, completion?.retryAfterSeconds);
+    if (delaySeconds !== undefined) return { type: 'wait', seconds: seconds + delaySeconds, delaySeconds };
+    const late = `the provider throttles requests for longer than the time limit allows (${message})`;
+    return { ...toFailedEnd({ message: late, hint }), status: 'time_limit' };
+  }
   if (isLast || isFirst || !transientReasons.has(reason)) return toFailedEnd(outcome.failure);
   // The model has replied before, so it is slow or busy rather than down, and the evidence is worth an answer.
   return { ...retry, limit: reason === 'timeout' ? 'time_limit' : 'interrupted' };

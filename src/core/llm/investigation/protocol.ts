@@ -7,7 +7,7 @@ import type { Observation } from '../../../contracts/llm/investigation.ts';
 import type { ChatMessage, Completion, ToolSpec } from '../../platform/ports/llm.ts';
 import { countJsonBytes, type Prompt } from '../client.ts';
 import { describeReplyFormat, parseModelJson, toJsonSchema } from '../structured-output.ts';
-import { type EntryOf, selectEntries } from './conversation.ts';
+import { type EntryOf, omitWaits, selectEntries } from './conversation.ts';
 import type { AgentTool } from './tool.ts';
 
 /** How tool calls are exchanged. */
@@ -48,10 +48,11 @@ export function selectProtocol(entries: readonly ConversationEntry[], isLocal: b
 
 /** Builds the next request. It starts with the text of the previous one, which a provider can read from its cache. */
 export function buildPrompt(
-  entries: readonly ConversationEntry[],
+  stored: readonly ConversationEntry[],
   options: { system: string; tools: readonly ToolSpec[]; model: string; protocol: Protocol; isLast: boolean },
 ): Prompt {
   const { tools, protocol, isLast } = options;
+  const entries = omitWaits(stored);
   const system = `${options.system}\n\n${instructions}`;
   const messages = toMessages(entries, options);
   if (isLast && entries.at(-1)?.type === 'message') addUserMessage(messages, { text: lastRequest });

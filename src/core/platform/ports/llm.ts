@@ -69,6 +69,8 @@ export interface FailedCompletion {
   failure: LlmFailure;
   /** Whether the provider may have processed the request anyway, as after a timeout. */
   mayBeBilled: boolean;
+  /** How long the provider will refuse requests, if that is known. */
+  retryAfterSeconds?: number;
   /** Set for a timeout or connection failure. */
   isUnanswered?: true;
   /** Set if the server or model does not accept `tools`. */

@@ -410,7 +410,7 @@ describe('limits', () => {
     expect((await readTotal()).costUsd).toBeLessThan(limit.usd);
   });
 
-  test('asks for the answer after a request was throttled', async () => {
+  test('asks for the answer after a throttled request if the caller cannot wait', async () => {
     const { run } = await setUp([{ calls: [read('a')] }, { status: 429 }, answer('a')]);
     expect(await run()).toMatchObject({ ...answered, status: 'interrupted' });
   });
@@ -449,4 +449,58 @@ test('the tool instructions follow edited prompts, which can describe other tool
   };
   expect(await run({ prompts: ['investigation', 'planning'] })).toMatchObject(answered);
   expect(requests[0]?.system).toMatch(/In `next`.*Never blame the database.*whatever is said about tools/s);
+});
+
+describe('throttling', () => {
+  const throttled = { status: 429 };
+  const repeat = (count: number): ScriptedReply[] => Array(count).fill(throttled);
+
+  /** Calls the agent as the workflow does, until it ends. */
+  async function finish({ run, advance, ports }: Awaited<ReturnType<typeof setUp>>) {
+    const delays: number[] = [];
+    for (;;) {
+      const result = await run({ pauseAt: addSeconds(ports.clock.now(), 3600) });
+      if (result.status !== 'paused') return { ...result, delays };
+      delays.push(result.retryAfterSeconds);
+      advance(result.retryAfterSeconds);
+    }
+  }
+
+  test('repeats a request unchanged, with a delay that grows until one succeeds', async () => {
+    const agent = await setUp([...repeat(3), { calls: [read('a')] }, ...repeat(2), answer('a')], 'bedrock');
+    expect(await finish(agent)).toMatchObject({ ...answered, delays: [5, 10, 20, 5, 10] });
+    expect(new Set(agent.requests.map(({ body }) => JSON.stringify(body))).size).toBe(2);
+    expect([agent.reads, (await agent.readTotal()).inputTokens]).toEqual([['a'], 200]);
+  });
+
+  test('leaves the wait for Retry-After to the caller', async () => {
+    const agent = await setUp([{ status: 429, headers: { 'retry-after': '42' } }, ...repeat(1), answer()]);
+    agent.config.llm.retry.attempts = 3;
+    expect(await finish(agent)).toMatchObject({ status: 'answered', delays: [42] });
+  });
+
+  test('asks for the answer once waiting has used the time for reading', async () => {
+    const agent = await setUp([{ calls: [read('a')] }, ...repeat(7), answer('a')]);
+    expect(await finish(agent)).toMatchObject({ ...answered, status: 'time_limit' });
+    expect(agent.requests.at(-1)?.messages.at(-1)?.text).toContain('A limit has been reached');
+  });
+
+  test.each<[string, ScriptedReply[], number[]]>([
+    ['from the first request on', [throttled], [5, 10, 20, 40, 60, 60, 60, 15]],
+    ['after a reply', [{ calls: [read('a')] }, throttled], [5, 10, 20, 40, 60, 60, 60, 15]],
+    ['for an hour', [{ status: 429, headers: { 'retry-after': '3600' } }], []],
+    ['for the day', [{ status: 429, message: 'Too many tokens per day, please wait before trying again.' }], []],
+  ])('ends within the time limit if the provider throttles %s', async (_, script, delays) => {
+    expect(await finish(await setUp(script, 'bedrock'))).toMatchObject({
+      status: 'time_limit',
+      failure: expect.stringMatching(/throttles requests.*HTTP 429/),
+      delays,
+    });
+  });
+
+  test('limits the number of waits under a long time limit', async () => {
+    const agent = await setUp([throttled]);
+    agent.config.llm.agent.timeLimitSeconds = 3600;
+    expect((await finish(agent)).delays).toHaveLength(30);
+  });
 });

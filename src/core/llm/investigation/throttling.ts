@@ -1,0 +1,27 @@
+import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
+import { selectEntries } from './conversation.ts';
+
+const firstDelaySeconds = 5;
+/** Providers count requests and tokens per minute. */
+const maxDelaySeconds = 60;
+/** Each wait adds events to the workflow's history, so their number is limited however long the time limit is. */
+export const maxWaits = 30;
+
+/**
+ * Returns how many seconds to wait before a throttled request is repeated. The delay doubles until a request succeeds.
+ *
+ * @param entries - The entries of the current message.
+ * @param secondsLeft - The longest wait that the time limit allows.
+ * @returns Undefined if the agent cannot wait long enough.
+ */
+export function selectDelay(
+  entries: readonly ConversationEntry[],
+  secondsLeft: number,
+  retryAfterSeconds = 0,
+): number | undefined {
+  const shortest = Math.max(firstDelaySeconds, Math.ceil(retryAfterSeconds));
+  if (shortest > secondsLeft || selectEntries(entries, 'wait').length >= maxWaits) return undefined;
+  const sinceReply = entries.slice(entries.findLastIndex(({ type }) => type === 'reply') + 1);
+  const backoff = firstDelaySeconds * 2 ** selectEntries(sinceReply, 'wait').length;
+  return Math.max(shortest, Math.min(backoff, maxDelaySeconds, Math.floor(secondsLeft)));
+}
