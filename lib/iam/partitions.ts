@@ -57,6 +57,7 @@ const partitions = {
   /** The part of `llmResults` that is about probe reports. */
   enhancements: keys.enhancement,
   scanUsage: keys.scanUsage,
+  /** Includes the turns of concurrent investigations. */
   llmBudget: keys.llmDayUsage,
   llmHealth: keys.llmHealth,
 } satisfies Record<string, (tenant: string, id: string) => Key>;

@@ -35,8 +35,10 @@ export const LlmSettings = z.strictObject({
     belowConfidence: z.number().min(0).max(1),
     /** Requests to the model, including the one for the answer. Each can make several tool calls. */
     maxSteps: z.int().min(1).max(50),
-    /** The last third is reserved for the answer. */
+    /** Includes waits for a provider that throttles. The last third is reserved for the answer. */
     timeLimitSeconds: z.int().min(3).max(3600),
+    /** Investigations that use the model at once. Others wait for up to `timeLimitSeconds`, the most severe first. */
+    maxConcurrent: z.int().min(1).max(50).default(4),
   }),
   /** If false, no logs, termination messages or quotes from them are sent to a language or embedding model. */
   sendLogs: z.boolean().optional(),

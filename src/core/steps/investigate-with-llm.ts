@@ -13,6 +13,8 @@ import { type InvestigationRequest, investigate } from '../llm/investigation/age
 import { needsInvestigation } from '../llm/investigation/findings.ts';
 import { openReadContext } from '../llm/investigation/reads/open.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
+import { maxWaits } from '../llm/investigation/throttling.ts';
+import { maxPolls, runInTurn } from '../llm/investigation/turns.ts';
 import { selectRuleFindings } from '../planning/finding-parts.ts';
 import { keys } from '../platform/store/keys.ts';
 import { createItem, schemas } from '../platform/store/schemas.ts';
@@ -26,8 +28,8 @@ type Output =
 
 /** Leaves time to store the last turn before the function's timeout of 590 seconds. */
 const workSeconds = 540;
-/** Enough to outwait the claim of an attempt that crashed, which is polled every few seconds. */
-const maxCalls = 60;
+/** The last 60 are enough to outwait the claim of an attempt that crashed, which is polled every few seconds. */
+const maxCalls = maxPolls + maxWaits + 60;
 
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.optional() });
 type Input = z.infer<typeof Input>;
@@ -57,17 +59,19 @@ export const investigateWithLlm = defineStep({
     // The agent can read only the AWS resources that were collected.
     if (clusterState.aws?.resources.length === 0 && !hasCluster(clusterState)) return { status: 'skipped' };
 
-    const context = await openReadContext(ports, subject, clusterState);
-    const result = await investigate(ports, {
-      ...context,
-      ...(await loadBackground(store, subject)),
-      // The reason for refusing a rule's fix can quote a log.
-      refusals: context.sendLogs ? state.llmFeedback?.refusals : undefined,
-      tenant,
-      incident,
-      conversation,
-      followUp,
-      pauseAt,
+    const result = await runInTurn(ports, subject, state.llmInvestigation?.result?.calls ?? 0, async () => {
+      const context = await openReadContext(ports, subject, clusterState);
+      return investigate(ports, {
+        ...context,
+        ...(await loadBackground(store, subject)),
+        // The reason for refusing a rule's fix can quote a log.
+        refusals: context.sendLogs ? state.llmFeedback?.refusals : undefined,
+        tenant,
+        incident,
+        conversation,
+        followUp,
+        pauseAt,
+      });
     });
     if (result.status === 'paused')
       return {

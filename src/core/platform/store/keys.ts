@@ -164,6 +164,8 @@ export const keys = {
     buildKey(llmBudgetPartition(tenant, day), `SHARE#${incident}`),
   /** Shared by all tenants, like the provider. The budget's key prefix lets LLM functions write it. */
   llmHealth: () => buildKey(llmBudgetPartition('*', 'health'), 'HEALTH'),
+  /** The budget's key prefix lets LLM functions write it. */
+  llmTurns: (tenant: string) => buildKey(llmBudgetPartition(tenant, 'turns'), 'TURNS'),
   anchor: (tenant: string) => buildKey(`${tenant}#ANCHOR`, 'ANCHOR'),
   retentionCursor: (tenant: string) => buildKey(`${tenant}#RETENTION`, 'RETENTION'),
   retentionDeferral: (tenant: string, cutoff: string, incident: string) =>

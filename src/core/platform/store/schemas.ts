@@ -45,6 +45,7 @@ import { InvestigationResult } from '../../../contracts/llm/investigation.ts';
 import { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
 import { CitedText, LlmTriageResult, Reasoning } from '../../../contracts/llm/reasoning.ts';
 import { SecondOpinion } from '../../../contracts/llm/second-opinion.ts';
+import { LlmTurns } from '../../../contracts/llm/turns.ts';
 import { Enhancement, ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
 import { RecentExecutions } from '../../../contracts/remediation/policy.ts';
 import {
@@ -221,6 +222,7 @@ export const schemas = {
   llmCounter: defineSchema('LLMUSAGE', LlmCounter, undefined, 2),
   scanUsage: defineSchema('SCANUSAGE', ScanUsage),
   llmHealth: defineSchema('LLMHEALTH', LlmHealth),
+  llmTurns: defineSchema('LLMTURNS', LlmTurns),
   anchor: defineSchema('ANCHOR', AuditAnchor),
   restore: defineSchema('RESTORE', RestoreRecord),
   retentionDeferral: defineSchema('DEFERRAL', RetentionDeferral),

@@ -19,6 +19,7 @@ const pendingRecords: { [Name in keyof typeof schemas]?: string } = {
   recentExecutions: 'true',
   circuit: 'true',
   sharedRead: 'true',
+  llmTurns: 'true',
   correlationKey: 'true',
   fingerprint: 'true',
   channelThread: 'list IS NOT NULL',

@@ -2,9 +2,12 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { addSeconds, secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { enqueueDocument } from '../../../../src/core/knowledge/ingestion/jobs.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import {
   answerWith,
@@ -262,7 +265,6 @@ describe('a misbehaving model', () => {
       scriptAgent([], (input) => answerWith({ ...buildFinding(input), actions: [{ id: 'namespace.delete' }] })),
     ],
     ['a request for Secrets', [{ calls: [readSecret] }]],
-    ['429', [{ status: 429 }]],
     ['a hang', [{ fault: 'hang' }]],
   ])('%s leads to the rule-based result and a note', async (name, script) => {
     const server = await start(script, name === 'a hang' ? { timeoutSeconds: 0.05 } : {});
@@ -349,5 +351,35 @@ describe('a misbehaving model', () => {
     expect(JSON.stringify(server.getLastInput().observations)).toContain('can read only namespace shop');
     expect(await server.getNotes()).toMatch(/no earlier version of cart.*is about cart.*outside namespace shop/s);
     expect(server.demo.calls()).toEqual([]);
+  });
+});
+
+describe('under load', () => {
+  test.each([
+    ['is throttled', 40, undefined],
+    ['is throttled', 3600, 'throttles requests for longer than the time limit allows'],
+    ['has no turn', 40, undefined],
+    ['has no turn', 3600, 'raise agent.maxConcurrent'],
+  ])('an investigation that %s for %i seconds ends within its time limit', async (obstacle, seconds, note) => {
+    const script = scriptAgent([listEvents]);
+    const server = await start((request) =>
+      obstacle === 'is throttled' && server.now() < until ? { status: 429 } : script(request),
+    );
+    const openedAt = server.now();
+    const until: string = addSeconds(openedAt, seconds);
+    const running = ['a', 'b', 'c', 'd'].map((incident) => ({ incident, openedAt, until }));
+    if (obstacle === 'has no turn')
+      await server.ports.store.write([createItem(schemas.llmTurns, keys.llmTurns(tenant), { running, waiting: [] })]);
+    await server.deliver(server.alertPayload());
+    if (note === undefined) {
+      const request = await server.until('an approval request', () => findPendingApproval(server));
+      expect(await server.getPlan(request)).toMatchObject({ origin: 'llm' });
+      expect(server.now() >= until).toBe(true);
+    } else {
+      await server.finish();
+      expect(await server.getNotes()).toContain(note);
+    }
+    expect(secondsBetween(openedAt, server.now())).toBeLessThan(360);
+    expect(server.errors).toEqual([]);
   });
 });
