@@ -9,7 +9,7 @@ import {
   type Provider,
   parseSplitUsage,
   readOriginal,
-  selectEffort,
+  selectThinking,
   toInputObject,
 } from './provider.ts';
 
@@ -25,9 +25,9 @@ export function createAnthropicProvider(baseUrl = 'https://api.anthropic.com'): 
   // Unlike OpenAI's, this SDK adds the version to the path.
   const baseURL = baseUrl.replace(/\/v1\/?$/, '');
   return async (request, { signal, apiKey, unsupported }) => {
-    const { model, system, schema, tools, temperature, maxTokens } = request;
+    const { model, system, schema, tools, maxTokens } = request;
     const cache = request.cache === true && !unsupported.has('cache');
-    const effort = selectEffort(request, unsupported);
+    const { effort, thinking, temperature } = selectThinking(request, unsupported);
     const outputConfig: Anthropic.OutputConfig = {
       ...(effort !== undefined && { effort }),
       ...(schema &&
@@ -57,6 +57,7 @@ export function createAnthropicProvider(baseUrl = 'https://api.anthropic.com'): 
           })),
         }),
         max_tokens: maxTokens,
+        ...(thinking && { thinking }),
         // Deprecated by the API. If a model rejects it, the request is repeated without it.
         ...(temperature !== undefined && { temperature }),
         ...(Object.keys(outputConfig).length > 0 && { output_config: outputConfig }),

@@ -21,7 +21,7 @@ import {
   ResponseTooLargeError,
   readOriginal,
   replyName,
-  selectEffort,
+  selectThinking,
   toInputObject,
 } from './provider.ts';
 
@@ -60,15 +60,17 @@ export function createBedrockProvider(endpoint?: string, region?: string): Provi
   );
   return async (request, { signal, unsupported }) => {
     const format = selectOutputFormat(request, unsupported);
-    const effort = selectEffort(request, unsupported);
+    const { effort, thinking, temperature } = selectThinking(request, unsupported);
     const cache = request.cache === true && !unsupported.has('cache') && cachingModels.test(request.model);
     const command = new ConverseCommand({
       modelId: request.model,
       // Tools precede the system prompt, so this point covers them. Nova accepts none among the tools.
       system: [{ text: request.system }, ...(cache ? [cachePoint] : [])],
       messages: toMessages(request, unsupported, cache),
-      inferenceConfig: { maxTokens: request.maxTokens, temperature: request.temperature },
+      inferenceConfig: { maxTokens: request.maxTokens, temperature },
       ...format,
+      // A forced tool call rules out thinking.
+      ...(thinking && !format.toolConfig?.toolChoice && { additionalModelRequestFields: { thinking } }),
       ...(effort !== undefined && { outputConfig: { ...format.outputConfig, effort } }),
     });
     const { output, stopReason, usage } = await client.send(command, { abortSignal: signal });

@@ -5,7 +5,7 @@ import type { ChatMessage, Completion, CompletionRequest } from '../../core/plat
 export const optionalFeatures = {
   temperature: /temperature/i,
   // Before `schema`, because both are part of `output_config`.
-  effort: /effort/i,
+  effort: /effort|adaptive/i,
   cache: /cache_?control|cache_?point|caching/i,
   // Signed reasoning is valid only after the same prompt, which a changed setting or an upgrade can alter.
   reasoning: /signature|thinking|reasoning_?(content|details)/i,
@@ -26,9 +26,27 @@ export interface Attempt {
 /** Sends one request without retries, and rejects with the SDK's error. */
 export type Provider = (request: CompletionRequest, attempt: Attempt) => Promise<Completion>;
 
-/** Returns the effort for a model that thinks by default, as Claude does from version 5. Some earlier ones reject it. */
-export const selectEffort = ({ model, effort }: CompletionRequest, unsupported: Attempt['unsupported']) =>
-  !unsupported.has('effort') && Number(/claude-[a-z]+-(\d+)/.exec(model)?.[1]) >= 5 ? effort : undefined;
+/** The request parameters that control how a model thinks. */
+interface Thinking extends Pick<CompletionRequest, 'effort' | 'temperature'> {
+  thinking?: { type: 'adaptive' };
+}
+
+/**
+ * Claude accepts an effort from version 4.6, and thinks by default from version 5. The versions between think only if
+ * asked to, and then reject a temperature.
+ *
+ * @see Amazon Bedrock User Guide, "Adaptive thinking" and "Extended thinking".
+ */
+export function selectThinking(
+  { model, effort, temperature }: CompletionRequest,
+  unsupported: Attempt['unsupported'],
+): Thinking {
+  // A date can follow the major version, as in `claude-sonnet-4-20250514`.
+  const [, major = 0, minor = 0] = /claude-[a-z]+-(\d+)(?:-(\d\d?)\b)?/.exec(model) ?? [];
+  if (effort === undefined || unsupported.has('effort')) return { temperature };
+  if (Number(major) >= 5) return { effort, temperature };
+  return Number(major) === 4 && Number(minor) >= 6 ? { effort, thinking: { type: 'adaptive' } } : { temperature };
+}
 
 /** The name of the reply's schema or tool. */
 export const replyName = 'reply';

@@ -12,7 +12,7 @@ const TaskSettings = z.strictObject({
   model: z.string().min(1).max(300).optional(),
   /** Omit it for models that accept only their default temperature. */
   temperature: z.number().min(0).max(2).optional(),
-  /** How much the model thinks before it replies. Sent only to Claude 5 and later, which think by default. */
+  /** How much the model thinks before it replies. Sent only to Claude 4.6 and later. */
   effort: z.enum(['low', 'medium', 'high']).optional(),
   /** The maximum length of a reply, including the model's thinking. */
   maxTokens: z.int().min(1).max(32_000),

@@ -174,16 +174,20 @@ test.each(['openai', 'anthropic'] as const)(
 
 describe.each(['anthropic', 'bedrock'] as const)('Claude on %s', (provider) => {
   test.each([
-    ['global.anthropic.claude-sonnet-5-5', true],
-    ['claude-haiku-5-5', true],
-    ['claude-opus-10', true],
-    ['global.anthropic.claude-sonnet-4-6', false],
-    ['eu.anthropic.claude-haiku-4-5-20251001-v1:0', false],
-    ['claude-3-5-haiku-20241022', false],
-  ])('%s gets an effort: %s', async (model, expected) => {
+    ['global.anthropic.claude-sonnet-5-5', 'effort temperature'],
+    ['claude-haiku-5-5', 'effort temperature'],
+    ['claude-opus-10', 'effort temperature'],
+    ['global.anthropic.claude-sonnet-4-6', 'effort thinking'],
+    ['us.anthropic.claude-opus-4-6-v1', 'effort thinking'],
+    ['eu.anthropic.claude-haiku-4-5-20251001-v1:0', 'temperature'],
+    ['claude-sonnet-4-20250514', 'temperature'],
+    ['claude-3-5-haiku-20241022', 'temperature'],
+  ])('%s gets: %s', async (model, expected) => {
     const { complete, readBody } = await setUp(provider, [answer]);
     await complete({ model, effort: 'low' });
-    expect(readBody(0).includes('"effort":"low"')).toBe(expected);
+    const parts = { effort: '"effort":"low"', thinking: '"thinking":{"type":"adaptive"}', temperature: 'temperature' };
+    const sent = Object.entries(parts).flatMap(([name, part]) => (readBody(0).includes(part) ? name : []));
+    expect(sent.join(' ')).toBe(expected);
     expect(readBody(0)).toContain('json_schema');
   });
 
@@ -192,6 +196,13 @@ describe.each(['anthropic', 'bedrock'] as const)('Claude on %s', (provider) => {
     const { complete, readBody } = await setUp(provider, [{ status: 400, message }, answer]);
     expect(await complete({ model: 'claude-haiku-6', effort: 'low' })).toEqual(answered);
     expect(readBody(1)).toBe(readBody(0).replace(/"effort":"low",|,"effort":"low"/, ''));
+  });
+
+  test('answers without thinking if that is rejected', async () => {
+    const message = "thinking: Input tag 'adaptive' found using 'type' does not match any of the expected tags";
+    const { complete, readBody } = await setUp(provider, [{ status: 400, message }, answer]);
+    expect(await complete({ model: 'claude-haiku-4-6', effort: 'low' })).toEqual(answered);
+    expect(readBody(1)).not.toContain('thinking');
   });
 
   test('Sonnet 5.5 answers after thinking, and its rules cost requests only once', async () => {
@@ -226,6 +237,15 @@ describe.each(['anthropic', 'bedrock'] as const)('Claude on %s', (provider) => {
     expect(requests).toHaveLength(sent + 1);
     expect(readBody(sent)).toContain('"effort":"medium"');
   });
+});
+
+test('Bedrock does not ask for thinking together with a forced tool call', async () => {
+  const { complete, requests } = await setUp('bedrock', [{ status: 400, message: 'unknown outputConfig' }, answer]);
+  expect(await complete({ model: 'global.anthropic.claude-sonnet-4-6', effort: 'low' })).toEqual(answered);
+  expect(requests.map(({ body }) => [body.additionalModelRequestFields, 'toolConfig' in body])).toEqual([
+    [{ thinking: { type: 'adaptive' } }, false],
+    [undefined, true],
+  ]);
 });
 
 // The messages are those that Bedrock users have reported.
