@@ -5,6 +5,7 @@ import { EvidenceArn } from '../src/adapters/evidence/permissions.ts';
 import { AwsActionResources, defaultLogGroups } from '../src/contracts/aws/permissions.ts';
 import { AwsRegion } from '../src/contracts/aws/resources.ts';
 import { AccountId, formatClusterIds, maxClusterConfigLength } from '../src/contracts/deployment/clusters.ts';
+import { parseInferenceProfile } from '../src/contracts/llm/bedrock-model.ts';
 import { TenantId } from '../src/contracts/tenancy/tenant.ts';
 import { DeployedCluster, type DeployedEksCluster } from '../src/runtime/aws/deployed-clusters.ts';
 import { functionIds } from './lambda/function-specs.ts';
@@ -34,7 +35,15 @@ const json = <T extends z.ZodType>(schema: T) =>
     }
   }, schema);
 
-const ModelId = z.string().regex(/^(?!arn:)[\w.:/@-]{1,100}$/, 'must be a model or inference profile ID, not an ARN');
+const modelIdPattern = /^(?!(.*@)?arn:)[\w.:/@-]{1,100}$/;
+const ModelId = z.string().regex(modelIdPattern, 'must be a model ID, not an ARN');
+const LlmModel = z
+  .string()
+  .max(150)
+  .refine(
+    (name) => modelIdPattern.test(name) || parseInferenceProfile(name)?.model !== undefined,
+    'must be a model ID, the ID or ARN of a system-defined inference profile, or MODEL@ARN for an application inference profile, where MODEL is the ID that it was copied from',
+  );
 const HttpsUrl = z
   .url()
   .max(150)
@@ -153,8 +162,8 @@ export const DeployContext = z
     alarmPrefixes: json(z.array(z.string().min(1).max(64)).max(20)).optional(),
     llm: z.enum(['bedrock', 'openai', 'anthropic', 'off']).default('bedrock'),
     /** The strong tier. It also serves the cheap tier unless `llmCheapModel` is set. */
-    llmModel: ModelId.optional(),
-    llmCheapModel: ModelId.optional(),
+    llmModel: LlmModel.optional(),
+    llmCheapModel: LlmModel.optional(),
     llmBaseUrl: HttpsUrl.optional(),
     embeddings: z.enum(['bedrock', 'openai', 'off']).default('bedrock'),
     embeddingModel: ModelId.optional(),
@@ -228,6 +237,12 @@ export const DeployContext = z
       reject('llmModel', `is required with mendgate:llm=${value.llm}`);
     if (value.llm === 'bedrock' && value.llmBaseUrl !== undefined)
       reject('llmBaseUrl', 'requires mendgate:llm=openai or anthropic');
+    for (const key of ['llmModel', 'llmCheapModel'] as const) {
+      const region = parseInferenceProfile(value[key] ?? '')?.region;
+      if (region === undefined || value.llm === 'off') continue;
+      if (value.llm !== 'bedrock') reject(key, 'is an inference profile, which requires mendgate:llm=bedrock');
+      else if (region !== (value.region ?? region)) reject(key, `must be in the stack's Region, ${value.region}`);
+    }
     for (const key of ['embeddingModel', 'embeddingBaseUrl'] as const) {
       if (value.embeddings === 'openai' && value[key] === undefined)
         reject(key, 'is required with mendgate:embeddings=openai');

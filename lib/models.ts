@@ -1,6 +1,7 @@
 import type { Stack } from 'aws-cdk-lib';
 import { modelSecretNames } from '../src/adapters/aws/permissions.ts';
 import type { Environment } from '../src/contracts/deployment/environment.ts';
+import { parseInferenceProfile } from '../src/contracts/llm/bedrock-model.ts';
 import type { DeployContext } from './context.ts';
 import { secretArn } from './iam/cluster-access.ts';
 
@@ -28,7 +29,7 @@ export function resolveModels(stack: Stack, secretsPrefix: string, context: Depl
   const { llm, embeddings } = context;
   const { strong, cheap, embedding } = getModelIds(context);
   const getModelArns = (provider: string, ...models: string[]) =>
-    provider === 'bedrock' ? [...new Set(models)].flatMap((model) => getBedrockArns(stack, model)) : [];
+    provider === 'bedrock' ? [...new Set(models.flatMap((model) => getBedrockArns(stack, model)))] : [];
   const getKeyArns = (provider: string, name: string) =>
     provider === 'bedrock' || provider === 'off' ? [] : [secretArn(stack, `${secretsPrefix}/${name}`)];
   return {
@@ -56,6 +57,8 @@ export function resolveModels(stack: Stack, secretsPrefix: string, context: Depl
  * @see Amazon Bedrock User Guide, "Prerequisites for inference profiles".
  */
 function getBedrockArns(stack: Stack, id: string): string[] {
+  const profile = parseInferenceProfile(id);
+  if (profile?.model !== undefined) return [profile.arn, ...getBedrockArns(stack, profile.model)];
   const modelArn = (resourceName: string, region: string) =>
     stack.formatArn({ service: 'bedrock', region, account: '', resource: 'foundation-model', resourceName });
   const profileModel = /^(?:global|apac|us-gov|[a-z]{2})\.(.+\..+)$/.exec(id)?.[1];

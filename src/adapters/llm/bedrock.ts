@@ -9,6 +9,7 @@ import {
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import * as z from 'zod';
 import type { Json } from '../../contracts/common/json.ts';
+import { parseInferenceProfile } from '../../contracts/llm/bedrock-model.ts';
 import type { ChatMessage, CompletionRequest, ToolSpec } from '../../core/platform/ports/llm.ts';
 import { beforeParsing, limitResponseSize } from '../aws/response-limit.ts';
 import { toGrammarSchema, toStructuralSchema } from './json-schema.ts';
@@ -39,8 +40,8 @@ const Content = z
 /** Any value is accepted, because Bedrock adds new ones. */
 const StopReason = z.string();
 const truncationReasons = ['max_tokens', 'model_context_window_exceeded'];
-/** Other models reject a cache point. An application inference profile does not name its model, so it is tried. */
-const cachingModels = /claude-(3-5-haiku|3-7|[a-z]+-\d)|amazon\.nova|application-inference-profile/;
+/** Other models reject a cache point. It is tried for an application inference profile without a model ID. */
+const cachingModels = /claude-(3-5-haiku|3-7|[a-z]+-\d)|amazon\.nova|^arn:.*application-inference-profile/;
 /** These reject a message that has text beside a tool call or result. */
 const unmixedModels = /meta\.llama|mistral\./;
 const cachePoint = { cachePoint: { type: 'default' } } as const;
@@ -63,7 +64,7 @@ export function createBedrockProvider(endpoint?: string, region?: string): Provi
     const { effort, thinking, temperature } = selectThinking(request, unsupported);
     const cache = request.cache === true && !unsupported.has('cache') && cachingModels.test(request.model);
     const command = new ConverseCommand({
-      modelId: request.model,
+      modelId: parseInferenceProfile(request.model)?.arn ?? request.model,
       // Tools precede the system prompt, so this point covers them. Nova accepts none among the tools.
       system: [{ text: request.system }, ...(cache ? [cachePoint] : [])],
       messages: toMessages(request, unsupported, cache),

@@ -18,6 +18,13 @@ const domain = {
 const external = () =>
   synthesizeStack({ openSearch: domain, llm: 'anthropic', llmModel: 'claude-sonnet-5-5', embeddings: 'off' }).template;
 
+const bedrock = 'arn:aws:bedrock:ap-southeast-2:111122223333';
+const applicationProfile = `${bedrock}:application-inference-profile/a1b2c3d4e5f6`;
+const systemProfile = `${bedrock}:inference-profile/global.anthropic.claude-haiku-4-5-20251001-v1:0`;
+const profiles = () =>
+  synthesizeStack({ llmModel: `au.anthropic.claude-sonnet-4-6@${applicationProfile}`, llmCheapModel: systemProfile })
+    .template;
+
 const getFunction = (template: Template, id: string) =>
   findResources(template, 'AWS::Lambda::Function').find(
     ([, item]) => item.Properties.FunctionName === `mendgate-${id}`,
@@ -52,7 +59,7 @@ test('the knowledge worker may queue its own next slice', () => {
 });
 
 test("the investigator's variables fit in 4 KB with the longest cluster list", () => {
-  const variables: object = getFunction(synthesizeStack().template, 'llm-investigator')?.Environment.Variables;
+  const variables: object = getFunction(profiles(), 'llm-investigator')?.Environment.Variables;
   const rendered = Object.entries(variables).map(([name, value]) => [
     name,
     renderValue(value).replace(/\{.+?\}/g, 'x'.repeat(64)),
@@ -81,6 +88,22 @@ test('another provider gets its API key instead of Bedrock access', () => {
   expect(getGrantedResources(external(), 'knowledge-worker', 'secretsmanager')).toEqual([]);
 });
 
+test('the ARN of an inference profile gives access to it and to its model only', () => {
+  const granted = getGrantedResources(profiles(), 'llm-triage', 'bedrock');
+  expect(granted).toEqual(expect.arrayContaining([applicationProfile, systemProfile]));
+  expect(granted.flatMap((arn) => /bedrock:(.*\*.*)/.exec(arn)?.[1] ?? []).sort()).toEqual([
+    '*::foundation-model/anthropic.claude-haiku-4-5-20251001-v1:0',
+    '*::foundation-model/anthropic.claude-sonnet-4-6',
+  ]);
+});
+
+test.each([
+  [{ 'mendgate:region': 'eu-west-1' }, "must be in the stack's Region"],
+  [{ 'mendgate:llm': 'anthropic' }, 'requires mendgate:llm=bedrock'],
+])('rejects the ARN of an inference profile with %j', (context, message) => {
+  expect(() => readContext({ ...context, 'mendgate:llmModel': systemProfile })).toThrow(message);
+});
+
 test('models can be turned off', () => {
   const { template } = synthesizeStack({ llm: 'off', embeddings: 'off' });
   expect(JSON.stringify(template)).not.toMatch(/bedrock|api-key|_MODEL|LLM_PROVIDER/);
@@ -89,6 +112,8 @@ test('models can be turned off', () => {
 test.each([
   ['llm', 'openai', 'llmModel: is required'],
   ['llmModel', 'anthropic.*', 'must be a model'],
+  ['llmModel', applicationProfile, 'MODEL@ARN'],
+  ['llmModel', `anthropic.*@${applicationProfile}`, 'must be a model'],
   ['llmBaseUrl', 'https://llm.example.com/v1', 'requires mendgate:llm'],
   ['llmBaseUrl', 'https://user:key@llm.example.com', 'without credentials'],
   ['embeddings', 'openai', 'embeddingBaseUrl: is required'],

@@ -167,6 +167,14 @@ describe('Bedrock', () => {
     expect(JSON.stringify(messages.at(-1))).toContain('A limit has been reached');
   });
 
+  test('calls an application inference profile with the options and the price of its model', async () => {
+    const arn = 'arn:aws:bedrock:us-east-1:111122223333:application-inference-profile/a1b2c3d4e5f6';
+    const { run, requests, readTotal } = await setUp([answer()], 'bedrock', `us.anthropic.claude-sonnet-4-6@${arn}`);
+    await run();
+    expect(requests).toMatchObject([{ model: arn, body: { outputConfig: { effort: 'medium' } } }]);
+    expect((await readTotal()).costUsd).toBeCloseTo((100 * 3.3 + 20 * 16.5) / 1e6, 9);
+  });
+
   test('stops sending cache points that a model refuses', async () => {
     const script = play(read('a'));
     const refusal = { status: 400, message: 'extraneous key [cachePoint] is not permitted' };
