@@ -12,7 +12,7 @@ const TaskSettings = z.strictObject({
   model: z.string().min(1).max(300).optional(),
   /** Omit it for models that accept only their default temperature. */
   temperature: z.number().min(0).max(2).optional(),
-  /** How much the model thinks before it replies. Sent only to Claude 5 and later, which think by default. */
+  /** How much the model thinks before it replies. Sent only to Claude 4.6 and later. */
   effort: z.enum(['low', 'medium', 'high']).optional(),
   /** The maximum length of a reply, including the model's thinking. */
   maxTokens: z.int().min(1).max(32_000),
@@ -38,8 +38,10 @@ export const LlmSettings = z.strictObject({
     role: z.enum(['decide', 'advise']),
     /** Requests to the model, including the one for the answer. Each can make several tool calls. */
     maxSteps: z.int().min(1).max(50),
-    /** The last third is reserved for the answer. */
+    /** Includes waits for a provider that throttles. The last third is reserved for the answer. */
     timeLimitSeconds: z.int().min(3).max(3600),
+    /** Investigations that use the model at once. Others wait for up to `timeLimitSeconds`, the most severe first. */
+    maxConcurrent: z.int().min(1).max(50).default(4),
   }),
   /** If false, no logs, termination messages or quotes from them are sent to a language or embedding model. */
   sendLogs: z.boolean().optional(),

@@ -41,6 +41,8 @@ export const InvestigationState = z
       /** The evidence that the model was asked about, and the ID of its stored answer. */
       clusterState: z.string().optional(),
       answer: z.string().optional(),
+      /** Set while it is paused. */
+      situation: z.string().optional(),
       calls: z.int().optional(),
     }),
   })

@@ -12,6 +12,8 @@ import { investigate } from '../llm/investigation/agent.ts';
 import { loadSubject, openReadContext } from '../llm/investigation/reads/open.ts';
 import { hashSituation, selectConversation } from '../llm/investigation/situation.ts';
 import { loadInvestigation } from '../llm/investigation/store.ts';
+import { maxWaits } from '../llm/investigation/throttling.ts';
+import { maxPolls, runInTurn } from '../llm/investigation/turns.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { createItem, schemas } from '../platform/store/schemas.ts';
@@ -21,13 +23,13 @@ import { defineStep } from './step.ts';
 type Output = { clusterState: string } & (
   | { status: 'skipped' }
   | { status: AgentStatus; answer: string }
-  | { status: 'paused'; calls: number; waitSeconds: number }
+  | { status: 'paused'; situation: string; calls: number; waitSeconds: number }
 );
 
 /** Leaves time to store the last turn before the function's timeout of 590 seconds. */
 const workSeconds = 540;
-/** Enough to outwait the claim of an attempt that crashed, which is polled every few seconds. */
-const maxCalls = 60;
+/** The last 60 are enough to outwait the claim of an attempt that crashed, which is polled every few seconds. */
+const maxCalls = maxPolls + maxWaits + 60;
 
 const Input = z.strictObject({ ...StepInput.shape, clusterState: z.string(), state: InvestigationState.default({}) });
 type Input = z.infer<typeof Input>;
@@ -51,34 +53,37 @@ export const investigateWithLlm = defineStep({
 
     const background = await loadBackground(store, stored);
     const { refusals = [], isCorrection = false } = state.llmFeedback ?? {};
-    const situation = hashSituation(await loadSubject(ports, stored, evidence), background, [
-      stored.restartedAt ?? '',
-      ...(isCorrection ? refusals : []),
-    ]);
+    const { calls = 0, situation: paused } = state.llmInvestigation?.result ?? {};
+    const more = [stored.restartedAt ?? '', ...(isCorrection ? refusals : [])];
+    // An alert that joins during a pause must not start the conversation again.
+    const situation = paused ?? hashSituation(await loadSubject(ports, stored, evidence), background, more);
     // A failure is the result of this execution only, so that the next one asks again.
     const message = deriveId(situation, execution);
     for (const answer of [situation, message]) {
       const earlier = await loadInvestigation(store, tenant, incident, answer);
       if (earlier !== undefined) return { status: earlier.status, answer, clusterState };
     }
-    const context = await openReadContext(ports, stored, evidence);
-    const { conversation, isContinued } = await selectConversation(ports, input, message);
-    const result = await investigate(ports, {
-      ...context,
-      ...background,
-      // The reason for refusing a fix can quote a log.
-      refusals: context.sendLogs ? refusals : undefined,
-      tenant,
-      incident,
-      conversation,
-      message,
-      continues: isContinued ? (isCorrection ? 'refusal' : 'situation') : undefined,
-      pauseAt,
+    const result = await runInTurn(ports, stored, calls, async () => {
+      const context = await openReadContext(ports, stored, evidence);
+      const { conversation, isContinued } = await selectConversation(ports, input, message);
+      return investigate(ports, {
+        ...context,
+        ...background,
+        // The reason for refusing a fix can quote a log.
+        refusals: context.sendLogs ? refusals : undefined,
+        tenant,
+        incident,
+        conversation,
+        message,
+        continues: isContinued ? (isCorrection ? 'refusal' : 'situation') : undefined,
+        pauseAt,
+      });
     });
     if (result.status === 'paused')
       return {
         status: 'paused',
         clusterState,
+        situation,
         calls: countCall(input),
         waitSeconds: Math.max(1, result.retryAfterSeconds),
       };

@@ -39,7 +39,7 @@ const validReplies = {
   instructions: { instructions: [] },
   insights: { insights: [], suggestions: [] },
   likelyCause: validTriage,
-  findings: { reason: 'Nothing stands out.', findings: [] },
+  finding: { reason: 'Nothing stands out.', finding: null },
   statements: { statements: [{ text: 'The cart pods restarted.', sources: ['S1'] }] },
   reason: { reason: 'That is enough.' },
 };
