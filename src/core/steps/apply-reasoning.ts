@@ -58,6 +58,8 @@ export const applyReasoning = defineStep({
       // After a failed search, a stored record belongs to an earlier diagnosis.
       const retrieved = stored && searchNotes.length === 0 ? stored.value : emptyReasoning;
       const cause = agent.applied?.record?.analysis.cause;
+      // A correction that fails leaves the earlier answer, with its objections.
+      const applied = cause || !llmFeedback?.isCorrection ? agent.applied : undefined;
       const related = selectPlanCitations(retrieved.similarFixes, retrieved.citations);
       const reasoning: Reasoning = {
         ...retrieved,
@@ -75,7 +77,7 @@ export const applyReasoning = defineStep({
         output: { verdict: cause ? 'unhealthy' : 'unchanged' },
         writes: [
           upsertItem(schemas.reasoning, key, stored, reasoning),
-          ...(agent.applied ? buildFindingWrites(input, receipt, storedIncident, agent.applied) : []),
+          ...(applied ? buildFindingWrites(input, receipt, storedIncident, applied) : []),
         ],
         log: [buildSystemEntry('apply-reasoning', now, 'reasoning_applied', incident, { message })],
       };
