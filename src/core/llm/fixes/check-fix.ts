@@ -18,8 +18,10 @@ import { draftAction } from '../../actions/draft.ts';
 import { findAction } from '../../actions/registry.ts';
 import { findSuspect } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { recordEdits } from '../../diagnosis/llm-precondition.ts';
+import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
+import { parsePods } from '../../evidence/state/parse.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
 import { checkModelEdits } from '../../planning/llm/check-edits.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
@@ -35,7 +37,7 @@ import { checkTarget, getSurroundings, isLinked, resolveObject } from './targets
 export interface AcceptedFix {
   /** Not executable if an approver must enter a value, or if only a user may make the change. */
   action: SuggestedAction;
-  /** The objects that its steps name. */
+  /** The objects that its steps name, and the owners of the pods that they remove. */
   targets: Target[];
   facts: Pick<LlmFacts, 'edited' | 'unlinked'>;
   /** The changes that it may reverse. */
@@ -182,7 +184,10 @@ function checkCall(
   const isWritten = ({ object }: Suspect) => written.some((item) => toTargetKey(item) === toTargetKey(object));
   const known = records.flatMap((record) => record.analysis.suspects ?? []).filter(isWritten);
   const suspects = [...steps.flatMap(({ suspect }) => suspect ?? []), ...known.slice(-2)];
-  const targets = [...new Map(steps.map(({ target }) => [toTargetKey(target), target])).values()];
+  // The parameters of a step can name the pods of another workload than its target.
+  const pods = parsePods(draft.writes.map(({ object }) => object).filter(({ kind }) => kind === 'Pod')).valid;
+  const changed = [...steps.map(({ target }) => target), ...pods.map(getPodOwner)];
+  const targets = [...new Map(changed.map((target) => [toTargetKey(target), target])).values()];
   const facts = { edited: recordEdits(draft.writes), unlinked: targets.filter((target) => !isLinked(target, subject)) };
   const built = buildPlan({
     ...context,

@@ -16,7 +16,8 @@ import { buildFinding, buildStep, patchStep, unknownError } from '../../../suppo
 import { buildStore, guardrails, observations, ordersSettings, toSubject } from '../../../support/llm/store-world.ts';
 import { hoursAgo, toRecord } from '../actions/safety/world.ts';
 
-const setField = (path: string, value?: Json) => patchStep('Deployment/orders', { path, ...(value !== undefined && { value }) });
+const setField = (path: string, value?: Json) =>
+  patchStep('Deployment/orders', { path, ...(value !== undefined && { value }) });
 const setEnv = (name: string, value?: Json) => setField(`containers[app].env[${name}].value`, value);
 const editFile = (key: string, replace: string, value: string, name = 'orders') =>
   patchStep(`ConfigMap/${name}`, { path: `data[${key}]`, replace, value });
@@ -203,8 +204,11 @@ describe('a value', () => {
     expect(JSON.stringify(requirePlan(editFile('app.yaml', 'timeout: 2', 'timeout: 30')))).not.toContain('hunter2');
   });
 
-  test('of an object without a known link is planned with a warning', () => {
-    expect(requirePlan(buildStep('workload.restart', 'Deployment/billing')).warnings).toContainEqual({
+  test.each([
+    buildStep('workload.restart', 'Deployment/billing'),
+    buildStep('pod.evict', 'Deployment/orders', { pods: ['billing-h1-0'] }),
+  ])('of an object without a known link is planned with a warning: $action', (step) => {
+    expect(requirePlan(step).warnings).toContainEqual({
       rule: 'unlinked',
       message: expect.stringContaining('Deployment shop/billing'),
     });
