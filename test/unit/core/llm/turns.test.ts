@@ -6,7 +6,7 @@ import { runInTurn } from '../../../../src/core/llm/investigation/turns.ts';
 import { openAgent } from '../../../support/llm/agent-fixture.ts';
 
 type Work = Parameters<typeof runInTurn>[3];
-const answered: InvestigationResult = { status: 'answered', steps: [], observations: [], findings: [] };
+const answered: InvestigationResult = { status: 'answered', steps: [], observations: [], finding: null };
 const finish: Work = async () => answered;
 const pause: Work = async () => ({ status: 'paused', retryAfterSeconds: 60 });
 
@@ -91,7 +91,7 @@ test.each([300, 3600])('gives up its place after 30 waits that add up to a limit
   config.llm.agent.timeLimitSeconds = limit;
   await ask('first', pause);
   expect(await ask('late', finish, { pauses: 29 })).toEqual({ status: 'paused', retryAfterSeconds: limit / 30 });
-  expect(await ask('late', finish, { pauses: 30 })).toMatchObject({ status: 'time_limit', findings: [] });
+  expect(await ask('late', finish, { pauses: 30 })).toMatchObject({ status: 'time_limit', finding: null });
   await ask('first');
   expect(await ask('next')).toEqual(answered);
 });
