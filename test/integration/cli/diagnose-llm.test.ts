@@ -40,7 +40,7 @@ test('--llm adds a marked finding and a plan, and nothing is sent without it', a
 });
 
 test("plan --llm lists a model's finding without a fix as unplanned", async () => {
-  const { folder } = await setUp(scriptAgent([], (input) => answerWith(buildFinding(input, { actions: [] }))));
+  const { folder } = await setUp(scriptAgent([], (input) => answerWith(buildFinding(input, { plan: [] }))));
   const { stdout } = await mendgate(
     'plan',
     '--snapshot',
@@ -53,7 +53,7 @@ test("plan --llm lists a model's finding without a fix as unplanned", async () =
   );
   expect(JSON.parse(stdout).unplanned).toContainEqual({
     object: 'Deployment cart',
-    reason: expect.stringMatching(/^the LLM found "cart needs more memory.*no fix that Mendgate can run$/),
+    reason: expect.stringMatching(/^the LLM found "cart needs more memory.*recommends no plan$/),
   });
 });
 

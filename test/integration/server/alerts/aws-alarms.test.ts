@@ -168,10 +168,10 @@ test.for([
   ['the LLM', 'escalated', /^Applied, not verified: the resource is steady/],
 ] as const)('after an alarm has lost its data, a fix by %s ends %s', async ([origin, status, reason]) => {
   const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
-  const actions = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
+  const plan = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
   const model = await startScriptedServer(
     scriptAgent([{ tool: 'stored_logs' }], (input) =>
-      answerWith(buildFinding(input, { object, actions }, 'ERROR: disk full in pg_wal')),
+      answerWith(buildFinding(input, { object, plan }, 'ERROR: disk full in pg_wal')),
     ),
   );
   onTestFinished(model.close);
@@ -216,12 +216,10 @@ test('the agent investigates an alarm that rules do not explain, and reads only 
   const model = await startScriptedServer(
     scriptAgent(
       names.map((name) => ({ tool: 'aws', read: 'metrics', kind, name, filter: 'ReadIOPS' })),
-      (input) =>
-        answerWith(
-          ...names.map((name) =>
-            buildFinding(input, { object: { kind, namespace: null, name } }, 'Sum of ReadIOPS: 7'),
-          ),
-        ),
+      (input) => {
+        const object = { kind, namespace: null, name: input.problems.length > 0 ? 'orders' : 'payroll' };
+        return answerWith(buildFinding(input, { object, plan: [] }, 'Sum of ReadIOPS: 7'));
+      },
     ),
   );
   onTestFinished(model.close);
@@ -238,7 +236,7 @@ test("the agent reads the evidence sources of an alarm's account, and a finding 
   const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
   const text = 'LOG: checkpoints are occurring too frequently';
   const model = await startScriptedServer(
-    scriptAgent([{ tool: 'stored_logs' }], (input) => answerWith(buildFinding(input, { object, actions: [] }, text))),
+    scriptAgent([{ tool: 'stored_logs' }], (input) => answerWith(buildFinding(input, { object, plan: [] }, text))),
   );
   onTestFinished(model.close);
   const store = buildLogStore([{ text, namespace: undefined, pod: undefined }]);

@@ -193,9 +193,9 @@ describe('failing pods', () => {
     ['only a log', crashing(), false],
   ])('let a model change a database that %s names: %#', async (_, scenario, isAllowed) => {
     const object = { kind: awsKinds.database, namespace: null, name: 'orders' };
-    const actions = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
+    const plan = [{ action: 'rds.grow-storage', target: null, params: { storageGiB: 120 } }];
     const model = await startScriptedServer(
-      scriptAgent([], (input) => answerWith(buildFinding(input, { object, actions }, 'storageGiB: 90'))),
+      scriptAgent([], (input) => answerWith(buildFinding(input, { object, plan }, 'storageGiB: 90'))),
     );
     onTestFinished(model.close);
     const operations = createDatabase({}, 'DB instance restarted');

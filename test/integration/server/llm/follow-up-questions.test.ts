@@ -16,6 +16,7 @@ import {
   buildStatement,
   callAnswer,
   hideCause,
+  patchStep,
   readAgentInput,
   unknownError,
 } from '../../../support/llm/agent-script.ts';
@@ -71,7 +72,9 @@ test('the steps of an answer are visible while the model works, and each claim l
     },
   });
   const question = await ask(server, 'What is the limit now?');
-  expect(during).toMatchObject({ items: [{ id: question?.id, status: 'running', steps: [{ tool: 'objects' }] }] });
+  expect(during).toMatchObject({
+    items: [{ id: question?.id, status: 'running', steps: [{ tool: 'objects' }] }, { kind: 'investigation' }],
+  });
   expect(question).toMatchObject({
     answer: { text: 'The limit is low. [1]' },
     notes: [expect.stringContaining('left out')],
@@ -180,7 +183,7 @@ describe('a fix in an answer', () => {
     const { server } = await start({
       question: (input) =>
         answerWithFix(input, {
-          actions: [{ action: 'workload.set-image', target: null, params: { container: 'app', image } }],
+          plan: [patchStep('Deployment/cart', { path: 'containers[app].image', value: image })],
         }),
     });
     const question = await ask(server, `Set the image to ${image}`, replacing);
@@ -214,10 +217,10 @@ describe('a fix in an answer', () => {
           keys.llmInvestigation(tenant, original.incident, id),
           id,
         );
-        const findings = fix.value.findings.map((finding) => ({ ...finding, actions: [setMemory(memory)] }));
+        const finding = fix.value.finding && { ...fix.value.finding, plan: [setMemory(memory)] };
         await store.write([
           updateItem(schemas.question, record, { ...record.value, by: 'bob', text: 'Forged' }),
-          updateItem(schemas.llmInvestigation, fix, { ...fix.value, findings }),
+          updateItem(schemas.llmInvestigation, fix, { ...fix.value, finding }),
         ]);
       };
       await ask(server, 'Fix it', replacing);
@@ -297,7 +300,7 @@ describe('the asker cannot approve', () => {
   test("the plan from another user's later question, because the model has seen theirs", async () => {
     const { server } = await start({
       question: (input, question) =>
-        answerWithFix(input, { actions: [setMemory(question === 'Fix it' ? '192Mi' : '200Mi')] }),
+        answerWithFix(input, { plan: [setMemory(question === 'Fix it' ? '192Mi' : '200Mi')] }),
     });
     await ask(server, 'Fix it', replacing);
     expect((await ask(server, 'Use a little more', { ...replacing, as: 'bob' }))?.plan?.status).toBe('proposed');
@@ -310,11 +313,9 @@ describe('the asker cannot approve', () => {
     const { server } = await startServerWithLlm(
       {
         question: (input) => answerWithFix(input, {}, unknownError),
-        findings(request) {
+        finding(request) {
           const observations = readAgentInput(request)?.observations.filter(({ type }) => type === 'cluster') ?? [];
-          return hasAsked
-            ? answerWith(buildFinding({ observations }, { actions: [setMemory('256Mi')] }))
-            : answerWith();
+          return hasAsked ? answerWith(buildFinding({ observations }, { plan: [setMemory('256Mi')] })) : answerWith();
         },
       },
       {

@@ -1,29 +1,55 @@
 // @module-tag slow
-// When the model runs, and what it is told.
-import { expect, onTestFinished, test } from 'vitest';
+// When the model runs, what it is told, and what becomes of its decision.
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { buildAppTemplate, type Scenario } from '../../../../src/adapters/demo/scenarios.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
-import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
-import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
+import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { requireIncident } from '../../../../src/core/incidents/transitions.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
-import { answerWith, buildFinding, hideCause, scriptAgent } from '../../../support/llm/agent-script.ts';
+import {
+  type AgentInput,
+  answerWith,
+  buildFinding,
+  candidateStep,
+  findCandidate,
+  hideCause,
+  patchStep,
+  readAgentInput,
+  scriptAgent,
+} from '../../../support/llm/agent-script.ts';
 import { startScriptedServer } from '../../../support/llm/scripted-server.ts';
-import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
-import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
+import { mendgate } from '../../../support/process/run-cli.ts';
+import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { getDetails } from '../../../support/server/reasoning.ts';
+import {
+  findEndedIncident,
+  findPendingApproval,
+  type TestUserName,
+  tenant,
+  tokenFor,
+} from '../../../support/server/test-server.ts';
 
 const setMemory = (memoryLimit: string): Partial<ProposedFinding> => ({
-  actions: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit } }],
+  plan: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit } }],
+});
+
+const recommend = (input: AgentInput) => ({ plan: [candidateStep(findCandidate(input))] });
+const objection = 'Finance allows no more than that.';
+const oppose = (input: AgentInput) => ({
+  plan: [],
+  objections: [{ candidate: findCandidate(input), reason: objection }],
 });
 
 interface Options {
-  /** The model's answers, in order. The last one is repeated. */
-  answers: Partial<ProposedFinding>[];
+  /** The model's answers, in order. The last one is repeated. Without any, its requests are denied. */
+  answers: (Partial<ProposedFinding> | ((input: AgentInput) => Partial<ProposedFinding>))[];
+  scenario?: Scenario;
   /** Whether the rules can see that cart is OOMKilled. */
   isKnown?: boolean;
   /** Returns why the API server refuses a patch. */
@@ -41,20 +67,28 @@ async function markStale(server: HttpTestServer): Promise<void> {
   await store.write([updateItem(schemas.incident, stored, { ...stored.value, dirty: true })]);
 }
 
-async function start({ answers, isKnown = false, refuse = () => false, configure, slowReads = 0, staleAt }: Options) {
+async function start({
+  answers,
+  scenario,
+  isKnown = false,
+  refuse = () => false,
+  configure,
+  slowReads = 0,
+  staleAt,
+}: Options) {
   let answerCount = 0;
   const reads = Array.from({ length: slowReads }, (_, index) => () => {
     server.advance(90);
     return { tool: 'events', filter: `reason ${index}` };
   });
-  const script = scriptAgent(reads, (input) =>
-    answerWith(
-      buildFinding(input, answers[Math.min(answerCount++, answers.length - 1)], isKnown ? 'OOMKilled' : undefined),
-    ),
-  );
+  const script = scriptAgent(reads, (input) => {
+    const answer = answers[Math.min(answerCount++, answers.length - 1)];
+    if (answer === undefined) return { status: 403 };
+    const overrides = typeof answer === 'function' ? answer(input) : answer;
+    const observations = input.observations.filter(({ type }) => type === 'cluster');
+    return answerWith(buildFinding({ observations }, overrides, isKnown ? 'OOMKilled' : undefined));
+  });
   const model = await startScriptedServer(async (request) => {
-    // Steps of two passes are told apart by their start times.
-    if (staleAt !== undefined) server.advance(1);
     if (answerCount + 1 === staleAt) await markStale(server);
     return script(request);
   });
@@ -68,6 +102,7 @@ async function start({ answers, isKnown = false, refuse = () => false, configure
     },
   });
   const server: HttpTestServer = await startTestServer({
+    ...(scenario && { scenario }),
     config(defaults) {
       const config = structuredClone(defaults);
       for (const task of ['triage', 'summary', 'reflection'] as const) config.llm.tasks[task].enabled = false;
@@ -79,6 +114,8 @@ async function start({ answers, isKnown = false, refuse = () => false, configure
       llm: createLocalLlm(model.env),
       clusters: {
         async open(...args) {
+          // Steps of two passes are told apart by their start times.
+          if (staleAt !== undefined) server.advance(1);
           const cluster = admit(await ports.clusters.open(...args));
           return isKnown ? cluster : hideCause(cluster);
         },
@@ -86,53 +123,266 @@ async function start({ answers, isKnown = false, refuse = () => false, configure
     }),
   });
   await server.deliver(server.alertPayload());
+  const post = (path: string, body: object, as: TestUserName = 'ada') =>
+    server.send('POST', `/api/v1/${path}`, { as, body });
+  async function waitForRequest() {
+    const request = await server.until('an approval request', async () => {
+      const ended = await findEndedIncident(server);
+      const pending = await findPendingApproval(server);
+      expect(pending ? undefined : ended?.reason).toBeUndefined();
+      return pending;
+    });
+    const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
+    return body as ApprovalDetails;
+  }
   return {
     ...server,
     countRequests: () => model.requests.length,
     countAnswers: () => answerCount,
+    post,
+    waitForRequest,
+    listInputs: () => model.requests.flatMap((request) => readAgentInput(request) ?? []),
     getLastPrompt: () => JSON.stringify(model.requests.at(-1)?.body),
     finish: () => server.until('the incident to end', () => findEndedIncident(server)),
     /** Decides on the next approval request, and returns its details. */
     async decideNext(verdict: 'approved' | 'rejected', reason?: string) {
-      const request: ApprovalRequest = await server.until('an approval request', async () => {
-        expect((await findEndedIncident(server))?.reason).toBeUndefined();
-        return findPendingApproval(server);
-      });
-      const { body } = await server.send('GET', `/api/v1/approvals/${formatApprovalName(request)}`, { as: 'ada' });
-      await server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash, reason } });
+      const request = await waitForRequest();
+      const approvers = (['ada', 'bob'] as const).slice(0, verdict === 'approved' ? request.requiredApprovals : 1);
+      const body = { verdict, planHash: request.planHash, reason };
+      for (const as of approvers) expect((await post(`approvals/${request.name}/decision`, body, as)).status).toBe(200);
       server.advance(1);
-      return body as ApprovalDetails;
+      return request;
+    },
+    /** Selects the first alternative to a request, and returns the request for that. */
+    async selectAlternative({ name, planHash, alternatives }: ApprovalDetails) {
+      const { status } = await post(`approvals/${name}/alternative`, { action: alternatives[0]?.id, planHash });
+      expect(status).toBeLessThan(300);
+      server.advance(1);
+      return waitForRequest();
     },
   };
 }
 const fromLlm = (memoryLimit: string) => ({ plan: { origin: 'llm', action: { params: { memoryLimit } } } });
 
-test("after the rules' fix is rejected, the model reads the reason, and the same user may approve its fix", async () => {
-  const server = await start({ isKnown: true, answers: [setMemory('160Mi')] });
+const fromRules = { plan: { origin: 'rules', action: { params: { memoryLimit: '128Mi' } } } };
+const listNotices = ({ plan, policy, dryRun }: ApprovalDetails) =>
+  describePlan({ plan, policy, dryRun }).notices.map(({ title, text }) => `${title}: ${text}`);
+
+const advise = ({ llm }: DefaultConfig) => Object.assign(llm.agent, { role: 'advise' });
+
+describe('if the rules have a plan', () => {
+  const limit = 'containers[app].resources.limits.memory';
+
+  test.each([
+    ['the same action', setMemory('160Mi')],
+    ['another action', { plan: [patchStep('Deployment/cart', { path: limit, value: '160Mi' })] }],
+  ])("the model's plan with %s is the one request, and the approver can switch between both", async (_, own) => {
+    const server = await start({ isKnown: true, answers: [(input) => ({ ...oppose(input), ...own })] });
+    const first = await server.waitForRequest();
+    const opinion = { verdict: 'opposed', reason: objection };
+    expect(first).toMatchObject({
+      plan: { origin: 'llm', diff: expect.stringContaining('160Mi') },
+      alternatives: [{ action: fromRules.plan.action, opinion }],
+    });
+    expect((await getDetails(server)).approvalRequests).toHaveLength(1);
+
+    const second = await server.selectAlternative(first);
+    expect(second).toMatchObject({ ...fromRules, alternatives: [{ action: first.plan.action }] });
+    expect(listNotices(second)).toContain(`The LLM objects: ${objection}`);
+    expect(await server.selectAlternative(second)).toMatchObject({
+      plan: { origin: 'llm', diff: first.plan.diff },
+      alternatives: [{ opinion }],
+    });
+    expect(server.appliedCount()).toBe(0);
+    await server.decideNext('approved');
+    expect([(await server.finish()).status, server.countAnswers(), server.errors]).toEqual(['recovered', 1, []]);
+  });
+
+  test('the one that the model recommends needs approval', async () => {
+    const server = await start({ isKnown: true, answers: [recommend] });
+    const request = await server.decideNext('approved');
+    expect(request).toMatchObject(fromRules);
+    expect(request).toMatchObject({
+      plan: { opinion: { verdict: 'recommended' } },
+      policy: { verdict: 'needs_approval', reason: expect.stringContaining('an LLM took part') },
+    });
+    expect(await server.finish()).toMatchObject({ status: 'recovered' });
+  });
+
+  test('and the model opposes it without one of its own, a user can still ask for it', async () => {
+    const server = await start({ isKnown: true, answers: [oppose] });
+    const { id, ...incident } = await server.finish();
+    expect(incident).toMatchObject({ status: 'escalated', reason: expect.stringContaining(objection) });
+    const { controls } = await getDetails(server);
+    const control = controls.find(({ title }) => title.includes('128Mi'));
+    expect((await server.post(`proposals/incidents/${id}`, { type: 'plan', id: control?.id })).status).toBe(202);
+    const request = await server.decideNext('approved');
+    expect(request).toMatchObject(fromRules);
+    expect(listNotices(request)).toContain(`The LLM objects: ${objection}`);
+    await server.untilApplied();
+  });
+
+  test.each<[string, Options]>([
+    ['failed', { answers: [] }],
+    ['budget', { answers: [oppose], configure: ({ llm }) => Object.assign(llm.budget.perIncident, { tokens: 1 }) }],
+  ])('it goes ahead without a decision, and says why: %s', async (reason, options) => {
+    const server = await start({ ...options, isKnown: true });
+    const request = await server.waitForRequest();
+    expect(request).toMatchObject(fromRules);
+    expect(listNotices(request)).toContainEqual(expect.stringMatching(`^Planned without the LLM: .*${reason}`));
+  });
+
+  test('an adviser is not asked', async () => {
+    const server = await start({ isKnown: true, answers: [oppose], configure: advise });
+    const request = await server.waitForRequest();
+    expect(request).toMatchObject(fromRules);
+    expect([request.plan.opinion, server.countRequests()]).toEqual([undefined, 0]);
+  });
+});
+
+test("an adviser's fix is planned only on request", async () => {
+  const server = await start({ answers: [setMemory('128Mi')], configure: advise });
+  const { id, ...incident } = await server.finish();
+  expect(incident).toMatchObject({ status: 'escalated', reason: expect.stringContaining('only on request') });
+  await server.post(`proposals/incidents/${id}`, { type: 'plan' });
+  expect(await server.waitForRequest()).toMatchObject(fromLlm('128Mi'));
+});
+
+describe('a plan of two steps', () => {
+  const template = buildAppTemplate('cart', {
+    envFrom: [{ configMapRef: { name: 'cart' } }],
+    resources: { limits: { memory: '64Mi' } },
+  });
+  const setting = { configMap: 'cart', key: 'POOL_SIZE', accepted: ['20'] };
+  const scenario: Scenario = {
+    namespace: 'shop',
+    workloads: [
+      {
+        name: 'cart',
+        replicas: 2,
+        revisions: [{ secondsAgo: 86_400, template }],
+        requirements: { listensOn: 8080, memory: '100Mi', setting },
+      },
+    ],
+    configMaps: { cart: { POOL_SIZE: '5' } },
+    alert: {
+      workload: 'cart',
+      alertname: 'KubePodCrashLooping',
+      summary: 'It crashes.',
+      description: '',
+      secondsAgo: 120,
+    },
+  };
+
+  test.each([
+    ['128Mi', 'recovered', ['20', '128Mi']],
+    ['72Mi', 'escalated', ['5', '64Mi']],
+  ])('with a limit of %s ends %s, with both changes or neither', async (memoryLimit, status, values) => {
+    const plan = [
+      patchStep('ConfigMap/cart', { path: 'data.POOL_SIZE', value: '20' }),
+      ...(setMemory(memoryLimit).plan ?? []),
+    ];
+    const server = await start({
+      scenario,
+      answers: [{ plan }],
+      configure: ({ workflow }) => Object.assign(workflow, { maxAttempts: 1 }),
+    });
+    const read = async (kind: 'ConfigMap' | 'Deployment', pattern: RegExp) =>
+      pattern.exec(
+        JSON.stringify(await server.demo.cluster('reader').get({ kind, namespace: 'shop', name: 'cart' })),
+      )?.[1];
+    const readValues = async () => [
+      await read('ConfigMap', /"POOL_SIZE":"(\w+)"/),
+      await read('Deployment', /"memory":"(\w+)"/),
+    ];
+    expect(await server.decideNext('approved')).toMatchObject({
+      plan: { steps: [{ ref: { kind: 'ConfigMap' } }, { ref: { kind: 'Deployment' } }] },
+      dryRun: { ok: true },
+    });
+    await server.until('both writes', async () => server.appliedCount() >= 2 || undefined);
+    expect(await readValues()).toEqual(['20', memoryLimit]);
+    expect(await server.finish()).toMatchObject({ status });
+    expect(await readValues()).toEqual(values);
+    expect([(await getDetails(server)).approvalRequests.length, server.errors]).toEqual([1, []]);
+  });
+});
+
+test("new text of the model's is approved only with a separate confirmation, which is audited", async () => {
+  const plan = [patchStep('Deployment/cart', { path: 'containers[app].env[ARENA].value', value: 'small' })];
+  const server = await start({ answers: [{ plan }] });
+  const {
+    name,
+    incident,
+    planHash,
+    plan: { toConfirm },
+  } = await server.waitForRequest();
+  expect(toConfirm).toContainEqual(expect.stringMatching(/ARENA.*small/));
+  const verdict = 'approved';
+  expectProblem(await server.post(`approvals/${name}/decision`, { verdict, planHash }), 409, 'Conflict');
+  const approvalRequests = [{ approvalRequest: name, planHash }];
+  expect((await server.post(`incidents/${incident}/decisions`, { verdict, approvalRequests })).body).toMatchObject({
+    decided: [],
+    skipped: [{ reason: expect.stringContaining('separate confirmation') }],
+  });
+  const approve = (...options: string[]) =>
+    mendgate('approve', name, '--yes', ...options, '--server', server.address, '--token', tokenFor('ada'));
+  expect((await approve()).stderr).toContain('--confirm');
+  await server.drain();
+  expect(server.appliedCount()).toBe(0);
+
+  expect(await approve('--confirm')).toMatchObject({ code: 0 });
+  await server.untilApplied();
+  expect((await server.log(incident)).filter(({ detail }) => 'confirmed' in detail)).toMatchObject([
+    { actor: { id: 'ada' }, detail: { confirmed: toConfirm } },
+  ]);
+});
+
+test('evidence that is collected again in an unchanged situation costs no further call', async () => {
+  const server = await start({ answers: ['128Mi', '160Mi'].map(setMemory), staleAt: 1 });
+  const request = await server.waitForRequest();
+  expect(request).toMatchObject(fromLlm('128Mi'));
+  expect((await server.log(request.incident)).filter(({ event }) => event === 'reasoning_applied')).toHaveLength(2);
+  expect(server.countRequests()).toBe(1);
+});
+
+test("the conversation continues with a user's hint", async () => {
+  const server = await start({ answers: [setMemory('96Mi'), setMemory('128Mi')] });
+  const { incident } = await server.waitForRequest();
+  const likelyCause = 'The arena grew with the winter catalog';
+  await server.post(`incidents/${incident}/feedback`, { triage: { likelyCause } });
+  expect(await server.waitForRequest()).toMatchObject(fromLlm('128Mi'));
+  expect(server.listInputs().at(-1)).toMatchObject({
+    turn: 1,
+    observations: expect.arrayContaining([expect.objectContaining({ from: "a user's hint", text: likelyCause })]),
+  });
+});
+
+test('after a rejection, the conversation continues with the reason, and the same user may approve the next fix', async () => {
+  const server = await start({ isKnown: true, answers: [recommend, setMemory('160Mi')] });
   const { plan } = await server.decideNext('rejected', 'Finance allows 160Mi and nothing else');
-  expect([plan.origin, server.countAnswers()]).toEqual(['rules', 0]);
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('160Mi'));
   expect(server.getLastPrompt()).toContain(plan.title);
   expect(server.getLastPrompt()).toContain('An approver rejected it: Finance allows 160Mi');
-  expect(await server.finish()).toMatchObject({ status: 'recovered', diagnosis: { findings: [{ rank: 1 }] } });
+  expect(server.listInputs().map(({ turn }) => turn)).toEqual([0, 1]);
+  expect(await server.finish()).toMatchObject({ status: 'recovered' });
   expect(server.errors).toEqual([]);
 });
 
-test('after a fix has failed, the model reads the result, and may correct a repeat of it once', async () => {
+test('after a fix has failed, the conversation continues with the result, and a repeat can be corrected once', async () => {
   const server = await start({ answers: [setMemory('72Mi'), setMemory('72Mi'), setMemory('128Mi')] });
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('72Mi'));
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('128Mi'));
   expect(server.getLastPrompt()).toContain('It ran and did not help');
-  expect([(await server.finish()).status, server.countAnswers()]).toEqual(['recovered', 3]);
+  expect(server.listInputs().map(({ turn }) => turn)).toEqual([0, 1, 2]);
+  expect(await server.finish()).toMatchObject({ status: 'recovered' });
 });
 
 test('a model that insists on a rejected fix gets no further request, and the escalation says what happened', async () => {
   const server = await start({ answers: [setMemory('128Mi')] });
   await server.decideNext('rejected');
-  const { id, status } = await server.finish();
+  const { status } = await server.finish();
   expect([status, server.countAnswers()]).toEqual(['escalated', 3]);
-  const { body } = await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' });
-  expect(IncidentDetails.parse(body).overview.done.join(' ')).toMatch(
+  expect((await getDetails(server)).overview.done.join(' ')).toMatch(
     /was rejected.*After another investigation.*has already been rejected/,
   );
 });
@@ -160,39 +410,27 @@ test('a plan that the dry run refuses goes back to the model', async () => {
   expect(await server.finish()).toMatchObject({ status: 'recovered' });
 });
 
-test('stale evidence during a correction by planning starts a new conversation', async () => {
+test('after an alert has joined during a correction, the corrected fix is planned without another call', async () => {
   const server = await start({ answers: ['96Mi', '96Mi', '112Mi', '128Mi'].map(setMemory), staleAt: 3 });
   await server.decideNext('rejected');
-  expect(await server.decideNext('approved')).toMatchObject(fromLlm('128Mi'));
-  expect(server.getLastPrompt()).not.toContain('Your fix was refused');
-});
-
-test('stale evidence during a correction by the dry run starts a new conversation', async () => {
-  const server = await start({
-    answers: ['96Mi', '112Mi', '128Mi'].map(setMemory),
-    refuse: (patch) => patch.includes('96Mi') && webhookDenial,
-    staleAt: 2,
-  });
-  expect(await server.decideNext('approved')).toMatchObject(fromLlm('128Mi'));
-  expect(server.getLastPrompt()).not.toContain('Your fix was refused');
+  expect(await server.waitForRequest()).toMatchObject(fromLlm('112Mi'));
 });
 
 test.each([
-  ['only once', webhookDenial, 2],
+  ['until the limit of attempts', webhookDenial, 3],
   ['not at all if a permission is missing', 'User "mendgate" cannot patch resource "deployments"', 1],
 ])('it goes back %s', async (_, refusal, answers) => {
   const server = await start({
     answers: ['96Mi', '112Mi', '120Mi'].map(setMemory),
     refuse: () => refusal,
-    configure: ({ workflow }) => Object.assign(workflow, { maxAttempts: 10 }),
   });
   expect([(await server.finish()).status, server.countAnswers()]).toEqual(['escalated', answers]);
 });
 
-test("the model runs if the dry run refuses the rules' fix", async () => {
+test("the model runs again if the dry run refuses the rules' fix", async () => {
   const server = await start({
     isKnown: true,
-    answers: [setMemory('160Mi')],
+    answers: [recommend, setMemory('160Mi')],
     refuse: (patch) => !patch.includes('160Mi') && webhookDenial,
   });
   expect(await server.decideNext('approved')).toMatchObject(fromLlm('160Mi'));
@@ -201,26 +439,10 @@ test("the model runs if the dry run refuses the rules' fix", async () => {
 test('the model runs if the rules are confident, but a guardrail refuses their fix', async () => {
   const server = await start({
     isKnown: true,
-    answers: [{ actions: [] }],
+    answers: [{ plan: [] }],
     configure: ({ guardrails }) => Object.assign(guardrails, { maxMemoryLimit: '64Mi' }),
   });
   expect([(await server.finish()).status, server.countAnswers()]).toEqual(['escalated', 1]);
-});
-
-test("the approver of the rules' fix sees the model's objection", async () => {
-  const ruleFixes: ProposedFinding['ruleFixes'] = [
-    { action: 'workload.set-resources', target: 'cart', verdict: 'oppose', reason: 'It is a leak.' },
-  ];
-  const server = await start({
-    isKnown: true,
-    answers: [{ actions: [], ruleFixes }],
-    configure: ({ llm }) => Object.assign(llm.agent, { belowConfidence: 1 }),
-  });
-  expect(await server.decideNext('approved')).toMatchObject({
-    plan: { origin: 'rules' },
-    policy: { warning: expect.stringMatching(/^The LLM objects to .*It is a leak/) },
-  });
-  expect(await server.finish()).toMatchObject({ status: 'recovered' });
 });
 
 test('an investigation that outlasts one invocation continues, and no request is repeated', async () => {

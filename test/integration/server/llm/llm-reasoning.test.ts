@@ -1,12 +1,19 @@
 // @module-tag slow
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { Observation } from '../../../../src/contracts/llm/investigation.ts';
+import type { DefaultConfig } from '../../../../src/contracts/config/settings.ts';
 import { pruneEndedIncidents } from '../../../../src/core/incidents/retention.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { llmPartition } from '../../../../src/core/platform/store/keys.ts';
 import { processLlmJob } from '../../../../src/core/steps/process-llm-job.ts';
 import { startScheduler } from '../../../../src/runtime/local/scheduler.ts';
-import { type AgentInput, buildStatement, callAnswer } from '../../../support/llm/agent-script.ts';
+import {
+  type AgentInput,
+  answerWith,
+  buildFinding,
+  buildStatement,
+  callAnswer,
+  scriptAgent,
+} from '../../../support/llm/agent-script.ts';
 import type { ScriptedReply } from '../../../support/llm/scripted-server.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import {
@@ -21,9 +28,15 @@ import {
 } from '../../../support/server/reasoning.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
+/** An adviser is not asked about an incident for which the rules have a plan. */
+const asAdviser = (config: DefaultConfig): DefaultConfig => ({
+  ...config,
+  llm: { ...config.llm, agent: { ...config.llm.agent, role: 'advise' } },
+});
+
 describe('LLM triage', () => {
   test('is stored with its sources and changes neither the rule-based triage nor the policy decision', async () => {
-    const { server, requests } = await startServerWithLlm();
+    const { server, requests } = await startServerWithLlm({}, { config: asAdviser });
     const reference = await startTestServer();
     await Promise.all([server.openApprovalRequest(), reference.openApprovalRequest()]);
     const [details, expected] = await Promise.all([getDetails(server), getDetails(reference)]);
@@ -89,27 +102,10 @@ test('keeps running jobs while many incidents wait for the model', async () => {
 test("shows the agent's finding and steps on an incident that no rule explains", async () => {
   const { server } = await startServerWithLlm(
     {
-      findings: ({ messages }) => {
-        const { observations } = JSON.parse(messages[0]?.text ?? '') as { observations: Observation[] };
-        const seen = observations.find(({ type }) => type === 'cluster');
-        const finding = {
-          statements: [{ observation: seen?.id, quote: seen?.text.slice(0, 40), text: 'This is its state.' }],
-          object: { kind: 'Deployment', namespace: 'shop', name: 'cart' },
-          cause: 'other',
-          title: 'The cache is cold',
-          confidence: 0.6,
-          actions: [],
-          resolution: {
-            steps: ['Fill the cache.'],
-            estimatedMinutes: 5,
-            commands: [],
-            rollbackSteps: [],
-            risk: 'low',
-            requiresApproval: true,
-          },
-        };
-        return { calls: [{ tool: 'answer', reason: 'See the statement.', findings: [finding] }] };
-      },
+      finding: scriptAgent([], (input) => {
+        const quote = input.observations.find(({ type }) => type === 'cluster')?.text.slice(0, 40);
+        return answerWith(buildFinding(input, { title: 'The cache is cold', plan: [] }, quote));
+      }),
     },
     { scenario: 'demo-healthy' },
   );
@@ -129,7 +125,7 @@ describe('a follow-up question', () => {
   });
 
   test('gets one cited answer, which later questions can refer to', async () => {
-    const { server, requests } = await startServerWithLlm(quoting('We raised the limit.'));
+    const { server, requests } = await startServerWithLlm(quoting('We raised the limit.'), { config: asAdviser });
     await addDocument(server);
     const { incident } = await server.openApprovalRequest();
     const question = await ask(server, 'Has this happened before?');
@@ -193,13 +189,7 @@ test('secrets in alerts, logs, documents and questions reach no prompt, embeddin
       },
     },
   });
-  const { server, requests } = await startServerWithLlm(
-    {},
-    {
-      wrapPorts,
-      config: (config) => ({ ...config, llm: { ...config.llm, agent: { ...config.llm.agent, belowConfidence: 1 } } }),
-    },
-  );
+  const { server, requests } = await startServerWithLlm({}, { wrapPorts });
   await addDocument(server, {
     ...pastIncident,
     title: plant('in-title'),

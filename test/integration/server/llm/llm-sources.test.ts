@@ -2,7 +2,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { Conversation } from '../../../../src/contracts/api/llm.ts';
 import type { AuditEntry } from '../../../../src/contracts/incidents/audit-log.ts';
-import type { ProposedFinding } from '../../../../src/contracts/llm/investigation.ts';
 import type { EvidenceScope } from '../../../../src/core/platform/ports/evidence-sources.ts';
 import { createLocalLlm } from '../../../../src/runtime/local/llm.ts';
 import {
@@ -29,7 +28,7 @@ const calls = [
 const audited = { message: 'find_errors of sentry', arguments: '{"user":"secret:redacted"}' };
 
 /** Starts a server whose model calls each tool that it is offered, and then quotes the stored log. */
-async function start(overrides: Partial<ProposedFinding> = {}) {
+async function start() {
   const model = await startScriptedServer((request) => {
     const input = readAgentInput(request);
     if (input === undefined) return { status: 400 };
@@ -38,9 +37,7 @@ async function start(overrides: Partial<ProposedFinding> = {}) {
       const quote = input.turn === 0 ? undefined : lastLine;
       return callAnswer({ statements: [buildStatement(input, 'It ran out.', quote)] });
     }
-    if (input.observations.some(({ from }) => from === 'the plan to review'))
-      return callAnswer({ verdict: 'object', reason: 'See the stored log.' });
-    return answerWith(buildFinding(input, overrides, lastLine));
+    return answerWith(buildFinding(input, {}, lastLine));
   });
   onTestFinished(model.close);
   const scopes: EvidenceScope[] = [];
@@ -114,20 +111,4 @@ test("a question reads the sources only if the asker may read the incident's tar
   expect((await ask(server, 'Why?'))?.answer?.sources).toMatchObject([{ message: lastLine }]);
   expect((await listSteps('question')).slice(0, 3)).toMatchObject(results);
   expect(await listAudited()).toEqual([audited, audited]);
-});
-
-test('a second opinion reads the sources', async () => {
-  const { server, listAudited, listSteps } = await start({
-    actions: [
-      {
-        action: 'field.set',
-        target: null,
-        params: { path: 'containers[app].imagePullPolicy', value: 'Always' },
-      },
-    ],
-  });
-  await server.openApprovalRequest();
-  await server.drain();
-  expect((await listSteps('second_opinion')).slice(0, 3)).toMatchObject(results);
-  expect(await listAudited()).toContainEqual(audited);
 });

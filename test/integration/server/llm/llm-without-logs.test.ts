@@ -28,7 +28,7 @@ async function recordModelInput(sendLogs: boolean): Promise<string> {
   ];
   const { server, requests } = await startServerWithLlm(
     {
-      findings: scriptAgent(
+      finding: scriptAgent(
         [
           calls,
           ({ observations }) => {
