@@ -1,9 +1,9 @@
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { ApprovalList } from '../../../src/contracts/api/approvals.ts';
-import { openSettings, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
+import { openSettings, signInToConsole } from '../../support/browser/demo-server.ts';
+import { answerWith, buildFinding, patchStep, scriptAgent } from '../../support/llm/agent-script.ts';
 import { setUpBrowser } from './browser.ts';
-import { answering, markup, startDemoServerWithLlm } from './scripted-model.ts';
+import { answering, markup, raiseLimit, startDemoServerWithLlm } from './scripted-model.ts';
 
 const browser = setUpBrowser();
 
@@ -87,7 +87,7 @@ test('a model that replies with prose leaves the rule-based plan and a note', as
   const { page } = await browser.open();
   await signInToConsole(page, server, 'vera');
   await page.goto(`${server.address}/incidents/${incident}/timeline`);
-  await page.getByText('The LLM investigation failed, so the result is rule-based').waitFor();
+  await page.getByText('The LLM investigation failed, so the result is rule-based').first().waitFor();
   expect(await page.getByRole('region', { name: 'Pending approval' }).textContent()).not.toContain('LLM-generated');
   await page.getByText('Prompt and reply').first().click();
   await page.getByText('Have you tried restarting it?').waitFor();
@@ -95,17 +95,29 @@ test('a model that replies with prose leaves the rule-based plan and a note', as
   await page.getByText('Only approvers and owners can ask questions.').waitFor();
 });
 
-test("a model's plan is labeled in the list of approvals and in the confirmation dialog", async () => {
-  const server = await startDemoServer();
-  const request = await server.waitForApprovalRequest();
+test("a model's plan is labeled, and its new text must be confirmed in the dialog", async () => {
+  const plan = [raiseLimit, patchStep('Deployment/cart', { path: 'containers[app].env[CACHE].value', value: 'small' })];
+  const server = await startDemoServerWithLlm(
+    scriptAgent([], ({ observations }) => {
+      const live = observations.filter(({ type }) => type === 'cluster');
+      return answerWith(buildFinding({ observations: live }, { plan }, 'OOMKilled'));
+    }),
+  );
+  const { name } = await server.waitForApprovalRequest();
   const { page } = await browser.open();
-  // Rules can fix the demo outage, so the server never uses a model's plan for it.
-  const json = ApprovalList.parse({ items: [{ ...request, plan: { ...request.plan, origin: 'llm' } }], cursor: null });
-  await page.route('**/api/v1/approvals?*', (route) => route.fulfill({ json }));
   await signInToConsole(page, server);
   await page.goto(`${server.address}/approvals`);
-  await page.getByRole('region', { name: 'Pending approval' }).getByText('LLM-generated').waitFor();
+  await page.getByRole('region', { name: 'Pending approval' }).getByText('LLM-generated').first().waitFor();
   await page.getByText('LLM-generated plan').waitFor({ state: 'attached' });
   await page.getByRole('button', { name: 'Approve' }).click();
-  await page.getByRole('dialog').getByText('LLM-generated').waitFor();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByText('LLM-generated').first().waitFor();
+  await dialog.getByRole('button', { name: 'Approve' }).click();
+  await dialog.getByText('Confirm each change, or reject the plan.').first().waitFor();
+  const getRequest = () => server.get(`/api/v1/approvals/${name}`);
+  expect(await getRequest()).toMatchObject({ status: 'pending' });
+
+  await dialog.getByRole('checkbox', { name: /CACHE/ }).check();
+  await dialog.getByRole('button', { name: 'Approve' }).click();
+  await expect.poll(getRequest, { timeout: 60_000 }).toMatchObject({ status: 'approved' });
 });

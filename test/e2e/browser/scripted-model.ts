@@ -1,6 +1,16 @@
 import { onTestFinished, vi } from 'vitest';
 import { type DemoServer, startDemoServer } from '../../support/browser/demo-server.ts';
-import { buildStatement, callAnswer, readAgentInput, readQuestion } from '../../support/llm/agent-script.ts';
+import {
+  answerWith,
+  buildFinding,
+  buildStatement,
+  buildStep,
+  callAnswer,
+  candidateStep,
+  findCandidate,
+  readAgentInput,
+  readQuestion,
+} from '../../support/llm/agent-script.ts';
 import {
   type Script,
   type ScriptedReply,
@@ -8,8 +18,8 @@ import {
   startScriptedServer,
 } from '../../support/llm/scripted-server.ts';
 
-/** HTML and Markdown that the console must show as plain text. */
-export const markup = '<img src="https://evil.example/a"> [fix](https://evil.example/b)';
+/** HTML and Markdown that the console must show as plain text. It has no host, because an unknown one would be marked. */
+export const markup = '<img src="/evil/a"> [fix](/evil/b)';
 
 const triage = {
   severity: 'high',
@@ -28,21 +38,16 @@ const limitQuote = '"memory":"64Mi"';
 export const answering = { wait: Promise.resolve() };
 const readReason = 'Check the memory limit.';
 
-const buildFinding = (observation: string | undefined) => ({
-  statements: [{ observation, quote: limitQuote, text: 'The limit is low.' }],
-  object: cart,
-  cause: 'other',
-  title: 'The cache outgrew the memory limit',
-  confidence: 0.6,
-  actions: [{ action: 'workload.set-resources', target: null, params: { container: 'app', memoryLimit: '128Mi' } }],
-  resolution: {
-    steps: [`Reduce the cache size. ${markup}`],
-    commands: ['kubectl -n shop top pods'],
-    rollbackSteps: [],
-    estimatedMinutes: 10,
-    risk: 'low',
-    requiresApproval: true,
-  },
+const title = 'The cache outgrew the memory limit';
+const resolution = {
+  steps: [`Reduce the cache size. ${markup}`],
+  commands: ['kubectl -n shop top pods'],
+  rollbackSteps: [],
+  estimatedMinutes: 10,
+};
+export const raiseLimit = buildStep('workload.set-resources', 'Deployment/cart', {
+  container: 'app',
+  memoryLimit: '128Mi',
 });
 
 /** Recognizes the task by the reply schema, which is part of the system prompt. */
@@ -54,22 +59,22 @@ async function explainDemoOutage(request: ScriptedRequest): Promise<ScriptedRepl
   if (input && input.turn > 0 && question !== undefined) {
     await answering.wait;
     const statements = [buildStatement(input, `The container ran out of memory. ${markup}`, limitQuote)];
-    const { object, title, confidence, actions } = buildFinding(undefined);
     return callAnswer({
       statements,
-      ...(question.startsWith('Fix') && { fix: { object, title, confidence, actions } }),
+      ...(question.startsWith('Fix') && { fix: { object: cart, title, confidence: 0.6, plan: [raiseLimit] } }),
     });
   }
   if (input?.turn === 0) return { reason: readReason, calls: [{ tool: 'objects', ...cart }] };
-  if (input)
-    return callAnswer({
-      reason: 'The limit explains the restarts.',
-      findings: [buildFinding(input.observations.at(-1)?.id)],
-    });
+  if (input) {
+    const statements = [buildStatement(input, 'The limit is low.', limitQuote)];
+    return answerWith(
+      buildFinding(input, { statements, title, resolution, plan: [candidateStep(findCandidate(input))] }),
+    );
+  }
   return { json: { statements: [{ text: `The container ran out of memory. ${markup}`, sources: ['S1'] }] } };
 }
 
-/** Starts the demo with a scripted model. The agent runs although the rules explain the outage. */
+/** Starts the demo with a scripted model. By default, it recommends the plan of the rules. */
 export async function startDemoServerWithLlm(script: Script = explainDemoOutage): Promise<DemoServer> {
   const model = await startScriptedServer(script);
   onTestFinished(model.close);
@@ -77,7 +82,6 @@ export async function startDemoServerWithLlm(script: Script = explainDemoOutage)
     vi.stubEnv(name, value);
   return startDemoServer({
     llm: {
-      agent: { belowConfidence: 1, maxSteps: 5, timeLimitSeconds: 240 },
       prices: { small: { input: 1, output: 5 }, large: { input: 10, output: 50 } },
     },
   }).finally(() => vi.unstubAllEnvs());

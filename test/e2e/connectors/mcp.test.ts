@@ -57,7 +57,6 @@ test('an investigation calls the listed tools over HTTP and stdio, and no others
   for (const [name, value] of Object.entries(model.env)) vi.stubEnv(name, value);
   onTestFinished(() => void vi.unstubAllEnvs());
   const config = writeFastConfig({
-    llm: { agent: { belowConfidence: 1, maxSteps: 25, timeLimitSeconds: 300 } },
     diagnosis: { signals: { calls: 60, bytes: 1_000_000, seconds: 45 } },
   });
   cleanup.defer(() => rmSync(config, { recursive: true }));

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import { LlmCallList } from '../../../src/contracts/api/llm.ts';
-import { AgentAnswer, ProposedAction } from '../../../src/contracts/llm/investigation.ts';
+import { AgentAnswer, ProposedPlan } from '../../../src/contracts/llm/investigation.ts';
 import { loadEntries, selectEntries } from '../../../src/core/llm/investigation/conversation.ts';
 import { buildPrompt, toToolSpec } from '../../../src/core/llm/investigation/protocol.ts';
 import { toJsonSchema } from '../../../src/core/llm/structured-output.ts';
@@ -95,6 +95,7 @@ describe.skipIf(skipReason !== undefined)('llama.cpp with SmolLM2', () => {
     const { ports, config } = connect();
     config.prompts.triage = 'Triage the alert briefly.';
     config.llm.tasks.triage.maxTokens = 120;
+    config.llm.agent.role = 'advise';
     config.llm.maxRepairs = 0;
     Object.assign(config.triage, { maxSummaryLength: 80, maxLikelyCauseLength: 80 });
     const mendgate = await startTestServer({
@@ -163,8 +164,8 @@ describe.skipIf(skipReason !== undefined)('llama.cpp with SmolLM2', () => {
 
   // llama.cpp answers in prose, without an error, if it cannot compile a schema. This prompt does not mention JSON.
   const Awkward = z.object({ code: z.string().regex(/^\d+$/), text: z.string().max(50_000), count: z.int() });
-  const tools = Object.entries({ propose: ProposedAction, answer: AgentAnswer }).map(([name, input]) =>
-    toToolSpec({ name, description: name, input }),
+  const tools = Object.entries({ propose: z.object({ plan: ProposedPlan }), answer: AgentAnswer }).map(
+    ([name, input]) => toToolSpec({ name, description: name, input }),
   );
   const toolCalls = buildPrompt([], { system: '', tools, model: 'any', protocol: 'json', isLast: false }).schema;
   test.each([

@@ -72,12 +72,13 @@ test('an alert gets a Bedrock triage and a plan that cites the runbook, and is i
   await sendAlert(buildAlertPayload(namespace, 'ledger'));
   const { citations, incident, name, planHash } = await deployment.waitForApprovalRequest(namespace, token);
   const { reasoning } = await getDetails(incident);
-  expect(reasoning?.notes).toEqual([]);
+  expect(reasoning?.notes).toMatchObject([{ stage: 'investigation', message: expect.stringContaining('no cause') }]);
   expect(reasoning?.triage?.summary).toBe('Scripted summary.');
   expect(citations?.map(({ document }) => document.path)).toContain(path);
   const { items: calls } = await get<{ items: LlmCall[] }>(`/incidents/${incident}/llm-calls`);
   expect(calls).toMatchObject([
     { task: 'triage', status: 'succeeded', model: expect.stringContaining('haiku'), inputTokens: 100 },
+    { task: 'investigation', status: 'succeeded', model: expect.stringContaining('sonnet') },
   ]);
   expect(calls[0]?.costUsd).toBeGreaterThan(0);
   expect(calls[0]?.messages[0]?.text).toContain('ledger is OOMKilled');
@@ -125,10 +126,11 @@ test('without model access, the rule-based plan arrives with a note', async () =
   await deployWithFault(deployment.admin, denialMarker, faults.oom, 'mailer');
   await sendAlert(buildAlertPayload(denialMarker, 'mailer'));
   const { incident, plan } = await deployment.waitForApprovalRequest(denialMarker, token);
-  expect(plan.action.id).toBe('workload.set-resources');
-  // The plan does not wait for the model.
-  const note = await waitFor('the note', async () => (await getDetails(incident)).reasoning?.notes[0]);
-  expect(note).toMatchObject({ stage: 'triage', level: 'warning' });
+  expect(plan).toMatchObject({ action: { id: 'workload.set-resources' }, opinion: { verdict: 'missing' } });
+  const note = await waitFor('the note', async () =>
+    (await getDetails(incident)).reasoning?.notes.find(({ stage }) => stage === 'triage'),
+  );
+  expect(note).toMatchObject({ level: 'warning' });
 });
 
 test('a compressed upload is searchable until it is removed', async () => {

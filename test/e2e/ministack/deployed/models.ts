@@ -32,7 +32,8 @@ export function answerModelRequest(request: ScriptedRequest): ScriptedReply {
   const agent = readAgentInput(request);
   const reply = agent && answerLlmFault(agent);
   if (reply) return reply;
-  if (input.includes('the plan to review')) return callAnswer({ verdict: 'no_objection', reason: 'Scripted review.' });
+  // Most tests are about the plans of the rules, which should not wait for reads.
+  if (agent?.observations.some(({ from }) => from === 'candidate plans')) return answerWith();
   if (agent) return scriptAgent(toolCalls, () => answerWith())(request);
   return { json: { statements: [{ text: 'Scripted statement.', sources: ['S1'] }] } };
 }
