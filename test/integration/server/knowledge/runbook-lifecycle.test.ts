@@ -235,7 +235,7 @@ test('the steps that an LLM proposes are activated only when each change is conf
     steps: [
       { run: 'df -h /var' },
       { run: `systemctl restart \${{ params.unit }}`, checkpoint: expect.stringContaining('Tell billing') },
-      { manual: expect.stringContaining('guard refuses') },
+      { manual: expect.stringContaining('command removed') },
     ],
   });
   expect(definition.leftOut?.map(({ text }) => text)).toContain('systemctl start invoices-old');

@@ -213,7 +213,7 @@ describe('if the rules have a plan', () => {
     const server = await start({ isKnown: true, answers: [oppose] });
     const { id, ...incident } = await server.finish();
     expect(incident).toMatchObject({ status: 'escalated', reason: expect.stringContaining(objection) });
-    const { controls } = await getDetails(server);
+    const { controls = [] } = await getDetails(server);
     const control = controls.find(({ title }) => title.includes('128Mi'));
     expect((await server.post(`proposals/incidents/${id}`, { type: 'plan', id: control?.id })).status).toBe(202);
     const request = await server.decideNext('approved');
