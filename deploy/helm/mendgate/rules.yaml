@@ -838,6 +838,66 @@ groups:
           - serviceaccounts
         verbs:
           - patch
+  recreate-configuration:
+    namespaced: true
+    dry-run:
+      - apiGroups:
+          - ""
+        resources:
+          - configmaps
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - deployments
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - statefulsets
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - daemonsets
+        verbs:
+          - patch
+      - apiGroups:
+          - ""
+        resources:
+          - pods
+        verbs:
+          - create
+    executor:
+      - apiGroups:
+          - ""
+        resources:
+          - configmaps
+        verbs:
+          - create
+          - delete
+      - apiGroups:
+          - apps
+        resources:
+          - deployments
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - statefulsets
+        verbs:
+          - patch
+      - apiGroups:
+          - apps
+        resources:
+          - daemonsets
+        verbs:
+          - patch
   recreate-workloads:
     namespaced: true
     dry-run:
@@ -918,66 +978,6 @@ groups:
         verbs:
           - create
           - delete
-  recreate-configuration:
-    namespaced: true
-    dry-run:
-      - apiGroups:
-          - ""
-        resources:
-          - configmaps
-        verbs:
-          - create
-          - delete
-      - apiGroups:
-          - apps
-        resources:
-          - deployments
-        verbs:
-          - patch
-      - apiGroups:
-          - apps
-        resources:
-          - statefulsets
-        verbs:
-          - patch
-      - apiGroups:
-          - apps
-        resources:
-          - daemonsets
-        verbs:
-          - patch
-      - apiGroups:
-          - ""
-        resources:
-          - pods
-        verbs:
-          - create
-    executor:
-      - apiGroups:
-          - ""
-        resources:
-          - configmaps
-        verbs:
-          - create
-          - delete
-      - apiGroups:
-          - apps
-        resources:
-          - deployments
-        verbs:
-          - patch
-      - apiGroups:
-          - apps
-        resources:
-          - statefulsets
-        verbs:
-          - patch
-      - apiGroups:
-          - apps
-        resources:
-          - daemonsets
-        verbs:
-          - patch
   recreate-routes:
     namespaced: true
     dry-run:

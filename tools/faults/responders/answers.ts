@@ -51,7 +51,7 @@ export function answerQuestion(
 
   const original = getOriginalValue(manifests, fault);
   if (original === undefined || isContainer(original)) return undefined;
-  const quoted = /instead of (.+)$/.exec(description)?.[1];
+  const quoted = /(?:instead of |It replaces "|It is ")(.+?)(?:"|" now)?$/.exec(description)?.[1];
   const counterpart = quoted && findCounterpart(String(original), String(fault.value), quoted);
   if (counterpart) return counterpart;
 

@@ -55,7 +55,7 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
   const { document } = await api.call('get-setting', { params: { name: 'llm' } });
   const { agent, budget, tasks } = LlmSettings.parse(document);
   await changeSetting(api, 'llm', {
-    agent: { ...agent, timeLimitSeconds: 540 },
+    agent: { ...agent, timeLimitSeconds: 540, maxConcurrent: 24 },
     budget: { ...budget, perDay: { usd: 100 * budget.perIncident.usd, tokens: 100 * budget.perIncident.tokens } },
     tasks: { ...tasks, investigation: { ...tasks.investigation, timeoutSeconds: 300, deadlineSeconds: 300 } },
   });

@@ -29,6 +29,7 @@ test.each<[string, Change, string, PlanInput, string | undefined]>([
     'db',
   ],
   ['a quoted part of a value', wrongTag, api, ask('The text to use instead of api:9'), 'api:1.4.0'],
+  ['a part that an LLM selected', wrongTag, api, ask('Enter the value. It replaces "9"'), '1.4.0'],
   ['a quoted part that is correct', wrongTag, api, ask('The text to use instead of shop'), undefined],
   [
     'the command line',
