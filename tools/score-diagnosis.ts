@@ -1,12 +1,9 @@
-// Usage: npm run score:diagnosis -- [--verbose] [--llm [--no-rules]] [--limit COUNT]
-//          [--match REGEX] [--degraded [NAME...]]
+// Usage: npm run score:diagnosis -- [--verbose] [--limit COUNT] [--match REGEX] [--degraded [NAME...]]
 // Measures diagnosis accuracy on the recorded incidents.
 
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { MendgateError } from '../src/contracts/common/errors.ts';
 import { diagnoseIncident, listHeldOutIncidents, listRecordedIncidents } from './incidents/dataset.ts';
 import { type Degradation, degradations } from './incidents/degradations.ts';
-import { investigateIncident } from './incidents/investigate.ts';
 import { type Perturbation, perturbations } from './incidents/perturbations.ts';
 import { aggregateScores, type Score, scoreIncident, type Totals } from './incidents/score.ts';
 import { type DegradedScore, scoreDegraded, summarizeDegraded } from './incidents/score-degraded.ts';
@@ -14,8 +11,6 @@ import { findFalseHealthy, listRecordings } from './incidents/score-perturbed.ts
 
 const options = new Command('score-diagnosis.ts')
   .option('--verbose', 'list every incident in the development set', false)
-  .option('--llm', 'also score the investigation agent with the model in LLM_MODEL')
-  .option('--no-rules', 'with --llm, hide the rule-based findings to score the model alone')
   .option('--limit <count>', 'score only this many evenly spaced incidents', parseCount)
   .option('--match <regex>', 'score only incidents whose name matches')
   .addOption(
@@ -27,8 +22,6 @@ const options = new Command('score-diagnosis.ts')
   .parse()
   .opts<{
     verbose: boolean;
-    llm?: true;
-    rules: boolean;
     limit?: number;
     match?: string;
     degraded?: true | string[];
@@ -36,12 +29,9 @@ const options = new Command('score-diagnosis.ts')
 
 const heldOut = listHeldOutIncidents();
 const scores: Score[] = [];
-const llmScores: Score[] = [];
-const llmTotals = { runs: 0, failed: 0, tokens: 0, costUsd: 0 };
 for (const name of select(listRecordedIncidents(), String)) {
   const { incident, diagnosis } = await diagnoseIncident(name);
   scores.push(scoreIncident(name, incident, diagnosis));
-  if (options.llm) llmScores.push(scoreIncident(name, incident, await diagnoseWithLlm(name)));
 }
 const development = scores.filter((item) => !heldOut.has(item.name));
 
@@ -68,14 +58,6 @@ if (selectedDegradations.length > 0) {
 }
 const selectedPerturbations = (Object.keys(perturbations) as Perturbation[]).filter(isSelected);
 if (selectedPerturbations.length > 0) await runPerturbations(selectedPerturbations);
-if (options.llm) {
-  printTotals('Rules alone, both sets', aggregateScores(scores));
-  printTotals(`${options.rules ? 'Rules and LLM' : 'LLM alone'}, both sets`, aggregateScores(llmScores));
-  const { runs, failed, tokens, costUsd } = llmTotals;
-  console.log(
-    `  investigations           ${runs} (${failed} failed), ${tokens} tokens, $${costUsd.toFixed(2)} for priced models`,
-  );
-}
 
 async function runDegradation(degradation: Degradation): Promise<DegradedScore[]> {
   const results: DegradedScore[] = [];
@@ -117,22 +99,6 @@ function select<T>(items: readonly T[], getName: (item: T) => string): T[] {
 function parseCount(text: string): number {
   if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError('Use a positive integer.');
   return Number(text);
-}
-
-async function diagnoseWithLlm(name: string) {
-  const { diagnosis, investigation } = await investigateIncident(name, options).catch((error: unknown) => {
-    if (!(error instanceof MendgateError)) throw error;
-    console.error(`${error.message}. ${error.hint}`);
-    process.exit(2);
-  });
-  if (investigation === undefined) return diagnosis;
-  const { status, steps, notes, usage } = investigation;
-  llmTotals.runs += 1;
-  llmTotals.failed += Number(status === 'failed');
-  llmTotals.tokens += usage.total.inputTokens + usage.total.outputTokens;
-  llmTotals.costUsd += usage.total.costUsd;
-  console.error([`${name}: ${steps.length} steps, $${llmTotals.costUsd.toFixed(2)} so far`, ...notes].join('\n  '));
-  return diagnosis;
 }
 
 function printTotals(title: string, totals: Totals): void {
