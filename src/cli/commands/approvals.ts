@@ -1,4 +1,3 @@
-import { createInterface } from 'node:readline/promises';
 import { Option } from 'commander';
 import {
   type ApprovalDetails,
@@ -16,6 +15,7 @@ import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, findApprovalRequest, type ListOptions } from '../client/lookup.ts';
+import { askToConfirm, canPrompt } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
 import { formatChoices, formatPlan, toConfirmQuestion } from '../output/plan.ts';
 import { colorize, printLine, printTable, riskStyle } from '../output/terminal.ts';
@@ -297,19 +297,9 @@ async function confirmAll(session: Session, verdict: Verdict, questions: readonl
  * @throws MendgateError `InvalidInput` if a decision needs confirmation and no prompt can be shown.
  */
 async function confirmDecision(session: Session, verdict: Verdict, choice: string | undefined): Promise<boolean> {
-  if (session.yes) return true;
-  if (session.format === 'json' || !process.stdin.isTTY) {
-    if (verdict === 'need_more_info') return true;
-    throw new MendgateError(
-      'InvalidInput',
-      'cannot ask for confirmation without a terminal or with --format json',
-      'Nothing was decided. Review the plan, then repeat the command with --yes.',
-    );
-  }
-  const prompt = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await prompt.question(`${choice ? `${choice}?` : confirmationPrompts[verdict]} [y/N] `);
-  prompt.close();
-  return /^y(es)?$/i.test(answer.trim());
+  if (verdict === 'need_more_info' && !canPrompt(session)) return true;
+  const hint = 'Nothing was decided. Review the plan, then repeat the command with --yes.';
+  return askToConfirm(session, choice ? `${choice}?` : confirmationPrompts[verdict], hint);
 }
 
 function formatDecision(
