@@ -2,8 +2,11 @@ import { Option } from 'commander';
 import type { LlmUsage } from '../../contracts/api/llm.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { countBudgetTokens, type LlmCall, type LlmCharge } from '../../contracts/llm/call.ts';
+import type { IncidentReport } from '../../runtime/local/llm-incidents.ts';
+import { askToConfirm } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
-import { printJson, printLine, printTable } from '../output/terminal.ts';
+import { printJson, printLine, printStderr, printTable } from '../output/terminal.ts';
+import type { Session } from '../session.ts';
 
 /** The `llm` commands. */
 export const llmCommand = defineCommand({
@@ -13,11 +16,16 @@ export const llmCommand = defineCommand({
     defineCommand({
       usage: 'check',
       description: 'Send a test prompt to the models in the LLM_* environment variables (needs no server)',
-      examples: ['integrations llm check'],
-      async run({ format }) {
+      options: [
+        new Option('--incidents', 'Instead, measure LLM_MODEL on recorded incidents (states the cost limit first)'),
+        new Option('--default-config <dir>', 'Directory that overrides the default configuration'),
+      ],
+      examples: ['integrations llm check', 'integrations llm check --incidents'],
+      async run(session, { incidents, defaultConfig }: { incidents?: boolean; defaultConfig?: string }) {
+        if (incidents) return checkIncidents(session, defaultConfig);
         const { checkLlm } = await import('../../runtime/local/llm-check.ts');
-        const checks = await checkLlm(process.env);
-        if (format === 'json') printJson({ items: checks });
+        const checks = await checkLlm(process.env, defaultConfig);
+        if (session.format === 'json') printJson({ items: checks });
         else {
           printTable(
             ['TIER', 'MODEL', 'RESULT', 'SECONDS', ...chargeColumns],
@@ -82,6 +90,47 @@ export const llmCommand = defineCommand({
     }),
   ],
 });
+
+/** The limit and the progress go to stderr, so that they also precede a JSON result. */
+async function checkIncidents(session: Session, defaultConfig: string | undefined): Promise<undefined> {
+  const { prepareMeasurement } = await import('../../runtime/local/llm-incidents.ts');
+  const { model, count, limit, warning, run } = prepareMeasurement(process.env, defaultConfig);
+  printStderr(`${model} will investigate ${count} recorded incidents. None of your data is sent.`);
+  printStderr(`Cost limit: $${limit.usd} and ${limit.tokens} tokens, in equal parts for each incident.`);
+  if (warning !== undefined) printStderr(warning);
+  if (!(await askToConfirm(session, 'Start?', 'Nothing was sent. To accept the limit, repeat the command with --yes.')))
+    return void printLine('Nothing was sent.');
+  const report = await run((name, index) => printStderr(`${index + 1}/${count} ${name}`));
+  if (session.format === 'json') printJson({ model, limit, ...report });
+  else printReport(report);
+  if (report.items.every(({ status }) => status === 'failed'))
+    throw new MendgateError('Unavailable', 'every investigation failed', 'Run the check without --incidents.');
+}
+
+function printReport({ items, total, advice }: IncidentReport): void {
+  const judge = (isRight: boolean) => (isRight ? 'right' : 'wrong');
+  const counts = [total.rightCauses, total.rightPlans, total.rightRulePlans].map((n) => `${n}/${items.length}`);
+  printTable(
+    ['INCIDENT', 'CAUSE', 'PLAN', 'RULES ALONE', 'SECONDS', ...chargeColumns],
+    [
+      ...items.map(({ name, cause, plan, rulePlan, seconds, usage }) => [
+        name,
+        cause === null ? 'no answer' : judge(cause.isRight),
+        ...[plan, rulePlan].map(({ isRight, titles }) => `${judge(isRight)}${titles.length === 0 ? ' (no plan)' : ''}`),
+        seconds.toFixed(1),
+        ...formatCharge(usage),
+      ]),
+      ['total', ...counts, total.seconds.toFixed(1), ...formatCharge(total.usage)],
+    ],
+  );
+  for (const { name, truth, cause, plan, notes } of items.filter(
+    (item) => !item.cause?.isRight || !item.plan.isRight,
+  )) {
+    const answer = [`Cause: ${cause?.title ?? 'none'}`, `Plan: ${plan.titles.join('; ') || 'none'}`];
+    printLine([`\n${name}: ${truth}`, ...answer, ...notes].join('\n  '));
+  }
+  if (advice !== undefined) printLine(`\n${advice}`);
+}
 
 function printPrompt({ seq, temperature, maxTokens, system, messages, reply = '(none)' }: LlmCall): void {
   printLine(`\nCall ${seq} (temperature ${temperature ?? 'default'}, at most ${maxTokens} output tokens)`);

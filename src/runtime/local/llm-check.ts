@@ -1,11 +1,9 @@
-import { join } from 'node:path';
-import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
 import { type LlmCall, type LlmFailure, LlmTier } from '../../contracts/llm/call.ts';
 import { checkTier } from '../../core/llm/check.ts';
 import { describeMissingPrice, findPrice } from '../../core/llm/cost.ts';
 import { defaultTenant } from './bootstrap.ts';
 import { openOfflineLlm } from './llm.ts';
-import { findPackageRoot } from './package-root.ts';
+import { loadConfig } from './offline-diagnosis.ts';
 
 /** The result of a test call to one tier's model. */
 export interface LlmCheck {
@@ -21,9 +19,8 @@ export interface LlmCheck {
  *
  * @throws MendgateError `InvalidInput` if no LLM is configured.
  */
-export async function checkLlm(env: NodeJS.ProcessEnv): Promise<LlmCheck[]> {
-  const bundledDir = join(findPackageRoot(), 'layers', 'default-config');
-  const { config } = readDefaultConfig(bundledDir, bundledDir);
+export async function checkLlm(env: NodeJS.ProcessEnv, defaultConfig?: string): Promise<LlmCheck[]> {
+  const config = loadConfig(defaultConfig);
   const checks: LlmCheck[] = [];
   for (const tier of LlmTier.options) {
     const { ports, close } = openOfflineLlm(config, env);

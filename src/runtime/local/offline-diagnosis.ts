@@ -91,6 +91,7 @@ export async function openTarget(
  * @throws MendgateError `InvalidInput`, whose exit code differs from that of a diagnosis with findings.
  */
 export function loadConfig(folder: string | undefined): DefaultConfig {
+  if (folder !== undefined) assertConfigDirectory(folder);
   const bundledDir = join(findPackageRoot(), 'layers', 'default-config');
   try {
     return readDefaultConfig(folder ?? bundledDir, bundledDir).config;
@@ -131,7 +132,6 @@ export async function diagnoseOffline(
     search?: InvestigationRequest['search'];
   },
 ): Promise<OfflineResult> {
-  if (options.defaultConfig !== undefined) assertConfigDirectory(options.defaultConfig);
   const config = loadConfig(options.defaultConfig);
   assertValidRules(config.rules);
   const timeoutSeconds = collectionTimeoutSeconds + (options.llmEnv ? config.llm.agent.timeLimitSeconds : 0);
@@ -193,7 +193,7 @@ export async function diagnoseOffline(
     diagnosis = { ...diagnosis, ...added.diagnosis, investigation: added.investigation };
     if (added.record) records.push(added.record);
   }
-  if (!options.plans) return { at, diagnosis, plans: [], unplanned: [] };
+  if (!options.plans) return { at, diagnosis, plans: [], unplanned: [], incomplete: [] };
   return {
     at,
     diagnosis,

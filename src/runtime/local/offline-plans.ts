@@ -21,6 +21,8 @@ import { buildPolicyFacts } from '../../core/policy/facts.ts';
 export interface OfflinePlans {
   plans: { plan: Plan; policy: PolicyDecision }[];
   unplanned: { object: string; reason: string }[];
+  /** The plans that need a value from an approver. Their findings are also in `unplanned`. */
+  incomplete: Plan[];
 }
 
 /** Offline planning does no dry run, so policy is evaluated as if it passed. The CLI output notes this. */
@@ -40,6 +42,7 @@ export async function buildOfflinePlans(options: {
   const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
   const plans: OfflinePlans['plans'] = [];
   const unplanned: OfflinePlans['unplanned'] = [];
+  const incomplete: Plan[] = [];
   const selected = selectFindingsToPlan(findings).flatMap(
     (finding) => records.find((record) => isRecordOf(record, finding)) ?? [],
   );
@@ -63,6 +66,7 @@ export async function buildOfflinePlans(options: {
     if (plan.inputs !== undefined) {
       const needed = plan.inputs.map(describeInput).join('; ');
       unplanned.push({ object, reason: `${plan.action.id} needs a value from an approver: ${needed}` });
+      incomplete.push(plan);
       continue;
     }
     const facts = buildPolicyFacts({ plan, demo, severity: undefined, dryRun: assumedDryRun });
@@ -76,5 +80,5 @@ export async function buildOfflinePlans(options: {
     if (finding.origin === 'llm' && findRecommended(findings) === undefined)
       unplanned.push({ object, reason: `the LLM found "${finding.cause.title}", but recommends no plan` });
   }
-  return { plans, unplanned };
+  return { plans, unplanned, incomplete };
 }
