@@ -12,6 +12,7 @@ import {
   type SourcedCall,
   type Target,
 } from '../../contracts/remediation/plan.ts';
+import { patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
 import { listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import { attributeValues, type ValueSources } from '../../contracts/remediation/value-source.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../actions/action.ts';
@@ -94,7 +95,8 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   )
     return { refused: `${action.id} does not apply to the cause ${analysis.cause.id}: choose another action` };
   const context = { target: call.target ?? analysis.object, cluster, guardrails };
-  const draft = call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, context);
+  const draft =
+    call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, call, context);
   if ('refused' in draft) return draft;
   const choices = isFromLlm ? checkModelEdits(call, draft.writes, context) : { hasValues: false, toConfirm: [] };
   if ('refused' in choices) return choices;
@@ -156,12 +158,16 @@ export const createEmptyAnalysis = (object: Target, cause: AnalysisResult['cause
   failureStats: { restarts: 0, longestGapSeconds: 0 },
 });
 
-const draftInputRequest = ({ title }: Action, { target }: ActionContext): ActionDraft => ({
-  title: `${title} (${target.name})`,
-  solution: 'Enter the missing value to get a diff and a dry run.',
-  preview: '',
-  writes: [],
-});
+function draftInputRequest(action: Action, call: SourcedCall, context: ActionContext): ActionDraft {
+  // These can be drafted without the value, and their own titles say nothing about the change.
+  const pending = [patchActionId, sequenceActionId].includes(action.id) && draftAction(action, call, context);
+  return {
+    title: pending && 'title' in pending ? pending.title : `${action.title} (${context.target.name})`,
+    solution: 'Enter the missing value to get a diff and a dry run.',
+    preview: '',
+    writes: [],
+  };
+}
 
 /** Finds the manager of the patched or recreated objects or, while a draft waits for inputs, of its target. */
 function findManager({ writes }: ActionDraft, context: ActionContext): ResourceManager | undefined {

@@ -187,6 +187,7 @@ export async function diagnoseOffline(
     };
     const added = await investigateOffline(config, options.llmEnv, {
       subject,
+      ...(alerts && { alerts }),
       ...(cluster && { cluster, sources: cluster.evidenceSources }),
       search: options.search,
     });

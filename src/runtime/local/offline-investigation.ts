@@ -12,7 +12,7 @@ import { openOfflineLlm } from './llm.ts';
 export async function investigateOffline(
   config: DefaultConfig,
   env: NodeJS.ProcessEnv,
-  request: Pick<InvestigationRequest, 'subject' | 'cluster' | 'sources' | 'search'>,
+  request: Pick<InvestigationRequest, 'subject' | 'alerts' | 'cluster' | 'sources' | 'search'>,
 ) {
   const [tenant, incident] = ['offline', 'offline'];
   const { ports, close } = openOfflineLlm(config, env);

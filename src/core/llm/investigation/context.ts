@@ -32,7 +32,7 @@ import { describeMcpServers } from './reads/sources/mcp.ts';
 import { joinLines, renderEvents, renderPods, renderReplicas } from './render.ts';
 import { describeSpentFixes } from './spent-fixes.ts';
 
-/** What an incident adds to the cluster evidence. The CLI has none of it. */
+/** What an incident adds to the cluster evidence. The CLI has only the alerts. */
 export interface Background {
   alerts?: readonly Alert[];
   alertQueries?: readonly AlertQuery[];
@@ -122,7 +122,7 @@ const describeAlerts = ({ alerts = [] }: Background): ToolResult[] =>
     1500,
   );
 
-/** Anyone who can commit writes these lines, so they are context and never a source of values. */
+/** Anyone who can commit writes these lines, so they are only context. */
 const describeCommits = ({ commits = [] }: ClusterStateRecord, scope: ReadScope): ToolResult[] =>
   commits
     .filter(({ workload }) => isResourceInScope(scope, workload))
@@ -259,7 +259,7 @@ function describeAlertQuery({ title, result, gap }: AlertQuery): ToolResult[] {
     ...series.map(renderSeries),
     omitted && `${omitted} more series are not shown.`,
   ].filter((line) => typeof line === 'string');
-  // The sender of an alert can choose the query, so it is context and no source of values.
+  // The sender of an alert can choose the query, so it is only context.
   return [
     { type: 'context', from: `query of the alert ${truncateText(title, 100)}`, text: joinLines(lines, maxLength) },
   ];
