@@ -11,6 +11,7 @@ import { ageSeconds } from '../../evidence/cluster/pods/pod-state.ts';
 import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
+import { isOwnManager } from '../../evidence/history/authors.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
@@ -105,7 +106,7 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
 });
 
 /** Whether Mendgate wrote a change to the cluster. */
-export const isOwnFix = ({ by }: Difference): boolean => by?.startsWith('mendgate-') === true;
+export const isOwnFix = ({ by }: Difference): boolean => isOwnManager(by);
 
 const toPathKey = ({ target }: Difference, { path }: FieldDiff) => canonicalize([toTargetKey(target), path]);
 const toKey = ({ target }: Pick<Difference, 'target'>, { path, before, after }: FieldDiff) =>

@@ -18,12 +18,14 @@ import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidat
 import { getDesiredState } from '../../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
+import { formatOwnManager } from '../../../../src/core/evidence/history/authors.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { kubernetesVerifier } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import type { CheckContext, RecoveryContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
+import { deriveId } from '../../../../src/core/platform/store/hash.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
@@ -32,6 +34,7 @@ import { appWithService, crashingApp } from '../../../support/builders/signals.t
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
 const { guardrails, diagnosis } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+const ownManager = formatOwnManager(deriveId('proposal'));
 const at = (seconds: number) => toInstant(Date.parse(ago(seconds)));
 
 /** Records that an object got its present state some seconds ago. `undo` turns a copy into the earlier state. */
@@ -585,9 +588,12 @@ describe('a release', () => {
     expect(listFixes({ ...revert, at: at(610) }, { ...revert, at: at(250), diff }, revert)).toHaveLength(1);
   });
 
-  it("is never one of Mendgate's own fixes", () => {
-    const changes = [{ ...updated(workload, 610, oldImage), by: 'mendgate-1a2b' }];
-    expect(investigate({ ...broken, changes }).fixes).toEqual([]);
+  it.each([
+    [ownManager, 0],
+    ['mendgate-ci', 1],
+  ])("is never one of Mendgate's own fixes: one by %s gets %i plans", (by, count) => {
+    const changes = [{ ...updated(workload, 610, oldImage), by }];
+    expect(investigate({ ...broken, changes }).fixes).toHaveLength(count);
   });
 });
 

@@ -1,5 +1,6 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
+import { formatOwnManager } from '../../../evidence/history/authors.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import type { Cluster, WriteOptions } from '../../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext } from '../executor.ts';
@@ -22,7 +23,7 @@ export async function openForDryRun({ ports, proposal }: DryRunContext): Promise
 export async function openForExecution({ ports, proposal, attribution }: ExecutionContext): Promise<ClusterWriter> {
   return {
     cluster: await ports.clusters.open(requireCluster(proposal), 'executor', attribution),
-    options: { dryRun: false, manager: `mendgate-${proposal.id}` },
+    options: { dryRun: false, manager: formatOwnManager(proposal.id) },
   };
 }
 
