@@ -9,8 +9,9 @@ import { isInEffect } from '../../evidence/changes/revert.ts';
 import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
 import { ageSeconds } from '../../evidence/cluster/pods/pod-state.ts';
 import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';
+import type { Revision } from '../../evidence/cluster/workloads/revisions.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { toTargetKey } from '../../evidence/format.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { isOwnManager } from '../../evidence/history/authors.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
@@ -179,7 +180,7 @@ function compareRevisions(cluster: ClusterState, object: KubeObject): Difference
   const workload = { object, normalized: parsed.value, template: parsed.value.spec.template };
   const { current, earlier } = getRevisions(cluster, workload);
   if (current === undefined) return [];
-  const revisions = [current, ...earlier.slice(0, maxRevisions)];
+  const revisions = omitRolledBack(cluster, object, [current, ...earlier]).slice(0, maxRevisions + 1);
   const serving = revisions.findLastIndex(({ availability }, index) => index > 0 && availability === 'now');
   // A rollback gives an old ReplicaSet a new number, so its time of creation can be too early.
   const getTime = (index: number) =>
@@ -203,6 +204,25 @@ function compareRevisions(cluster: ClusterState, object: KubeObject): Difference
       return [{ ...change, fields: compare(revision), hasWorked }];
     })
     .reverse();
+}
+
+/**
+ * Leaves out the revisions that Mendgate has rolled back. The rollback gives an older revision a higher number, which
+ * would look like a release. The history has neither write if both came between two reads, but `managedFields` has the last.
+ *
+ * @param revisions - Highest number first.
+ */
+function omitRolledBack(cluster: ClusterState, object: KubeObject, revisions: readonly Revision[]): Revision[] {
+  const changes = cluster.signals('changes', object.metadata.namespace);
+  const writes = (changes.is === 'found' ? changes.items : []).filter(
+    (change) => isOwnManager(change.by) && toTargetKey(change.object) === toObjectKey(object),
+  );
+  return revisions.filter(({ createdAt }, index) => {
+    const at = parseInstant(createdAt);
+    if (at === undefined || (ageSeconds(at, cluster.at) ?? 0) > maxAgeSeconds) return true;
+    const isTakenBack = revisions.slice(0, index).some((later) => (parseInstant(later.createdAt) ?? at) < at);
+    return !(isTakenBack && writes.some((write) => write.at >= at));
+  });
 }
 
 /** Removes what the controller adds to the template of a revision. */

@@ -3,6 +3,7 @@ import type { Change } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef, type KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { isOwnManager } from '../../evidence/history/authors.ts';
 
 /** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
 const ManagedFieldsEntry = z.looseObject({
@@ -108,7 +109,7 @@ const noHistory = 'There is no recorded history.';
 
 /**
  * Merges changes extracted from objects with those from the history and signal sources, keeping the newest. An object
- * with a recorded change needs no extracted ones.
+ * with a recorded change needs no extracted ones, except for a fix and its rollback that came between two reads.
  */
 export function mergeChanges(
   reads: readonly RecordedQuery[],
@@ -121,7 +122,11 @@ export function mergeChanges(
   const reported = previous?.is === 'changes' ? previous.items : [];
   if (extracted.length + reported.length === 0) return [...reads];
   const recorded = new Set(reported.filter(({ type }) => type).map(({ object }) => formatObjectRef(object)));
-  const guesses = extracted.filter(({ object }) => !recorded.has(formatObjectRef(object)));
+  const isRecorded = ({ object, by }: Change) =>
+    recorded.has(formatObjectRef(object)) &&
+    (!isOwnManager(by) ||
+      reported.some((item) => item.by === by && formatObjectRef(item.object) === formatObjectRef(object)));
+  const guesses = extracted.filter((change) => !isRecorded(change));
   const all = [...reported, ...guesses]
     .map((change) => ({ change, key: `${change.at} ${JSON.stringify(change)}` }))
     .sort((a, b) => (a.key < b.key ? 1 : a.key > b.key ? -1 : 0))

@@ -99,6 +99,23 @@ describe('during verification', () => {
     expect((await server.log(server.id)).find(({ event }) => event === 'rollback_requested')?.actor.id).toBe('bob');
   });
 
+  test.each([
+    ['without a history', {}],
+    ['between two reads of the history', withHistory],
+  ])('a rollback %s is not blamed', async (_, options) => {
+    const server = await start(options);
+    await server.pending();
+    await server.edit('/metadata/labels/team', 'blue');
+    await server.approve();
+    await server.ask('roll_back');
+    await server.reach('escalated');
+    await server.pass(180);
+    await server.command(server.id, 'investigate');
+    await server.pending();
+    const { findings } = await server.details();
+    expect(findings.flatMap(({ analysis }) => analysis.suspects ?? [])).toEqual([]);
+  });
+
   test('the kill switch allows keeping a plan but no rollback, and a kept plan earns no credit', async () => {
     const server = await start();
     await server.approve();

@@ -29,7 +29,7 @@ import { deriveId } from '../../../../src/core/platform/store/hash.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
-import { ago, collectedAt, crashLoopStatus, service, waiting } from '../../../support/builders/objects.ts';
+import { ago, collectedAt, crashLoopStatus, deployment, service, waiting } from '../../../support/builders/objects.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
@@ -845,6 +845,30 @@ it('verifies a revert after which the faulty ConfigMap is pruned, unless a workl
   };
   expect(await check(appWithService('prices'))).toBe('passed');
   expect(await check(appWithService('prices', readsSettings))).toBe('waiting');
+});
+
+it('still blames a release after its revert was rolled back', () => {
+  const { objects, reads } = crashingApp('front', 'Abbruch');
+  const workload = find(objects, 'Deployment', 'front') as Deployment;
+  const good = structuredClone(workload.spec.template);
+  for (const container of good.spec.containers) container.image = 'registry.example/shop/cart:1.4.1';
+  const restarted = {
+    ...good,
+    metadata: { ...good.metadata, annotations: { 'mendgate/config-checksum': 'e61af761e5da' } },
+  };
+  const revisions = deployment('front', [
+    { number: 0, template: good, replicas: 0 },
+    { number: 2, template: restarted, replicas: 0, age: 200 },
+    { number: 3, template: workload.spec.template, age: 610 },
+  ]);
+  const faulty = find(objects, 'ReplicaSet', 'front').metadata;
+  Object.assign(revisions.at(-1)?.metadata ?? {}, { name: faulty.name, uid: faulty.uid });
+  const { finding } = investigate({
+    objects: [...revisions, ...objects.filter(({ kind }) => kind !== 'Deployment' && kind !== 'ReplicaSet')],
+    reads,
+    changes: [{ object: toTarget(workload), at: at(100), by: ownManager, message: 'changed' }],
+  });
+  expect(finding?.suspects).toMatchObject([{ at: at(610), fields: [{ before: 'registry.example/shop/cart:1.4.1' }] }]);
 });
 
 describe('without a history', () => {
