@@ -14,12 +14,14 @@ import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts'
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { Kind } from '../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
 import { isAccessDenial, listNeededGrants } from '../../planning/permissions.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
 
 const maxGaps = 3;
+const restoredNotice = 'The state before the fix was restored, so the problem may be back.';
 /** A longer command could be cut off where the text is shown. */
 const maxCommandLength = 400;
 
@@ -49,16 +51,23 @@ export function describeHandover(facts: OverviewFacts) {
     ...listInspections(incident),
   ];
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');
-  if (unverified?.remediation.source.type === 'undo') {
-    const text = 'The problem may return. Investigate again for another fix, or close the incident.';
-    return { state: 'escalated', label: 'Fix undone', text, commands } as const;
-  }
+  const rolledBack = plans.filter(({ remediation }) => remediation.outcome === 'rolled_back');
+  const isUndone = unverified?.remediation.source.type === 'undo';
+  if (isUndone || (!unverified && rolledBack.some(({ proposal }) => proposal.stopRequest)))
+    return {
+      state: 'escalated' as const,
+      label: isUndone ? 'Fix undone' : 'Fix rolled back',
+      text: `${restoredNotice} Investigate again for another fix, or close the incident.`,
+      commands: [formatCommand('mendgate incidents investigate', incident.id), ...commands],
+    };
   if (unverified) {
     const text = 'Check that the problem is over, then close the incident.';
     const reason = facts.canQuote ? ` ${toSentence(unverified.remediation.reason)}` : '';
     return { state: 'escalated', label: 'Applied, not verified', text: text + reason, commands } as const;
   }
-  const text = listAdvice(facts).join(' ');
+  // An alert that resolved while the fix was in place suggests that the problem is over.
+  const looksResolved = incident.alerts > 0 && !hasFiringAlerts(incident);
+  const text = [...(rolledBack.length > 0 && looksResolved ? [restoredNotice] : []), ...listAdvice(facts)].join(' ');
   return incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0
     ? ({ state: 'escalated', label: 'Needs a manual fix', text, commands } as const)
     : ({ state: 'unexplained', label: 'Cause unknown', text, commands } as const);

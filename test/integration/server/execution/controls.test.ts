@@ -93,6 +93,10 @@ describe('during verification', () => {
       remediations: [{ outcome: 'rolled_back' }],
       overview: {
         done: [expect.stringContaining('"Roll back now" was chosen by bob: too costly. It was rolled back.')],
+        next: {
+          text: expect.stringContaining('the problem may be back'),
+          commands: expect.arrayContaining([`mendgate incidents investigate ${server.id}`]),
+        },
       },
       controls: [],
     });
