@@ -46,7 +46,20 @@ export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('submission') }),
   // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
-  z.strictObject({ type: z.literal('undo'), proposal: z.string().describe('The proposal whose changes are undone') }),
+  z.strictObject({
+    type: z.literal('undo'),
+    proposal: z.string().describe('The proposal whose changes are undone'),
+    previous: z
+      .strictObject({
+        status: z.enum(['recovered', 'escalated', 'closed']),
+        reason: z.string(),
+        remediations: z.array(z.string()),
+        closedAt: Instant.optional(),
+        closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),
+      })
+      .optional()
+      .describe('How the incident had ended. It returns to this if the undo is rejected or expires'),
+  }),
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;
 

@@ -17,6 +17,7 @@ import {
   fromStep,
   loadRemediations,
   type Transition,
+  withChanges,
 } from './transitions.ts';
 
 /**
@@ -32,6 +33,15 @@ export async function buildOutcome(
   planFollowUp?: (ending: { remediations: Remediation[]; reason: string }) => Promise<FollowUp | undefined>,
 ): Promise<Transition> {
   const incident = stored.value;
+  const origin = fromStep('close-remediation', now);
+  const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
+  const previous = ended.source.type === 'undo' ? ended.source.previous : undefined;
+  // An undo that was not approved has changed nothing, but an alert that fired meanwhile must be investigated.
+  if (previous && ['rejected', 'expired'].includes(ended.outcome) && !incident.dirty) {
+    const { remediations, ...ending } = previous;
+    const restored = await buildEnding(store, withChanges(stored, { remediations }), ending, origin);
+    return combine({ writes: [reconciliation] }, restored);
+  }
   const remediations = (await loadRemediations(store, incident))
     .map(({ value }) => (value.id === ended.id ? ended : value))
     // Findings without a plan are not listed in the incident, but were recorded at the same time as the plans.
@@ -40,8 +50,6 @@ export async function buildOutcome(
         id === ended.id || incident.remediations.includes(id) || (outcome === 'refused' && openedAt === ended.openedAt),
     );
   const end = deriveFinalStatus(remediations, hasOutage(incident), await listRoutineChanges(store, remediations));
-  const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
-  const origin = fromStep('close-remediation', now);
   const continuation = [reconciliation];
   if (ended.outcome === 'rolled_back')
     continuation.push(

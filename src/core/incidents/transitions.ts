@@ -126,7 +126,7 @@ export async function buildCancellation(
 }
 
 /** How automatic work on an incident ends. */
-export interface Ending extends Escalation, Pick<Incident, 'closedAs'> {
+export interface Ending extends Escalation, Pick<Incident, 'closedAs' | 'closedAt'> {
   status: 'recovered' | 'escalated' | 'closed';
 }
 
@@ -155,7 +155,7 @@ export async function buildEnding(
     review: undefined,
     updatedAt: at,
     notified: undefined,
-    closedAt: at,
+    closedAt: ending.closedAt ?? at,
     dirty: false,
     flapping: undefined,
   };

@@ -5,7 +5,7 @@ import type { PlanRequest } from '../../../contracts/incidents/control.ts';
 import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
-import type { PlanSource } from '../../../contracts/remediation/remediation.ts';
+import type { PlanSource, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
@@ -21,7 +21,7 @@ import { createProposal, type DraftResult, type ProposalOptions } from './create
 import { openRemediation } from './open-remediation.ts';
 import { buildRequestedStart, findRequestObstacle } from './requested.ts';
 import type { DraftPorts } from './sources/submission.ts';
-import { draftUndoProposal } from './sources/undo.ts';
+import { draftUndoProposal, type UndoSource } from './sources/undo.ts';
 
 /**
  * Opens a remediation that undoes a fix or runs a suggested action. The request only names it: all values come from the
@@ -40,13 +40,14 @@ export async function buildPlanRequest(
   const incident = stored.value;
   const approver = await requireApprover(store, user);
   const records = await loadControlRecords(store, incident);
+  const pendingUndo = records.remediations.find(({ source, status }) => source.type === 'undo' && status !== 'ended');
   const { id, type, title } = selectControl(records, request);
   const remediation = deriveId(incident.id, 'request', stored.rev);
   const options = { incident, remediation, now: origin.at };
   const suggested = listRequestableCalls(records).find((item) => item.id === id);
   const source: PlanSource = suggested
     ? { type: 'finding', finding: suggested.record.id }
-    : { type: 'undo', proposal: id };
+    : { type: 'undo', proposal: id, previous: getEnding(incident, pendingUndo) };
   const draft = await (suggested
     ? draftCall(ports, options, suggested)
     : draftUndoProposal(ports, options, { proposal: id }));
@@ -71,6 +72,14 @@ export async function buildPlanRequest(
     await buildRequestedStart(store, stored, { remediation, execution: remediation, by: user.id, reason }, origin),
     openRemediation(origin, source, proposal, suggested && { problem: suggested.record.analysis }),
   );
+}
+
+/** Returns how an incident had ended before any undo reopened it. */
+function getEnding(incident: Incident, pendingUndo: Remediation | undefined): UndoSource['previous'] {
+  const { status, reason, remediations, closedAt, closedAs } = incident;
+  if (status === 'recovered' || status === 'escalated' || status === 'closed')
+    return { status, reason, remediations, closedAt, closedAs };
+  return pendingUndo?.source.type === 'undo' ? pendingUndo.source.previous : undefined;
 }
 
 async function draftCall(

@@ -197,6 +197,33 @@ describe('an undo', () => {
     expectProblem(await server.ask('undo'), 409, 'Conflict');
   });
 
+  test.each(['rejected', 'expired'])('that is %s leaves the incident as it was', async (result) => {
+    const server = await recover();
+    await server.resolve(cart);
+    const { incident, overview } = await server.details();
+    await server.ask('undo');
+    const request = await server.pending();
+    if (result === 'expired') await server.pass(secondsBetween(server.now(), request.expiresAt) + 1);
+    else await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
+    await server.reach('recovered');
+    expect(await server.details()).toMatchObject({
+      incident: { reason: incident.reason, closedAt: incident.closedAt },
+      overview: { ...overview, done: [...overview.done, expect.stringContaining(result)] },
+      controls: [{ type: 'undo' }],
+    });
+  });
+
+  test('that is rejected does not hide an alert that fired meanwhile', async () => {
+    const server = await recover();
+    await server.resolve(cart);
+    await server.ask('undo');
+    const request = await server.pending();
+    await server.fire(cart);
+    await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
+    await server.pass(60);
+    expect((await server.log(server.id)).map(({ event }) => event)).toContain('investigation_restarted');
+  });
+
   test('keeps an edit that was made before its approval or its request', async () => {
     const server = await recover();
     await server.ask('undo');

@@ -6,7 +6,7 @@ import { formatResource } from '../../../../contracts/common/resource.ts';
 import { formatUtcMinute } from '../../../../contracts/common/time.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
+import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import type { FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
@@ -31,6 +31,9 @@ import { loadItems, requireItem } from '../../../platform/store/read.ts';
 import { schemas } from '../../../platform/store/schemas.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from '../create-proposal.ts';
 import type { DraftPorts } from './submission.ts';
+
+/** The request for an undo. */
+export type UndoSource = Extract<PlanSource, { type: 'undo' }>;
 
 /** Drafts the proposal that undoes what is still in effect of an earlier one. If any part was edited since, it refuses. */
 export async function draftUndoProposal(
