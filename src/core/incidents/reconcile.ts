@@ -12,7 +12,7 @@ import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
-import { isLikelyToRefire } from './status.ts';
+import { isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
   buildEnding,
@@ -37,6 +37,8 @@ interface State {
   remediations: Remediation[];
   /** A fix began to change its target and was neither completed nor rolled back. */
   hasUnfinishedFix: boolean;
+  /** A user's request has left the incident to them, so resolved alerts do not close it. */
+  isHandedOver: boolean;
   /** Of the fixes that have run in this investigation. */
   verifications: Verification[];
   flapping: SuppressionSettings['flapping'];
@@ -98,6 +100,7 @@ async function loadState(
     alerts: (await loadItems(store, schemas.alert, partition, prefixes.alert)).map(({ value }) => value),
     remediations,
     hasUnfinishedFix: await hasUnfinishedFix(store, remediations),
+    isHandedOver: remediations.some((item) => incident.remediations.includes(item.id) && isFailedUndo(item)),
     verifications: verifications.map(({ value }) => value).filter(({ startedAt }) => startedAt >= since),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
     groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
@@ -131,8 +134,9 @@ function decide(state: State): NextStep {
   return isDamped ? 'later' : 'investigate';
 }
 
-function decideResolved({ incident, alerts, hasUnfinishedFix, verifications, flapping, now }: State): NextStep {
-  if (hasEnded(incident.status) || hasUnfinishedFix) return 'none';
+function decideResolved(state: State): NextStep {
+  const { incident, alerts, verifications, flapping, now } = state;
+  if (hasEnded(incident.status) || state.hasUnfinishedFix || state.isHandedOver) return 'none';
   if (alerts.every(({ resolvedAt = now }) => resolvedAt <= (incident.recurredAt ?? ''))) return 'none';
   // An alert also resolves when its pod is replaced or its metric disappears.
   if (verifications.some((item) => isRechecked(item, now))) return 'later';

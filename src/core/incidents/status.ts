@@ -43,6 +43,10 @@ export function deriveActiveStatus(
   return remediations.some((remediation) => remediation.status === 'waiting') ? 'waiting' : current;
 }
 
+/** Whether a user asked for an undo that could not be completed. */
+export const isFailedUndo = ({ source, outcome }: Remediation): boolean =>
+  source.type === 'undo' && ['refused', 'failed', 'rolled_back'].includes(outcome);
+
 /** A rollback restarts the pods, which can hide a leak or a similar fault for this long. */
 const maxHiddenSeconds = 1800;
 

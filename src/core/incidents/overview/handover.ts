@@ -18,6 +18,7 @@ import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
 import { isAccessDenial, listNeededGrants } from '../../planning/permissions.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
+import { isFailedUndo } from '../status.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
 
 const maxGaps = 3;
@@ -51,6 +52,10 @@ export function describeHandover(facts: OverviewFacts) {
     ...listInspections(incident),
   ];
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');
+  if (plans.some(({ remediation }) => isFailedUndo(remediation))) {
+    const text = 'Check the current state, and undo the fix by hand if that is still needed. Then close the incident.';
+    return { state: 'escalated', label: 'Undo failed', text, commands } as const;
+  }
   const rolledBack = plans.filter(({ remediation }) => remediation.outcome === 'rolled_back');
   const isUndone = unverified?.remediation.source.type === 'undo';
   if (isUndone || (!unverified && rolledBack.some(({ proposal }) => proposal.stopRequest)))

@@ -226,11 +226,15 @@ describe('an undo', () => {
 
   test('keeps an edit that was made before its approval or its request', async () => {
     const server = await recover();
+    await server.resolve(cart);
     await server.ask('undo');
     await server.pending();
     await server.edit(limitPath, '1Gi');
     await server.approve();
-    await server.reach('escalated');
+    await server.pass(600);
+    const { overview } = await server.details();
+    expect(overview).toMatchObject({ state: 'escalated', label: 'Undo failed' });
+    expect(overview.done.at(-1)).toContain('Deployment cart was edited after the fix');
     expect(expectProblem(await server.ask('undo'), 422, 'Unprocessable').detail).toContain('edited after the fix');
     expect(JSON.stringify(await server.read())).toContain('1Gi');
   });

@@ -117,7 +117,7 @@ describe('executing an operation', () => {
     await editExternally(memoryPath, '99Mi');
     const result = await execute('forward');
     expect(result.outcome).toBe('refused');
-    expect(result.message).toContain('changed since the plan was created');
+    expect(result.message).toContain('was edited after the plan was created');
     expect(await execute('forward')).toEqual(result);
     expect({ memory: await memory(), patchCount: patchCount() }).toEqual({ memory: '99Mi', patchCount: 0 });
     expect((await record('forward'))?.outcome).toBe('refused');

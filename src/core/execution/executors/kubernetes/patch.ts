@@ -1,3 +1,4 @@
+import { undoActionId } from '../../../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
@@ -113,7 +114,7 @@ async function applyPatch(
   if (before === undefined) return { outcome: 'refused', message: `${formatName(step.ref)} no longer exists` };
   const result = await sendPatch(
     restoreCredentials(step, before),
-    { ...writer, before, attempt: context.attempt },
+    { ...writer, before, attempt: context.attempt, proposal: context.proposal },
     direction,
   );
   if (result.outcome === 'refused' || !isAppliedByHelm(before)) return result;
@@ -123,7 +124,7 @@ async function applyPatch(
 
 async function sendPatch(
   step: PatchStep,
-  context: ClusterWriter & Pick<ExecutionContext, 'attempt'> & { before: KubeObject },
+  context: ClusterWriter & Pick<ExecutionContext, 'attempt' | 'proposal'> & { before: KubeObject },
   direction: 'forward' | 'rollback',
 ): Promise<StepResult> {
   const { cluster, options, before } = context;
@@ -144,9 +145,10 @@ async function sendPatch(
     if (error.code !== 'PreconditionFailed') throw error;
     // A `test` failed: a concurrent attempt applied the patch first, or another client changed a tested field.
     const latest = await cluster.get(step.ref);
+    const since = context.proposal.plan.action.id === undoActionId ? 'the fix' : 'the plan was created';
     return latest !== undefined && isPatchApplied(latest, step, direction)
       ? { outcome: 'already_done', message: 'a concurrent attempt already applied the patch' }
-      : { outcome: 'refused', message: `the object changed since the plan was created: ${error.message}` };
+      : { outcome: 'refused', message: `${name} was edited after ${since}` };
   }
 }
 
