@@ -69,6 +69,8 @@ export const Remediation = z.strictObject({
   incident: z.string(),
   tenant: z.string(),
   source: PlanSource,
+  /** Set if an approver asked for it with "Undo this fix" or "Plan this". */
+  isRequested: z.literal(true).optional(),
   /** Set if it runs a runbook. */
   runbook: RunbookRef.optional(),
   status: z.enum(['planning', 'waiting', 'running', 'verifying', 'ended']),

@@ -15,6 +15,8 @@ import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
+import { isFailedUndo } from '../status.ts';
+import { isExecuting } from '../transitions.ts';
 
 type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'>;
 
@@ -34,12 +36,16 @@ export async function loadControlRecords(store: Store, incident: Incident): Prom
 /** Lists what an approver can ask for. Live state can still rule a request out. */
 export function listControls(records: Records): Control[] {
   if (records.incident.mergedInto !== undefined) return [];
-  return [
+  const controls = [
     ...records.proposals.flatMap((proposal) =>
       listProposalControls(records, proposal).map((type) => ({ type, id: proposal.id, title: proposal.plan.title })),
     ),
     ...listRequestableCalls(records).map(({ id, title }) => ({ type: 'plan' as const, id, title })),
   ];
+  // A requested plan never displaces one that has started.
+  return records.remediations.some(isExecuting)
+    ? controls.filter(({ type }) => type === 'roll_back' || type === 'keep')
+    : controls;
 }
 
 function listProposalControls({ remediations, operations }: Records, proposal: Proposal): Control['type'][] {
@@ -64,6 +70,8 @@ export function listRequestableCalls({ incident, findings, remediations, proposa
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
   const isMitigated = incident.status === 'recovered' && current.some(({ recovery }) => recovery === 'mitigated');
   if (hasEnded(incident.status) && !isMitigated) return [];
+  // Until an undo has run, the fix is in effect, and the problem that these calls depend on may be gone.
+  if (current.some((item) => isFailedUndo(item) || (item.source.type === 'undo' && item.status !== 'ended'))) return [];
   // If another plan was chosen instead, the revert of the blamed release stays on offer.
   const isIdle = isMitigated || incident.status === 'escalated';
   const listCalls = ({ actions, onRequest = [] }: Records['findings'][number]) => [

@@ -12,7 +12,7 @@ import { getSenderDescription } from '../../alerts/clusters.ts';
 import { ChangeFacts, suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { describeAttempts } from './attempts.ts';
-import { hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
+import { findLastChosenPlan, hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
 import { describeProgress } from './progress.ts';
 
@@ -87,11 +87,15 @@ function describeCause(facts: OverviewFacts): string | undefined {
   ].join(' ');
 }
 
-/** Names the change that the current plan undoes, unless undoing it has not helped. */
+/** Names the change that Mendgate chose to undo, unless that has not helped. A user's request does not alter it. */
 function describeSuspect(facts: OverviewFacts): string[] {
   const [current] = listCurrentPlans(facts);
-  if (current === undefined || !['pending', 'recovered'].includes(current.remediation.outcome)) return [];
-  const { action, target } = current.proposal.plan;
+  const isRequested = current?.remediation.isRequested;
+  const chosen = isRequested ? findLastChosenPlan(facts) : current;
+  // A request withdraws the plan that was waiting.
+  const outcomes = ['pending', 'recovered', ...(isRequested ? ['withdrawn'] : [])];
+  if (chosen === undefined || !outcomes.includes(chosen.remediation.outcome)) return [];
+  const { action, target } = chosen.proposal.plan;
   const fields = action.id === revertActionIds.revert ? ChangeFacts.safeParse(action.params).data?.fields : undefined;
   if (fields === undefined) return [];
   return [

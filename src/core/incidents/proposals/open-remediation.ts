@@ -6,8 +6,8 @@ import { keys } from '../../platform/store/keys.ts';
 import { createItem, schemas } from '../../platform/store/schemas.ts';
 import { buildEntry, type Origin, type Transition } from '../transitions.ts';
 
-/** What the audit log says about a new remediation. */
-interface Description {
+/** What is recorded about a new remediation besides its plan. */
+interface Description extends Pick<Remediation, 'isRequested'> {
   /** What was diagnosed. Defaults to the plan's target and pattern. */
   problem?: { object: Resource; cause: { id: string } };
   /** Added to the `plan_created` entry. */
@@ -19,7 +19,7 @@ export function openRemediation(
   origin: Origin,
   source: PlanSource,
   proposal: Proposal,
-  { problem, detail }: Description = {},
+  { problem, detail, isRequested }: Description = {},
 ): Transition {
   const { tenant, incident, remediation: id, plan, planHash } = proposal;
   const { action, confidence, basis } = plan;
@@ -29,6 +29,7 @@ export function openRemediation(
     incident,
     tenant,
     source,
+    ...(isRequested && { isRequested }),
     runbook: getRunbookRef(plan),
     status: 'planning',
     outcome: 'pending',

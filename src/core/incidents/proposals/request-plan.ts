@@ -12,6 +12,7 @@ import { buildPlan } from '../../planning/build-plan.ts';
 import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
 import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
 import { redactText } from '../../platform/common/redaction.ts';
+import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
 import { checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
 import { openResource } from '../collect/readers.ts';
@@ -41,6 +42,7 @@ export async function buildPlanRequest(
   const approver = await requireApprover(store, user);
   const records = await loadControlRecords(store, incident);
   const pendingUndo = records.remediations.find(({ source, status }) => source.type === 'undo' && status !== 'ended');
+  await assertNoObstacle(store, incident);
   const { id, type, title } = selectControl(records, request);
   const remediation = deriveId(incident.id, 'request', stored.rev);
   const options = { incident, remediation, now: origin.at };
@@ -52,8 +54,7 @@ export async function buildPlanRequest(
     ? draftCall(ports, options, suggested)
     : draftUndoProposal(ports, options, { proposal: id }));
   // Drafting takes seconds, in which a pending plan can be approved.
-  const obstacle = await findRequestObstacle(store, incident, true);
-  if (obstacle !== undefined) throw new MendgateError('Conflict', obstacle, 'Nothing was changed.');
+  await assertNoObstacle(store, incident);
   const refuse = (why: string) =>
     new MendgateError(
       'Unprocessable',
@@ -70,8 +71,16 @@ export async function buildPlanRequest(
   return combine(
     { writes: [checkUnchanged(approver)], log: [buildEntry(origin, 'plan_requested', proposal.id, { type, reason })] },
     await buildRequestedStart(store, stored, { remediation, execution: remediation, by: user.id, reason }, origin),
-    openRemediation(origin, source, proposal, suggested && { problem: suggested.record.analysis }),
+    openRemediation(origin, source, proposal, {
+      isRequested: true,
+      ...(suggested && { problem: suggested.record.analysis }),
+    }),
   );
+}
+
+async function assertNoObstacle(store: Store, incident: Incident): Promise<void> {
+  const obstacle = await findRequestObstacle(store, incident, true);
+  if (obstacle !== undefined) throw new MendgateError('Conflict', obstacle, 'Nothing was changed.');
 }
 
 /** Returns how an incident had ended before any undo reopened it. */

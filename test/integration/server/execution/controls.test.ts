@@ -251,7 +251,7 @@ describe('an undo', () => {
     expect(await server.read(service)).toBeDefined();
   });
 
-  test('restores a ConfigMap before it restarts the consumers', async () => {
+  test('restores a ConfigMap before it restarts the consumers, and no other plan is offered meanwhile', async () => {
     const server = await start(withHistory, 'config');
     await server.pending();
     const [fix] = (await server.details()).proposals;
@@ -259,9 +259,12 @@ describe('an undo', () => {
       (await server.demo.cluster('reader').list('ConfigMap', 'shop-config')).map(({ data }) => data);
     const before = await configMaps();
     await server.approve();
+    expect((await server.details()).controls).toMatchObject([{ type: 'roll_back' }, { type: 'keep' }]);
     await server.reach('recovered');
     expect(await configMaps()).not.toEqual(before);
     await server.ask('undo', { id: fix?.id });
+    await server.pending();
+    expect((await server.details()).controls).toEqual([]);
     await server.approve();
     await server.reach('escalated');
     expect((await server.findUndo())?.plan.steps.map(({ ref }) => ref.kind)).toEqual(['ConfigMap', 'Deployment']);
@@ -289,12 +292,13 @@ describe('an undo', () => {
 test('a change that is only context is planned on request, in place of the pending plan', async () => {
   const server = await start(withHistory, 'config');
   const first = await server.pending();
-  const { controls = [] } = await server.details();
+  const { controls = [], overview } = await server.details();
   expect(controls).toMatchObject([{ type: 'plan' }]);
   expectProblem(await server.ask('plan', { params: {} }), 400, 'InvalidInput');
   expectProblem(await server.ask('plan', { id: 'unknown' }), 409, 'Conflict');
   expect((await server.ask('plan', { id: controls[0]?.id })).status).toBe(202);
   await server.pending();
+  expect((await server.details()).overview.why).toBe(overview.why);
   expectProblem(await server.ask('plan'), 409, 'Conflict');
   expect((await server.details()).proposals.find(({ id }) => id === first.proposal)?.status).toBe('withdrawn');
   const readCheckout = async () =>
