@@ -126,14 +126,16 @@ export const hasVerification = ({ verification, steps }: Plan): boolean =>
   Boolean(verification.probes?.length) ||
   steps.some(({ type }) => type.startsWith('kubernetes.'));
 
-function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanContext): Notice[] {
+function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind }: PlanContext): Notice[] {
   const { reverses, remainingCause } = plan;
+  // In a confirmation, rejecting is an answer to its question.
+  const advice = kind === 'confirmation' ? '' : ' Reject this plan if the change must stay.';
   const irreversible = plan.steps.filter(isIrreversible).map(({ title }) => title);
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(({ effect }) => effect === 'reversible');
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
-    ['warning', 'Reverses a change', reverses && describeAuthor(reverses)],
+    ['warning', 'Reverses a change', reverses && describeAuthor(reverses) + advice],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
     ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],
@@ -149,7 +151,7 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover }: PlanCont
 
 function describeAuthor({ by = 'an unknown author', at, revision, reason }: ReversedChange): string {
   const made = `Made by ${by}${revision ? ` (${revision})` : ''}${at ? ` at ${formatUtcMinute(at)}` : ''}.`;
-  return `${reason ? `Stated reason: "${reason}". ` : ''}${made} Reject this plan if the change must stay.`;
+  return `${reason ? `Stated reason: "${reason}". ` : ''}${made}`;
 }
 
 function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {

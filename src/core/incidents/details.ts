@@ -2,19 +2,20 @@ import type { IncidentDetails, IncidentRecords } from '../../contracts/api/incid
 import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
-import type { Verification } from '../../contracts/remediation/remediation.ts';
 import { toRequestView } from '../approvals/views.ts';
 import { loadEpisodes } from '../learning/memory.ts';
 import { redactStep } from '../platform/common/masking.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
-import { listItems, loadItem, skipUnreadable } from '../platform/store/read.ts';
+import { listItems, loadItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { loadIncidentChanges } from './changes.ts';
 import { listControls } from './controls/list.ts';
+import type { OverviewFacts } from './overview/facts.ts';
 import { buildOverview } from './overview/overview.ts';
 import { listRelatedIncidents } from './related.ts';
+import { loadVerifications } from './remediation.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
 const maxAlerts = 1000;
@@ -31,6 +32,7 @@ async function loadAlerts(store: Store, pk: string) {
 /** Loads an incident's related records and its overview for the API, without task tokens and with secrets redacted. */
 export async function loadIncidentDetails(store: Store, incident: Incident): Promise<IncidentDetails> {
   const records = await loadRecords(store, incident);
+  const facts = { ...records, verifications: await loadVerifications(store, records) };
   // Repeated alerts are stored only as a count on their fingerprint.
   const repeats = await Promise.all(
     [...new Set(records.alerts.map(({ fingerprint }) => fingerprint))].map(async (hash) => {
@@ -46,32 +48,29 @@ export async function loadIncidentDetails(store: Store, incident: Incident): Pro
     ...records,
     ...(checks && { checks: { lastAt: checks.lastAt, nextAt: checks.nextAt } }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
-    overview: await summarize(store, records, true),
-    controls: listControls(records),
+    overview: await summarize(store, facts, true),
+    controls: listControls(facts),
   };
 }
 
 /** Loads an incident's overview for a notification. The members of a channel need not be users, so they get no quotes. */
-export const loadOverview = async (
+export async function loadOverview(
   store: Store,
   incident: Incident,
   readers: 'users' | 'channel',
-): Promise<IncidentOverview> => summarize(store, await loadRecords(store, incident), readers === 'users');
+): Promise<IncidentOverview> {
+  const records = await loadRecords(store, incident);
+  return summarize(store, { ...records, verifications: await loadVerifications(store, records) }, readers === 'users');
+}
 
-async function summarize(store: Store, records: IncidentRecords, canQuote: boolean): Promise<IncidentOverview> {
-  const { tenant, id, status, source } = records.incident;
-  const started = [...new Set(records.operations.map(({ proposal }) => proposal))];
-  const verifications = new Map<string, Verification>();
-  for (const proposal of started) {
-    const stored = await loadItem(store, schemas.verification, keys.verification(tenant, id, proposal)).catch(
-      skipUnreadable,
-    );
-    if (stored) verifications.set(proposal, stored.value);
-  }
+type StoredFacts = IncidentRecords & Pick<OverviewFacts, 'verifications'>;
+
+async function summarize(store: Store, records: StoredFacts, canQuote: boolean): Promise<IncidentOverview> {
+  const { tenant, status, source } = records.incident;
   const isStopped = (status === 'waiting' || status === 'running') && (await isKillSwitchOn(store, tenant));
   // Any other incident would have been merged.
   const related = source === 'manual' && !hasEnded(status) ? await listRelatedIncidents(store, records.incident) : [];
-  return buildOverview({ ...records, verifications, related, isKillSwitchOn: isStopped, canQuote });
+  return buildOverview({ ...records, related, isKillSwitchOn: isStopped, canQuote });
 }
 
 async function loadRecords(store: Store, incident: Incident): Promise<IncidentRecords> {

@@ -1,10 +1,11 @@
 import * as z from 'zod';
+import type { IncidentRecords } from '../../contracts/api/incidents.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Confirmation, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import type { Confirmation, Proposal, Remediation, Verification } from '../../contracts/remediation/remediation.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
-import { loadItems, requireItem } from '../platform/store/read.ts';
+import { loadItem, loadItems, requireItem, skipUnreadable } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import { deriveActiveStatus } from './status.ts';
 import { StepInput } from './workflow-state.ts';
@@ -46,6 +47,20 @@ export async function loadRemediationContext(
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
   ]);
   return { remediation: storedRemediation, proposal, incident: storedIncident };
+}
+
+/** Loads the verifications of the plans that have started, by proposal ID. */
+export async function loadVerifications(
+  store: Store,
+  { incident, operations }: Pick<IncidentRecords, 'incident' | 'operations'>,
+): Promise<Map<string, Verification>> {
+  const verifications = new Map<string, Verification>();
+  for (const proposal of new Set(operations.map(({ proposal }) => proposal))) {
+    const key = keys.verification(incident.tenant, incident.id, proposal);
+    const stored = await loadItem(store, schemas.verification, key).catch(skipUnreadable);
+    if (stored) verifications.set(proposal, stored.value);
+  }
+  return verifications;
 }
 
 /**

@@ -6,7 +6,7 @@ import type { Control, PlanRequest, StopVerificationRequest } from '../../../con
 import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
-import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
@@ -15,23 +15,36 @@ import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
+import { loadVerifications } from '../remediation.ts';
 import { isFailedUndo } from '../status.ts';
 import { isExecuting } from '../transitions.ts';
 
-type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'>;
+type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'> & {
+  /** By proposal ID. */
+  verifications: ReadonlyMap<string, Verification>;
+};
 
 /** Loads the records that an incident's controls are derived from. */
 export async function loadControlRecords(store: Store, incident: Incident): Promise<Records> {
   const load = async <T>(schema: ItemSchema<T>, prefix: string) =>
     (await loadItems(store, schema, incidentPartition(incident.tenant, incident.id), prefix)).map(({ value }) => value);
+  const operations = await load(schemas.operation, prefixes.operation);
   return {
     incident,
     findings: await load(schemas.finding, prefixes.finding),
     remediations: await load(schemas.remediation, prefixes.remediation),
     proposals: await load(schemas.proposal, prefixes.proposal),
-    operations: await load(schemas.operation, prefixes.operation),
+    operations,
+    verifications: await loadVerifications(store, { incident, operations }),
   };
 }
+
+/** Whether a plan's checks are going on. Its remediation is still `verifying` during a rollback or a question. */
+export const isBeingVerified = (
+  { status, outcome }: Remediation,
+  { stopRequest }: Proposal,
+  verification: Verification | undefined,
+): boolean => status === 'verifying' && outcome === 'pending' && verification?.verdict === 'verifying' && !stopRequest;
 
 /** Lists what an approver can ask for. Live state can still rule a request out. */
 export function listControls(records: Records): Control[] {
@@ -48,13 +61,14 @@ export function listControls(records: Records): Control[] {
     : controls;
 }
 
-function listProposalControls({ remediations, operations }: Records, proposal: Proposal): Control['type'][] {
-  const { id, plan, stopRequest } = proposal;
+function listProposalControls(records: Records, proposal: Proposal): Control['type'][] {
+  const { remediations, operations, verifications } = records;
+  const { id, plan } = proposal;
   if (plan.action.id === undoActionId) return [];
   const applied = listAppliedSteps(proposal, operations);
   const active = remediations.find((item) => item.proposal === id && item.status !== 'ended');
   if (active !== undefined) {
-    if (active.status !== 'verifying' || active.outcome !== 'pending' || stopRequest) return [];
+    if (!isBeingVerified(active, proposal, verifications.get(id))) return [];
     return applied.some(({ step }) => step.effect === 'reversible') ? ['roll_back', 'keep'] : ['keep'];
   }
   // An undo that has run ends as `unverified`.

@@ -14,7 +14,7 @@ import { checkUnchanged, schemas, updateItem } from '../../platform/store/schema
 import { readKillSwitch } from '../../policy/kill-switch.ts';
 import { buildRemediationUpdate, loadRemediationContext } from '../remediation.ts';
 import { buildEntry, type Origin, type Transition } from '../transitions.ts';
-import { loadControlRecords, selectControl } from './list.ts';
+import { isBeingVerified, loadControlRecords, selectControl } from './list.ts';
 
 /**
  * Records an approver's request to roll back or keep a plan that is being verified. A verdict writes the same
@@ -38,7 +38,8 @@ export async function buildStopRequest(
   const proposal = await requireItem(store, schemas.proposal, keys.proposal(tenant, incident.id, id), `proposal ${id}`);
   const context = await loadRemediationContext(store, proposal.value);
   const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident.id, id));
-  if (verification?.value.verdict !== 'verifying' || proposal.value.stopRequest)
+  // A verdict can have arrived since the controls were listed.
+  if (!isBeingVerified(context.remediation.value, proposal.value, verification?.value))
     throw new MendgateError(
       'Conflict',
       'the verification of this plan has ended',

@@ -22,8 +22,8 @@ const withHistory: TestServerOptions = {
   wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
 };
 
-/** Starts a server with one incident: that of `cart`, or the outage after five changes. */
-async function start(options: TestServerOptions = {}, outage?: 'config') {
+/** Starts a server with one incident: that of `cart`, or a demo outage. */
+async function start(options: TestServerOptions = {}, outage?: 'config' | 'leak') {
   const server = await startLifecycleServer(options);
   await server.ports.secretWriter.put(redactionSecretName, 'key');
   await (outage ? server.monitor.start(outage) : server.fire(cart));
@@ -134,6 +134,14 @@ describe('during verification', () => {
       controls: [{ type: 'undo' }],
     });
     expect(server.appliedCount()).toBe(1);
+  });
+
+  test('nothing is offered while the rollback of a failed fix waits for a confirmation', async () => {
+    const server = await start({}, 'leak');
+    await server.approve();
+    await server.setKillSwitch(true);
+    expect((await server.pending()).confirmation?.message).toContain('The rollback is paused');
+    expect((await server.details()).controls).toEqual([]);
   });
 
   test('a request from before an emergency stop must be confirmed', async () => {

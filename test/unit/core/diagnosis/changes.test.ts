@@ -418,6 +418,7 @@ describe('a release', () => {
       expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
       expect.stringMatching(/^ConfigMap settings is not restored/),
     ]);
+    expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[0]?.text).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
   });
 
