@@ -100,7 +100,10 @@ async function loadState(
     alerts: (await loadItems(store, schemas.alert, partition, prefixes.alert)).map(({ value }) => value),
     remediations,
     hasUnfinishedFix: await hasUnfinishedFix(store, remediations),
-    isHandedOver: remediations.some((item) => incident.remediations.includes(item.id) && isFailedUndo(item)),
+    isHandedOver: await isHandedOver(
+      store,
+      remediations.filter(({ id }) => incident.remediations.includes(id)),
+    ),
     verifications: verifications.map(({ value }) => value).filter(({ startedAt }) => startedAt >= since),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
     groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
@@ -115,6 +118,15 @@ async function hasUnfinishedFix(store: Store, remediations: readonly Remediation
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
   }
   return false;
+}
+
+/** Whether an undo has failed, or an approver has kept a fix without its checks. */
+async function isHandedOver(store: Store, current: readonly Remediation[]): Promise<boolean> {
+  for (const { tenant, incident, proposal } of current.filter(({ outcome }) => outcome === 'unverified')) {
+    const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
+    if (stored?.value.stopRequest) return true;
+  }
+  return current.some(isFailedUndo);
 }
 
 function decide(state: State): NextStep {

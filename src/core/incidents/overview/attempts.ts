@@ -98,7 +98,8 @@ function describeRun(attempt: Attempt): Sentences {
       : [`${remediation.recovery === 'mitigated' ? 'Mitigated' : 'Fixed'} by ${name}, ${origin}.`, skipped];
   if (remediation?.outcome === 'kept') return [applied, 'It was not enough, and stays in effect.'];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
-  if (remediation?.outcome === 'unverified') return [applied, skipped, 'Recovery is not verified.'];
+  if (remediation?.outcome === 'unverified')
+    return [applied, skipped, describeStop(attempt), 'Recovery is not verified.'];
   if (remediation?.outcome === 'pending' && remediation.status !== 'ended') return [applied, progress, skipped];
 
   const verification = facts.verifications.get(proposal.id);

@@ -120,16 +120,17 @@ describe('during verification', () => {
     expect(findings.flatMap(({ analysis }) => analysis.suspects ?? [])).toEqual([]);
   });
 
-  test('the kill switch allows keeping a plan but no rollback, and a kept plan earns no credit', async () => {
+  test('the kill switch allows keeping a plan but no rollback, and a kept plan stays open without credit', async () => {
     const server = await start();
     await server.approve();
     await server.setKillSwitch(true);
     expect(expectProblem(await server.ask('roll_back'), 409, 'Conflict').detail).toContain('kill switch');
-    await server.ask('keep');
+    await server.resolve(cart);
+    await server.ask('keep', { reason: 'good enough' });
     await server.reach('escalated');
     await server.pass(600);
     expect(await server.details()).toMatchObject({
-      overview: { label: 'Applied, not verified' },
+      overview: { label: 'Applied, not verified', done: [expect.stringContaining('chosen by bob: good enough')] },
       episodes: [{ outcome: 'unknown' }],
       controls: [{ type: 'undo' }],
     });
