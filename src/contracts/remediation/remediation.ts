@@ -49,6 +49,8 @@ export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('undo'),
     proposal: z.string().describe('The proposal whose changes are undone'),
+    by: z.string().optional().describe('The user who asked for it'),
+    reason: z.string().optional(),
     previous: z
       .strictObject({
         status: z.enum(['recovered', 'escalated', 'closed']),

@@ -1,5 +1,5 @@
 import { Severity } from '../../contracts/alerts/alert.ts';
-import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type {
   BandFlags,
@@ -139,6 +139,8 @@ function getVerdict(
     return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
   if (facts.isFromUserRule)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
+  if (facts.action === undoActionId)
+    return { verdict: 'needs_approval', explanation: 'Approval is required for every undo of a fix' };
   if (isRevertAction(facts.action) || facts.overridesReason)
     return {
       verdict: 'needs_approval',

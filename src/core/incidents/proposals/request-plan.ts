@@ -7,6 +7,7 @@ import type { FindingRecord, Incident } from '../../../contracts/incidents/incid
 import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { PlanSource, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
+import { deriveApprovalId } from '../../approvals/requests.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
 import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
@@ -14,7 +15,9 @@ import { findForeignTarget } from '../../platform/access/tenancy/plans.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { deriveId } from '../../platform/store/hash.ts';
-import { checkUnchanged, type Stored } from '../../platform/store/schemas.ts';
+import { keys } from '../../platform/store/keys.ts';
+import { loadItem } from '../../platform/store/read.ts';
+import { checkUnchanged, type Stored, schemas } from '../../platform/store/schemas.ts';
 import { openResource } from '../collect/readers.ts';
 import { listRequestableCalls, loadControlRecords, selectControl } from '../controls/list.ts';
 import { buildEntry, combine, type Origin, type Transition } from '../transitions.ts';
@@ -42,17 +45,17 @@ export async function buildPlanRequest(
   const approver = await requireApprover(store, user);
   const records = await loadControlRecords(store, incident);
   const pendingUndo = records.remediations.find(({ source, status }) => source.type === 'undo' && status !== 'ended');
+  if (pendingUndo) await assertNoRepeat(store, pendingUndo, request);
   await assertNoObstacle(store, incident);
   const { id, type, title } = selectControl(records, request);
   const remediation = deriveId(incident.id, 'request', stored.rev);
   const options = { incident, remediation, now: origin.at };
   const suggested = listRequestableCalls(records).find((item) => item.id === id);
-  const source: PlanSource = suggested
-    ? { type: 'finding', finding: suggested.record.id }
-    : { type: 'undo', proposal: id, previous: getEnding(incident, pendingUndo) };
-  const draft = await (suggested
-    ? draftCall(ports, options, suggested)
-    : draftUndoProposal(ports, options, { proposal: id }));
+  const note = request.reason && redactText(sanitizeLine(request.reason));
+  const previous = getEnding(incident, pendingUndo);
+  const undo: UndoSource = { type: 'undo', proposal: id, by: user.id, reason: note, previous };
+  const source: PlanSource = suggested ? { type: 'finding', finding: suggested.record.id } : undo;
+  const draft = await (suggested ? draftCall(ports, options, suggested) : draftUndoProposal(ports, options, undo));
   // Drafting takes seconds, in which a pending plan can be approved.
   await assertNoObstacle(store, incident);
   const refuse = (why: string) =>
@@ -66,8 +69,7 @@ export async function buildPlanRequest(
   const foreign = await findForeignTarget(store, proposal);
   if (foreign !== undefined) throw refuse(`${foreign} belongs to another project`);
 
-  const note = request.reason ? `: ${redactText(sanitizeLine(request.reason))}` : '';
-  const reason = `${user.id} asked to ${type} "${title}"${note}`;
+  const reason = `${user.id} asked to ${type} "${title}"${note ? `: ${note}` : ''}`;
   return combine(
     { writes: [checkUnchanged(approver)], log: [buildEntry(origin, 'plan_requested', proposal.id, { type, reason })] },
     await buildRequestedStart(store, stored, { remediation, execution: remediation, by: user.id, reason }, origin),
@@ -75,6 +77,19 @@ export async function buildPlanRequest(
       isRequested: true,
       ...(suggested && { problem: suggested.record.analysis }),
     }),
+  );
+}
+
+/** Refuses a request for the undo that is already pending, and names its approval request. */
+async function assertNoRepeat(store: Store, pending: Remediation, { type, id = '' }: PlanRequest): Promise<void> {
+  const { tenant, incident, source, proposal } = pending;
+  if (type !== 'undo' || source.type !== 'undo' || !source.proposal.startsWith(id)) return;
+  const key = keys.approvalRequest(tenant, incident, deriveApprovalId(proposal));
+  const code = (await loadItem(store, schemas.approvalRequest, key))?.value.code;
+  throw new MendgateError(
+    'Conflict',
+    `${source.by ?? 'an approver'} has already asked for this undo${code ? `, in request ${code}` : ''}`,
+    `Run \`mendgate ${code ? `approvals show ${code}` : `incidents show ${incident}`}\`.`,
   );
 }
 

@@ -188,11 +188,15 @@ describe('an undo', () => {
     const before = await server.read();
     await server.approve();
     await server.reach('recovered');
-    expect((await server.ask('undo')).status).toBe(202);
-    await server.pending();
+    expect((await server.ask('undo', { reason: 'too costly' })).status).toBe(202);
+    const { code } = await server.pending();
+    expect(await server.findUndo()).toMatchObject({
+      plan: { rootCause: expect.stringMatching(/^bob asked to undo .*"too costly"/) },
+      policy: { reason: expect.stringContaining('every undo') },
+    });
     await server.resolve(cart);
     await server.pass(120);
-    expectProblem(await server.ask('undo'), 409, 'Conflict');
+    expect(expectProblem(await server.ask('undo'), 409, 'Conflict').detail).toContain(`request ${code}`);
     expect(server.appliedCount()).toBe(1);
 
     await server.approve();

@@ -39,8 +39,9 @@ export type UndoSource = Extract<PlanSource, { type: 'undo' }>;
 export async function draftUndoProposal(
   ports: DraftPorts,
   options: ProposalOptions,
-  { proposal: id }: { proposal: string },
+  request: UndoSource,
 ): Promise<DraftResult> {
+  const id = request.proposal;
   const { store, settings } = ports;
   const { incident, now } = options;
   const { tenant } = incident;
@@ -60,7 +61,7 @@ export async function draftUndoProposal(
   const guarded = applied.find(({ step }) => isProtected(step.ref.namespace, fix.plan.action.id, guardrails));
   if (guarded) return { refused: `namespace ${guarded.step.ref.namespace} is protected` };
 
-  const built = buildUndoPlan(fix, applied, await fetchStepState(ports, fix, incident, now));
+  const built = buildUndoPlan(request, fix, applied, await fetchStepState(ports, fix, incident, now));
   if ('refused' in built) return built;
   const { cluster, demo } = fix;
   const { refusals, warnings } = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
@@ -71,6 +72,7 @@ export async function draftUndoProposal(
 }
 
 function buildUndoPlan(
+  { by = 'An approver', reason }: UndoSource,
   fix: Proposal,
   applied: readonly AppliedStep[],
   cluster: ClusterState | undefined,
@@ -90,7 +92,7 @@ function buildUndoPlan(
   const at = applied.map(({ record }) => record.startedAt).sort()[0] ?? fix.createdAt;
   const plan: Plan = {
     title: `Undo${caveat && ' in part'}: ${title}`,
-    rootCause: `An approver asked to undo the fix of ${formatUtcMinute(at)}`,
+    rootCause: `${by} asked to undo the fix of ${formatUtcMinute(at)}${reason ? `: "${reason}"` : ''}`,
     evidence: [],
     solution: `Restores the values from before the fix. Its problem may return, and recovery is not checked.${caveat}`,
     basis: `the inverse of proposal ${fix.id}`,
