@@ -67,11 +67,13 @@ export const lifecycleCommands = [
       const { controls = [] } = await client.call('get-incident', { params: { incident: args.id } });
       return { items: controls, cursor: null };
     },
-    print: ({ items }) =>
+    print({ items }) {
+      if (items.length === 0) return printLine('There is nothing to roll back, keep, undo or plan now.');
       printTable(
         ['COMMAND', 'PLAN', 'TITLE'],
         items.map(({ type, id, title }) => [type === 'roll_back' ? 'rollback' : type, id, title]),
-      ),
+      );
+    },
   }),
   defineCommand({
     usage: 'rollback <id> [plan]',
