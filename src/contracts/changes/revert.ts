@@ -40,7 +40,7 @@ export const ReversedChange = z.strictObject({
   by: z.string().optional(),
   at: Instant.optional(),
   revision: z.string().optional(),
-  /** The `kubernetes.io/change-cause` of the changed objects. */
+  /** The `kubernetes.io/change-cause` of the changed objects, unless it is known to be about an earlier change. */
   reason: z.string().optional(),
   /** A clause for each part of the release that the plan leaves in place. */
   omitted: z.array(z.string()).optional(),

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
 import { ReleasePart } from './revert.ts';
 
@@ -40,6 +41,8 @@ export const Suspect = z.strictObject({
   hasServed: z.literal(true).optional(),
   /** Set if it only stopped a workload, and its author said why. It is then undone only on request. */
   stopReason: z.string().optional(),
+  /** The objects whose `kubernetes.io/change-cause` is known to be older than this release. */
+  staleReasons: z.array(Resource).min(1).optional(),
   /** Set if this is only the part of an earlier suspect that the errors name. */
   isPartial: z.literal(true).optional(),
 });

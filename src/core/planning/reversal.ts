@@ -4,6 +4,7 @@ import { join } from 'shlex';
 import type { ReleasePart } from '../../contracts/changes/revert.ts';
 import { changeCause, type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
 import { listBlamed, listParts, type Suspect } from '../../contracts/changes/suspect.ts';
+import type { Resource } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
@@ -14,6 +15,7 @@ import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
 import { getField } from '../evidence/changes/revert.ts';
 import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { asRecord } from '../evidence/state/parse.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
@@ -37,10 +39,10 @@ export function describeReversal(
   const undone = findSuspect(analysis, call);
   const suspect = undone ?? analysis.suspects?.find((item) => listParts(item).some((part) => overwrites(writes, part)));
   const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
-  const reasons = new Set(objects.flatMap(({ metadata }) => metadata.annotations?.[changeCause] || []));
+  const reason = describeReasons(objects, suspect);
   // Without a history, only the annotation shows that someone meant to stop or release a workload.
   const mayReverse = call.source === 'history' || call.id === 'workload.scale' || call.id === 'rollout.resume';
-  if (suspect === undefined && !(mayReverse && reasons.size > 0)) return undefined;
+  if (suspect === undefined && !(mayReverse && reason)) return undefined;
   const { by, at, revision } = suspect ?? {};
   const isWhole = restoresHistory(call.id) || call.source === 'history';
   const left = [...(undone?.omitted ?? []), ...omitted, ...(revision && isWhole ? warnOfSecrets(objects) : [])];
@@ -49,12 +51,34 @@ export function describeReversal(
     ...(by && { by: quote(by) }),
     ...(at && { at }),
     ...(revision && { revision: quote(revision) }),
-    ...(reasons.size > 0 && { reason: quote([...reasons].join('; ')) }),
+    ...(reason && { reason }),
     ...(left.length > 0 && { omitted: left }),
     ...(command && { command }),
     ...(command && suspect?.commit && { commit: suspect.commit }),
     ...(command && suspect?.laterCommits && { laterCommits: suspect.laterCommits }),
   };
+}
+
+/** Quotes the reasons that can be about the reversed change. If the plan changes several objects, it names them. */
+function describeReasons(objects: readonly KubeObject[], suspect: Suspect | undefined): string {
+  const isRelevant = (object: KubeObject) => {
+    const isSame = (ref: Resource) => toTargetKey(ref) === toObjectKey(object);
+    // However old its reason is, a workload may have been stopped on purpose.
+    if (suspect === undefined || isStopped(object)) return true;
+    return listParts(suspect).some((part) => isSame(part.object)) && !suspect.staleReasons?.some(isSame);
+  };
+  const reasons = objects.filter(isRelevant).flatMap(({ kind, metadata }) => {
+    const reason = metadata.annotations?.[changeCause];
+    return reason ? { name: `${kind} ${metadata.name}`, reason: quote(reason) } : [];
+  });
+  return [...Map.groupBy(reasons, ({ reason }) => reason)]
+    .map(([reason, items]) => (objects.length > 1 ? `${items.map(({ name }) => name).join(', ')}: ${reason}` : reason))
+    .join('; ');
+}
+
+function isStopped({ spec }: KubeObject): boolean {
+  const { replicas, paused, suspend } = asRecord(spec);
+  return replicas === 0 || paused === true || suspend === true;
 }
 
 const quote = (text: string): string => truncateText(redactText(sanitizeLine(text)), maxQuoteLength);

@@ -38,7 +38,9 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
   const hasSuccessor = listDifferences(cluster, target.namespace).some(
     (other) => other.revision && other.by === by && secondsBetween(at, other.lastAt ?? other.at) > maxGapSeconds.apply,
   );
+  const staleReasons = listStaleReasons(cluster, ranked);
   const origin = {
+    ...(staleReasons.length > 0 && { staleReasons }),
     ...(hasSuccessor && { hasSuccessor }),
     ...(stopReason !== undefined && { stopReason }),
     confidence,
@@ -99,6 +101,20 @@ function findStopReason(cluster: ClusterState, { target, at, fields }: Differenc
     .filter((other) => !other.fields.some(({ path }) => formatFieldPath(path).startsWith('spec.template.spec')));
   const reason = nearby.flatMap((other) => other.fields).findLast(({ path }) => path.at(-1) === changeCause)?.after;
   return typeof reason === 'string' ? reason.slice(0, 300) : undefined;
+}
+
+/** Lists the objects whose reason was set neither with a release nor since. Only a recorded change has an author and shows that. */
+function listStaleReasons(cluster: ClusterState, { release }: RankedRelease): Difference['target'][] {
+  const setsReason = (other: Difference, { target, at }: Difference) =>
+    toTargetKey(other.target) === toTargetKey(target) &&
+    secondsBetween(other.at, at) <= annotationSeconds &&
+    other.fields.some(({ path }) => path.includes(changeCause));
+  const isStale = (change: Difference) =>
+    change.by !== undefined &&
+    change.object?.metadata.annotations?.[changeCause] !== undefined &&
+    !listDifferences(cluster, change.target.namespace).some((other) => setsReason(other, change));
+  const byObject = Map.groupBy(release, ({ target }) => toTargetKey(target));
+  return [...byObject.values()].flatMap((changes) => (changes.every(isStale) && changes[0]?.target) || []);
 }
 
 /** Part of a release is a new state, so it must not replace pods that serve. */

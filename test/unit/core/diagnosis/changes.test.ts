@@ -3,7 +3,7 @@ import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-c
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
-import { isRevertAction } from '../../../../src/contracts/changes/revert.ts';
+import { changeCause, isRevertAction } from '../../../../src/contracts/changes/revert.ts';
 import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
@@ -409,7 +409,11 @@ describe('a release', () => {
     map.metadata.annotations = { 'meta.helm.sh/release-name': 'shop' };
     map.immutable = true;
     const added = updated(map, 611, ({ data }) => delete data.RETRIES);
-    const changes = [added, updated(workload, 610, oldImage)].map((change) => ({
+    const annotated = updated(find(objects, 'Deployment', 'prices'), 610, (earlier) => {
+      oldImage(earlier);
+      delete earlier.metadata.annotations[changeCause];
+    });
+    const changes = [added, annotated].map((change) => ({
       ...change,
       revision: 'Helm (release shop)',
     }));
@@ -420,6 +424,26 @@ describe('a release', () => {
     ]);
     expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[0]?.text).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
+  });
+
+  it.each([
+    ['before it', 7200, undefined],
+    ['with it', 640, 'ConfigMap settings: smaller pool; Deployment prices: security patch'],
+    ['after it', 100, 'ConfigMap settings: smaller pool; Deployment prices: security patch'],
+  ])('quotes each reason with its object, unless it is older: set %s', (_, seconds, expected) => {
+    const objects = structuredClone(broken.objects);
+    const annotate = (object: KubeObject, reason: string) => {
+      object.metadata.annotations = { ...object.metadata.annotations, [changeCause]: reason };
+      return updated(object, seconds, ({ metadata }) => delete metadata.annotations[changeCause]);
+    };
+    const changes = [
+      annotate(find(objects, 'ConfigMap', 'settings'), 'smaller pool'),
+      annotate(find(objects, 'Deployment', 'prices'), 'security patch'),
+      poolChange(612),
+      updated(workload, 610, oldImage),
+    ];
+    const { reverses } = investigate({ ...broken, objects, changes }).plan ?? {};
+    expect([reverses?.by, reverses?.reason]).toEqual(['helm', expected]);
   });
 
   it('has a high risk if undoing it changes privileges', () => {
@@ -648,13 +672,15 @@ it("leads an alert to a rule's cause two services away", () => {
   expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');
 });
 
-it('scales a stopped workload to the count that the history has', () => {
+it('scales a stopped workload to the count that the history has, and quotes even an older reason', () => {
   const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  Object.assign(find(stopped, 'Deployment', 'prices').metadata.annotations ?? {}, { [changeCause]: 'compromised' });
   const change = updated(find(stopped, 'Deployment', 'prices'), 320, ({ spec }) => {
     spec.replicas = 6;
   });
   const { plan } = investigate({ objects: [...callers, ...stopped], changes: [change] });
   expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
+  expect(plan?.reverses?.reason).toBe('compromised');
 });
 
 it('starts a workload that was stopped for a stated reason only on request', () => {
