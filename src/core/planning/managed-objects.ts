@@ -49,7 +49,7 @@ export function adaptToManagers(plan: Plan, writes: readonly Write[]): Plan {
   });
   return {
     ...plan,
-    solution: [plan.solution, ...new Set(managed.map(describeManagedChange))].join(' '),
+    solution: [plan.solution, ...describeManagedChanges(managed)].join(' '),
     steps: joinSteps({ ...plan, steps }, listCommittedSteps(steps)),
     ...(steps.some(isImpliedStep) && {
       diff: writes
@@ -178,15 +178,32 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
   };
 }
 
-function describeManagedChange({ object, manager, changes, write }: ManagedChange): string {
-  const subject = `${object.kind} ${object.metadata.name} is managed by ${manager.name}`;
-  if (write.isRecreation) return `${subject}, so it is restored in Git. If Git still has it, a sync is enough.`;
-  if (manager.isGitOps) return `${subject}, so the change is made in Git.`;
-  if (changes.every((change) => isGenerated(object, change)))
-    return `${subject}. Its chart computes the changed fields, so the next release will set them again.`;
-  const advice = describeValueChanges(object.kind, changes).join(' ');
-  return `${subject}. Put the change in its values too, or the next release will revert it. ${advice}`;
+/** Says once for the objects of each manager what that means for the change. */
+function describeManagedChanges(managed: readonly ManagedChange[]): string[] {
+  const groups = Map.groupBy(managed, (item) => `managed by ${item.manager.name}${describeConsequence(item)}`);
+  return [...groups].flatMap(([predicate, items]) => {
+    const byName = Map.groupBy(items, ({ object }) => `${object.kind} ${object.metadata.name}`);
+    const advice = [...byName].flatMap(([name, own]) => {
+      const text = own.flatMap(listValueAdvice).join(' ');
+      return text ? `${byName.size > 1 ? `${name}: ` : ''}${text}` : [];
+    });
+    return [`${[...byName.keys()].join(', ')} ${byName.size > 1 ? 'are' : 'is'} ${predicate}`, ...advice];
+  });
 }
+
+const isComputed = ({ object, changes }: ManagedChange): boolean =>
+  changes.every((change) => isGenerated(object, change));
+
+function describeConsequence(item: ManagedChange): string {
+  if (item.write.isRecreation) return ', so the object is restored in Git. If Git still has it, a sync is enough.';
+  if (item.manager.isGitOps) return ', so the change is made in Git.';
+  return isComputed(item)
+    ? '. Its chart computes the changed fields, so the next release will set them again.'
+    : '. Put the change in its values too, or the next release will revert it.';
+}
+
+const listValueAdvice = (item: ManagedChange): string[] =>
+  item.manager.isGitOps || isComputed(item) ? [] : describeValueChanges(item.object.kind, item.changes);
 
 function renderPatch({ object, changes }: ManagedChange): string {
   const patch = buildMergePatch({ ...object, name: object.metadata.name }, changes);

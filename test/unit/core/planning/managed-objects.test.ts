@@ -68,6 +68,12 @@ test.each<[string, Write[], RegExp]>([
   expect(solution).not.toMatch(/checksum|metadata/);
 });
 
+test('a Helm release is named once, and the values of each object after it', () => {
+  const { solution } = adapt(editConfig(helm), patch(workload(helm), memory(0)));
+  expect(solution.match(/managed by Helm/g)).toHaveLength(1);
+  expect(solution).toMatch(/settings, Deployment cart are managed.*settings: .*data.mode.*cart: .*memory=1Gi/);
+});
+
 const checksum = { 'checksum/config': 'cccccccccccc' };
 const implied = { type: 'git.change', changes: [] };
 const direct = { type: 'kubernetes.patch' };
