@@ -2,7 +2,7 @@ import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
+import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
 import {
   compareOperations,
   getKeepChoice,
@@ -98,12 +98,16 @@ export function formatPlan(
   const options = { at, width: getTerminalWidth(), verbose: false };
   const section = (label: string, ...texts: readonly string[]) =>
     formatSection(label, texts.map(sanitizeLine), options);
+  const { before, after } = placeNotices(notices);
+  const formatNotice = ({ level, title, text }: Notice) =>
+    section(level === 'info' ? 'Note' : 'Warning', `${title}: ${text}`);
   const { action, target } = plan;
   const assurance = plan.runbook ? 'untested' : 'verified';
   const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : assurance;
   const risk = colorize(riskStyle[action.risk] ?? 'reset', `${action.risk} risk`);
   return [
     `   ${colorize('bold', sanitizeLine(plan.title))}`,
+    ...before.flatMap(formatNotice),
     ...facts.flatMap(({ label, text }) => section(label, text)),
     ...section('Fix', plan.solution),
     ...formatSection('Evidence', formatEvidence({ evidence: plan.evidence, object: target }, options), options),
@@ -124,7 +128,6 @@ export function formatPlan(
         ? ['', colorizeDiff(sanitizeText(text), '   ')]
         : ['', `   ${label}:`, sanitizeText(text).replace(/^/gm, '     > ')],
     ),
-    // Last, so that they are still on the screen at the prompt.
-    ...notices.flatMap(({ level, title, text }) => section(level === 'info' ? 'Note' : 'Warning', `${title}: ${text}`)),
+    ...after.flatMap(formatNotice),
   ].join('\n');
 }

@@ -126,6 +126,17 @@ export const hasVerification = ({ verification, steps }: Plan): boolean =>
   Boolean(verification.probes?.length) ||
   steps.some(({ type }) => type.startsWith('kubernetes.'));
 
+const reversalTitle = 'Reverses a change';
+
+/**
+ * Divides notices for a terminal. The author and reason of a reversed change come before the plan. The others come after
+ * it, so that they are still on the screen at the prompt.
+ */
+export const placeNotices = (notices: readonly Notice[]): Record<'before' | 'after', Notice[]> => ({
+  before: notices.filter(({ title }) => title === reversalTitle),
+  after: notices.filter(({ title }) => title !== reversalTitle),
+});
+
 function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind }: PlanContext): Notice[] {
   const { reverses, remainingCause } = plan;
   // In a confirmation, rejecting is an answer to its question.
@@ -135,7 +146,7 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind }: Pl
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
-    ['warning', 'Reverses a change', reverses && describeAuthor(reverses) + advice],
+    ['warning', reversalTitle, reverses && describeAuthor(reverses) + advice],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
     ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],

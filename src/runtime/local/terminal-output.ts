@@ -7,7 +7,7 @@ import {
   withCommandPrefix,
 } from '../../contracts/incidents/overview.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describePlan, type PlanContext } from '../../contracts/remediation/description.ts';
+import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
 
 /**
  * Formats an audit log entry for the server's terminal.
@@ -45,6 +45,8 @@ export function formatEvent(
         return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
       const { facts, confidence, steps, changes, notices } = describePlan(request);
       const checks = [`${request.plan.action.risk} risk`, confidence, request.dryRun?.ok && 'dry run passed'];
+      const { before, after } = placeNotices(notices);
+      const formatNotice = ({ title, text }: Notice) => sanitizeLine(`${title}: ${text}`);
       const lines = [
         ...facts.map(({ label, text }) => `${label}: ${text}`),
         checks.filter(Boolean).join(', '),
@@ -54,9 +56,10 @@ export function formatEvent(
       return [
         formatLine(`approval required: ${request.plan.title}`),
         ...[
+          ...before.map(formatNotice),
           ...lines,
           ...changes.flatMap(({ text }) => sanitizeText(text).trimEnd().split('\n')),
-          ...notices.map(({ title, text }) => sanitizeLine(`${title}: ${text}`)),
+          ...after.map(formatNotice),
         ].map((line) => `      ${line}`),
         '',
         `      Review:   ${command} approvals list`,

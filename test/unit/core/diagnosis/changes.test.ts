@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import { formatPlan } from '../../../../src/cli/output/plan.ts';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
@@ -422,6 +423,7 @@ describe('a release', () => {
       expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
       expect.stringMatching(/^ConfigMap settings is not restored/),
     ]);
+    expect(plan && formatPlan({ plan }).split('\n')[1]).toContain('Stated reason');
     expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[0]?.text).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
   });
