@@ -4,8 +4,8 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { Control, PlanRequest, StopVerificationRequest } from '../../../contracts/incidents/control.ts';
 import { hasEnded } from '../../../contracts/incidents/filter.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
+import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import type { ActionCall, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
 import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
@@ -79,37 +79,51 @@ function listProposalControls(records: Records, proposal: Proposal): Control['ty
   return !hasUndo && applied.some(canUndo) ? ['undo'] : [];
 }
 
-/** Lists the calls of the current diagnosis that are planned if a user asks. An ID changes with the call's values. */
-export function listRequestableCalls({ incident, findings, remediations, proposals, operations }: Records) {
+/** A call that is planned if a user asks, and the finding that suggests it. */
+export interface RequestableCall {
+  /** Changes with the call's values. */
+  id: string;
+  title: string;
+  record: FindingRecord;
+  call: SourcedCall;
+}
+
+const identifyCall = ({ id, target, params }: ActionCall, object: Target): string =>
+  deriveId(id, toTargetKey(target ?? object), hashJson(params));
+
+/** Lists the calls of the current diagnosis that are planned if a user asks. */
+export function listRequestableCalls(records: Records): RequestableCall[] {
+  const { incident, findings, remediations } = records;
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
   const isMitigated = incident.status === 'recovered' && current.some(({ recovery }) => recovery === 'mitigated');
   if (hasEnded(incident.status) && !isMitigated) return [];
   // Until an undo has run, the fix is in effect, and the problem that these calls depend on may be gone.
   if (current.some((item) => isFailedUndo(item) || (item.source.type === 'undo' && item.status !== 'ended'))) return [];
   // If another plan was chosen instead, the revert of the blamed release stays on offer.
-  const isIdle = isMitigated || incident.status === 'escalated';
-  const listCalls = ({ actions, onRequest = [] }: Records['findings'][number]) => [
-    ...actions.filter(({ id, inputs }) => isIdle && isRevertAction(id) && inputs === undefined),
+  const offersReverts = isMitigated || incident.status === 'escalated';
+  const listCalls = ({ actions, onRequest = [] }: FindingRecord) => [
+    ...actions.filter(({ id, inputs }) => offersReverts && isRevertAction(id) && inputs === undefined),
     ...(isMitigated ? [] : onRequest),
   ];
-  const identify = ({ id, target, params }: ActionCall, object: Target) =>
-    deriveId(id, toTargetKey(target ?? object), hashJson(params));
+  const planned = listPlannedCalls(records);
+  const calls = new Map<string, RequestableCall>();
+  for (const finding of incident.diagnosis?.findings ?? [])
+    for (const record of findings.filter((item) => isRecordOf(item, finding)))
+      for (const call of listCalls(record)) {
+        const id = identifyCall(call, finding.object);
+        const shown = finding.actions.find((action) => identifyCall(action, finding.object) === id);
+        if (shown && !planned.includes(id) && !calls.has(id))
+          calls.set(id, { id, title: shown.message ?? call.id, record, call });
+      }
+  return [...calls.values()];
+}
+
+/** Lists the IDs of the calls whose plans are pending or in effect. */
+function listPlannedCalls({ remediations, proposals, operations }: Records): string[] {
   const isPending = ({ id }: Proposal) => remediations.some((item) => item.proposal === id && item.status !== 'ended');
-  const planned = proposals
+  return proposals
     .filter((proposal) => isPending(proposal) || listAppliedSteps(proposal, operations).length > 0)
-    .map(({ plan }) => identify(plan.action, plan.target));
-  const calls = (incident.diagnosis?.findings ?? []).flatMap((finding) =>
-    findings
-      .filter((record) => isRecordOf(record, finding))
-      .flatMap((record) =>
-        listCalls(record).flatMap((call) => {
-          const id = identify(call, finding.object);
-          const shown = finding.actions.find((action) => identify(action, finding.object) === id);
-          return shown && !planned.includes(id) ? [{ id, title: shown.message ?? call.id, record, call }] : [];
-        }),
-      ),
-  );
-  return calls.filter((call) => call === calls.find(({ id }) => id === call.id));
+    .map(({ plan }) => identifyCall(plan.action, plan.target));
 }
 
 const missing: Record<Control['type'], string> = {

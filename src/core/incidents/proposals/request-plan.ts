@@ -3,8 +3,7 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { PlanRequest } from '../../../contracts/incidents/control.ts';
 import { hasEnded } from '../../../contracts/incidents/filter.ts';
-import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
-import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { PlanSource, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { deriveApprovalId } from '../../approvals/requests.ts';
@@ -19,7 +18,7 @@ import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { checkUnchanged, type Stored, schemas } from '../../platform/store/schemas.ts';
 import { openResource } from '../collect/readers.ts';
-import { listRequestableCalls, loadControlRecords, selectControl } from '../controls/list.ts';
+import { listRequestableCalls, loadControlRecords, type RequestableCall, selectControl } from '../controls/list.ts';
 import { buildEntry, combine, type Origin, type Transition } from '../transitions.ts';
 import { createProposal, type DraftResult, type ProposalOptions } from './create-proposal.ts';
 import { openRemediation } from './open-remediation.ts';
@@ -109,7 +108,7 @@ function getEnding(incident: Incident, pendingUndo: Remediation | undefined): Un
 async function draftCall(
   ports: DraftPorts,
   options: ProposalOptions,
-  { record, call }: { record: FindingRecord; call: SourcedCall },
+  { record, call }: RequestableCall,
 ): Promise<DraftResult> {
   const { incident, now } = options;
   const { analysis, affected, otherFaults } = record;

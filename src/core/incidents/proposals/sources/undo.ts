@@ -79,9 +79,9 @@ function buildUndoPlan(
 ): Plan | ActionRefusal {
   const { title, action, target, pattern, blastRadius } = fix.plan;
   const undoable = applied.filter(canUndo);
-  const writes = cluster ? invertWrites(fix, undoable, cluster) : [];
+  const writes = cluster ? buildUndoWrites(fix, undoable, cluster) : [];
   if ('refused' in writes) return writes;
-  const others = undoable.flatMap(({ step }) => invertChange(step));
+  const others = undoable.flatMap(({ step }) => buildSwappedStep(step) ?? []);
   const steps = [
     ...writes.map(({ contentHash, ...write }) => ({ ...toStep(write), ...(contentHash && { contentHash }) })),
     ...others.map(({ step }) => step),
@@ -116,13 +116,14 @@ function buildUndoPlan(
 
 type InverseWrite = Write & { contentHash?: string };
 
-/** Builds the inverse of each Kubernetes step from the live object. A change that is already gone needs none. */
-function invertWrites(
-  proposal: Proposal,
+/** Builds the writes that undo the Kubernetes and Git steps, from the live objects. A change that is already gone needs none. */
+function buildUndoWrites(
+  fix: Proposal,
   applied: readonly AppliedStep[],
   cluster: ClusterState,
 ): InverseWrite[] | ActionRefusal {
   const writes: InverseWrite[] = [];
+  // Several steps can patch one object, so each inverse starts from the result of the one before.
   const patched = new Map<string, KubeObject>();
   for (const { step: planned, record } of applied) {
     const step = planned.type === 'git.change' ? planned.equivalent : planned;
@@ -132,50 +133,65 @@ function invertWrites(
     if ('refused' in found) return found;
     const name = describeTarget(step.ref);
     const object = patched.get(name) ?? redactConfigMap(found.object);
-    const edited = { refused: `${name} was edited after the fix, and that edit would be lost` };
     if (step.type === 'kubernetes.create') {
-      const { contentHash } = record.output;
-      const manager = findResourceManager(object);
-      if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
-      if (!isCreatedByPlan(found.object, { proposal }) || typeof contentHash !== 'string') return edited;
-      writes.push({ verb: 'delete', object, contentHash });
-    } else {
-      const changes = planned.type === 'git.change' ? invertCommit(object, step, planned) : invertPatch(object, step);
-      if (changes === undefined) return edited;
-      if (changes.length === 0) continue;
-      patched.set(name, applyChanges(object, changes));
-      writes.push({ verb: 'patch', object, changes, rollBackLast: step.rollBackLast, rollBackPods: step.rollBackPods });
+      const deletion = buildDeletion(fix, object, name, record.output.contentHash);
+      if ('refused' in deletion) return deletion;
+      writes.push(deletion);
+      continue;
     }
+    const changes =
+      planned.type === 'git.change' ? listCommitReversals(object, step, planned) : listPatchReversals(object, step);
+    if (changes === 'edited') return refuseEdited(name);
+    if (changes.length === 0) continue;
+    patched.set(name, applyChanges(object, changes));
+    writes.push({ verb: 'patch', object, changes, rollBackLast: step.rollBackLast, rollBackPods: step.rollBackPods });
   }
   return writes;
 }
 
-/** Returns undefined if the rollback would overwrite an edit. */
-function invertPatch(object: KubeObject, step: PatchStep): FieldChange[] | undefined {
+const refuseEdited = (name: string): ActionRefusal => ({
+  refused: `${name} was edited after the fix, and that edit would be lost`,
+});
+
+/** Deletes an object that the fix created. The executor compares its content with `contentHash`. */
+function buildDeletion(
+  fix: Proposal,
+  object: KubeObject,
+  name: string,
+  contentHash: unknown,
+): InverseWrite | ActionRefusal {
+  const manager = findResourceManager(object);
+  if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
+  if (!isCreatedByPlan(object, { proposal: fix }) || typeof contentHash !== 'string') return refuseEdited(name);
+  return { verb: 'delete', object, contentHash };
+}
+
+/** The changes that restore an object's fields, or `edited` if they would overwrite a later edit. */
+type Reversals = FieldChange[] | 'edited';
+
+function listPatchReversals(object: KubeObject, step: PatchStep): Reversals {
   if (isPatchApplied(object, step, 'rollback')) return [];
-  return canRollBack(object, step)
-    ? editObject(object, (draft) => void applyPatch(draft, step.inverse)).changes
-    : undefined;
+  if (!canRollBack(object, step)) return 'edited';
+  return editObject(object, (draft) => void applyPatch(draft, step.inverse)).changes;
 }
 
 /** A sync applies only part of the equivalent patch, such as no restart annotation. So only the committed fields must match. */
-function invertCommit(object: KubeObject, equivalent: PatchStep, { changes }: GitStep): FieldChange[] | undefined {
+function listCommitReversals(object: KubeObject, equivalent: PatchStep, { changes }: GitStep): Reversals {
   const inverse = equivalent.changes
     .filter((change) => isPatchApplied(object, { ...equivalent, changes: [change] }, 'forward'))
     .map(({ path, before, after }) => ({ path, before: after, after: before }));
   const undone = applyChanges(object, inverse);
-  return changes.every(({ path, before }) => isJsonEqual(readField(undone, path), before)) ? inverse : undefined;
+  return changes.every(({ path, before }) => isJsonEqual(readField(undone, path), before)) ? inverse : 'edited';
 }
 
 /** Swaps the values of an AWS or Docker step. Its executor refuses it if the current value is another. */
-function invertChange(step: PlanStep): { step: PlanStep; diff: string }[] {
-  if (!('change' in step && 'after' in step.change)) return [];
+function buildSwappedStep(step: PlanStep): { step: PlanStep; diff: string } | undefined {
+  if (!('change' in step && 'after' in step.change)) return undefined;
   const { before: after, after: before } = step.change;
   const diff = createPatch(formatResource(step.ref), stringify(before), stringify(after), 'current', 'planned', {
     headerOptions: FILE_HEADERS_ONLY,
   });
   // `before` and `after` have the same type in every variant.
-  return [
-    { step: { ...step, title: `Undo: ${step.title}`, change: { ...step.change, before, after } } as PlanStep, diff },
-  ];
+  const swapped = { ...step, title: `Undo: ${step.title}`, change: { ...step.change, before, after } } as PlanStep;
+  return { step: swapped, diff };
 }
