@@ -897,7 +897,9 @@ it('still blames a release after its revert was rolled back', () => {
     reads,
     changes: [{ object: toTarget(workload), at: at(100), by: ownManager, message: 'changed' }],
   });
-  expect(finding?.suspects).toMatchObject([{ at: at(610), fields: [{ before: 'registry.example/shop/cart:1.4.1' }] }]);
+  expect(finding?.analysis.suspects).toMatchObject([
+    { at: at(610), fields: [{ before: 'registry.example/shop/cart:1.4.1' }] },
+  ]);
 });
 
 describe('without a history', () => {
