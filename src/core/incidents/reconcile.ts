@@ -12,7 +12,7 @@ import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
-import { isFailedUndo, isLikelyToRefire } from './status.ts';
+import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
   buildEnding,
@@ -20,7 +20,6 @@ import {
   buildReinvestigation,
   combine,
   fromStep,
-  isExecuting,
   loadRemediations,
   requireIncident,
   type Transition,

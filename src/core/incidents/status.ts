@@ -33,13 +33,15 @@ export function deriveFinalStatus(
 const joinReasons = (remediations: readonly Remediation[]): string =>
   [...new Set(remediations.map(({ reason }) => reason))].join('; ');
 
+/** Whether a remediation is changing its target or verifying the change. */
+export const isExecuting = ({ status }: Remediation): boolean => status === 'running' || status === 'verifying';
+
 /** Derives the status of an incident with remediations in progress. `running` takes precedence over `waiting`. */
 export function deriveActiveStatus(
   remediations: readonly Remediation[],
   current: Incident['status'],
 ): Incident['status'] {
-  if (remediations.some((remediation) => remediation.status === 'running' || remediation.status === 'verifying'))
-    return 'running';
+  if (remediations.some(isExecuting)) return 'running';
   return remediations.some((remediation) => remediation.status === 'waiting') ? 'waiting' : current;
 }
 

@@ -6,7 +6,6 @@ import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Actor, AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { cancelApprovalRequest } from '../approvals/outbox.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -16,6 +15,7 @@ import { listItems, loadItem, loadItems, requireItem } from '../platform/store/r
 import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { buildEscalation, type Escalation } from './escalation.ts';
 import { buildFollowUpRow } from './past-incidents.ts';
+import { isExecuting } from './status.ts';
 import type { StepInput } from './workflow-state.ts';
 
 /** The writes and audit entries of a change to an incident, to be committed together. */
@@ -75,9 +75,6 @@ export async function requireInvestigatedIncident(store: Store, input: StepInput
   if (isInvestigatedBy(stored.value, input.execution)) return stored;
   throw new MendgateError('Conflict', 'the incident has ended or is being investigated again', 'Nothing was changed.');
 }
-
-/** Whether a remediation is changing its target or verifying the change. */
-export const isExecuting = ({ status }: Remediation): boolean => status === 'running' || status === 'verifying';
 
 /** Tells a user how to end a plan that has started. */
 export const stopPlanHint =

@@ -16,8 +16,7 @@ import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
 import { loadVerifications } from '../remediation.ts';
-import { isFailedUndo } from '../status.ts';
-import { isExecuting } from '../transitions.ts';
+import { isExecuting, isFailedUndo } from '../status.ts';
 
 type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'> & {
   /** By proposal ID. */

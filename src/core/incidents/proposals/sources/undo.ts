@@ -132,13 +132,13 @@ function buildUndoWrites(
     const found = findTarget({ cluster, target: step.ref });
     if ('refused' in found) return found;
     const name = describeTarget(step.ref);
-    const object = patched.get(name) ?? redactConfigMap(found.object);
     if (step.type === 'kubernetes.create') {
-      const deletion = buildDeletion(fix, object, name, record.output.contentHash);
+      const deletion = buildDeletion(fix, found.object, name, record.output.contentHash);
       if ('refused' in deletion) return deletion;
       writes.push(deletion);
       continue;
     }
+    const object = patched.get(name) ?? redactConfigMap(found.object);
     const changes =
       planned.type === 'git.change' ? listCommitReversals(object, step, planned) : listPatchReversals(object, step);
     if (changes === 'edited') return refuseEdited(name);
@@ -163,7 +163,7 @@ function buildDeletion(
   const manager = findResourceManager(object);
   if (manager?.reverts) return { refused: `${name} is managed by ${manager.name}: remove it at the source` };
   if (!isCreatedByPlan(object, { proposal: fix }) || typeof contentHash !== 'string') return refuseEdited(name);
-  return { verb: 'delete', object, contentHash };
+  return { verb: 'delete', object: redactConfigMap(object), contentHash };
 }
 
 /** The changes that restore an object's fields, or `edited` if they would overwrite a later edit. */
