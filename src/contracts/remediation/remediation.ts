@@ -46,7 +46,22 @@ export const PlanSource = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('submission') }),
   // A fix that a user selected in `mendgate services review`.
   z.strictObject({ type: z.literal('probe_review') }),
-  z.strictObject({ type: z.literal('undo'), proposal: z.string().describe('The proposal whose changes are undone') }),
+  z.strictObject({
+    type: z.literal('undo'),
+    proposal: z.string().describe('The proposal whose changes are undone'),
+    by: z.string().optional().describe('The user who asked for it'),
+    reason: z.string().optional(),
+    previous: z
+      .strictObject({
+        status: z.enum(['recovered', 'escalated', 'closed']),
+        reason: z.string(),
+        remediations: z.array(z.string()),
+        closedAt: Instant.optional(),
+        closedAs: z.enum(['resolved', 'false_positive', 'manual']).optional(),
+      })
+      .optional()
+      .describe('How the incident had ended. It returns to this if the undo is rejected or expires'),
+  }),
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;
 
@@ -56,6 +71,8 @@ export const Remediation = z.strictObject({
   incident: z.string(),
   tenant: z.string(),
   source: PlanSource,
+  /** Set if an approver asked for it with "Undo this fix" or "Plan this". */
+  isRequested: z.literal(true).optional(),
   /** Set if it runs a runbook. */
   runbook: RunbookRef.optional(),
   status: z.enum(['planning', 'waiting', 'running', 'verifying', 'ended']),

@@ -22,8 +22,8 @@ const withHistory: TestServerOptions = {
   wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
 };
 
-/** Starts a server with one incident: that of `cart`, or the outage after five changes. */
-async function start(options: TestServerOptions = {}, outage?: 'config') {
+/** Starts a server with one incident: that of `cart`, or a demo outage. */
+async function start(options: TestServerOptions = {}, outage?: 'config' | 'leak') {
   const server = await startLifecycleServer(options);
   await server.ports.secretWriter.put(redactionSecretName, 'key');
   await (outage ? server.monitor.start(outage) : server.fire(cart));
@@ -93,26 +93,56 @@ describe('during verification', () => {
       remediations: [{ outcome: 'rolled_back' }],
       overview: {
         done: [expect.stringContaining('"Roll back now" was chosen by bob: too costly. It was rolled back.')],
+        next: {
+          text: expect.stringContaining('the problem may be back'),
+          commands: expect.arrayContaining([`mendgate incidents investigate ${server.id}`]),
+        },
       },
       controls: [],
     });
     expect((await server.log(server.id)).find(({ event }) => event === 'rollback_requested')?.actor.id).toBe('bob');
   });
 
-  test('the kill switch allows keeping a plan but no rollback, and a kept plan earns no credit', async () => {
+  test.each([
+    ['without a history', {}],
+    ['between two reads of the history', withHistory],
+  ])('a rollback %s is not blamed', async (_, options) => {
+    const server = await start(options);
+    await server.pending();
+    await server.edit('/metadata/labels/team', 'blue');
+    await server.approve();
+    await server.ask('roll_back');
+    await server.reach('escalated');
+    await server.pass(180);
+    await server.command(server.id, 'investigate');
+    await server.pending();
+    const { findings } = await server.details();
+    expect(findings.flatMap(({ analysis }) => analysis.suspects ?? [])).toEqual([]);
+  });
+
+  test('the kill switch allows keeping a plan but no rollback, and a kept plan stays open without credit', async () => {
     const server = await start();
     await server.approve();
     await server.setKillSwitch(true);
     expect(expectProblem(await server.ask('roll_back'), 409, 'Conflict').detail).toContain('kill switch');
-    await server.ask('keep');
+    await server.resolve(cart);
+    await server.ask('keep', { reason: 'good enough' });
     await server.reach('escalated');
     await server.pass(600);
     expect(await server.details()).toMatchObject({
-      overview: { label: 'Applied, not verified' },
+      overview: { label: 'Applied, not verified', done: [expect.stringContaining('chosen by bob: good enough')] },
       episodes: [{ outcome: 'unknown' }],
       controls: [{ type: 'undo' }],
     });
     expect(server.appliedCount()).toBe(1);
+  });
+
+  test('nothing is offered while the rollback of a failed fix waits for a confirmation', async () => {
+    const server = await start({}, 'leak');
+    await server.approve();
+    await server.setKillSwitch(true);
+    expect((await server.pending()).confirmation?.message).toContain('The rollback is paused');
+    expect((await server.details()).controls).toEqual([]);
   });
 
   test('a request from before an emergency stop must be confirmed', async () => {
@@ -158,11 +188,15 @@ describe('an undo', () => {
     const before = await server.read();
     await server.approve();
     await server.reach('recovered');
-    expect((await server.ask('undo')).status).toBe(202);
-    await server.pending();
+    expect((await server.ask('undo', { reason: 'too costly' })).status).toBe(202);
+    const { code } = await server.pending();
+    expect(await server.findUndo()).toMatchObject({
+      plan: { rootCause: expect.stringMatching(/^bob asked to undo .*"too costly"/) },
+      policy: { reason: expect.stringContaining('every undo') },
+    });
     await server.resolve(cart);
     await server.pass(120);
-    expectProblem(await server.ask('undo'), 409, 'Conflict');
+    expect(expectProblem(await server.ask('undo'), 409, 'Conflict').detail).toContain(`request ${code}`);
     expect(server.appliedCount()).toBe(1);
 
     await server.approve();
@@ -176,13 +210,44 @@ describe('an undo', () => {
     expectProblem(await server.ask('undo'), 409, 'Conflict');
   });
 
+  test.each(['rejected', 'expired'])('that is %s leaves the incident as it was', async (result) => {
+    const server = await recover();
+    await server.resolve(cart);
+    const { incident, overview } = await server.details();
+    await server.ask('undo');
+    const request = await server.pending();
+    if (result === 'expired') await server.pass(secondsBetween(server.now(), request.expiresAt) + 1);
+    else await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
+    await server.reach('recovered');
+    expect(await server.details()).toMatchObject({
+      incident: { reason: incident.reason, closedAt: incident.closedAt },
+      overview: { ...overview, done: [...overview.done, expect.stringContaining(result)] },
+      controls: [{ type: 'undo' }],
+    });
+  });
+
+  test('that is rejected does not hide an alert that fired meanwhile', async () => {
+    const server = await recover();
+    await server.resolve(cart);
+    await server.ask('undo');
+    const request = await server.pending();
+    await server.fire(cart);
+    await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
+    await server.pass(60);
+    expect((await server.log(server.id)).map(({ event }) => event)).toContain('investigation_restarted');
+  });
+
   test('keeps an edit that was made before its approval or its request', async () => {
     const server = await recover();
+    await server.resolve(cart);
     await server.ask('undo');
     await server.pending();
     await server.edit(limitPath, '1Gi');
     await server.approve();
-    await server.reach('escalated');
+    await server.pass(600);
+    const { overview } = await server.details();
+    expect(overview).toMatchObject({ state: 'escalated', label: 'Undo failed' });
+    expect(overview.done.at(-1)).toContain('Deployment cart was edited after the fix');
     expect(expectProblem(await server.ask('undo'), 422, 'Unprocessable').detail).toContain('edited after the fix');
     expect(JSON.stringify(await server.read())).toContain('1Gi');
   });
@@ -199,7 +264,7 @@ describe('an undo', () => {
     expect(await server.read(service)).toBeDefined();
   });
 
-  test('restores a ConfigMap before it restarts the consumers', async () => {
+  test('restores a ConfigMap before it restarts the consumers, and no other plan is offered meanwhile', async () => {
     const server = await start(withHistory, 'config');
     await server.pending();
     const [fix] = (await server.details()).proposals;
@@ -207,9 +272,12 @@ describe('an undo', () => {
       (await server.demo.cluster('reader').list('ConfigMap', 'shop-config')).map(({ data }) => data);
     const before = await configMaps();
     await server.approve();
+    expect((await server.details()).controls).toMatchObject([{ type: 'roll_back' }, { type: 'keep' }]);
     await server.reach('recovered');
     expect(await configMaps()).not.toEqual(before);
     await server.ask('undo', { id: fix?.id });
+    await server.pending();
+    expect((await server.details()).controls).toEqual([]);
     await server.approve();
     await server.reach('escalated');
     expect((await server.findUndo())?.plan.steps.map(({ ref }) => ref.kind)).toEqual(['ConfigMap', 'Deployment']);
@@ -237,12 +305,13 @@ describe('an undo', () => {
 test('a change that is only context is planned on request, in place of the pending plan', async () => {
   const server = await start(withHistory, 'config');
   const first = await server.pending();
-  const { controls = [] } = await server.details();
+  const { controls = [], overview } = await server.details();
   expect(controls).toMatchObject([{ type: 'plan' }]);
   expectProblem(await server.ask('plan', { params: {} }), 400, 'InvalidInput');
   expectProblem(await server.ask('plan', { id: 'unknown' }), 409, 'Conflict');
   expect((await server.ask('plan', { id: controls[0]?.id })).status).toBe(202);
   await server.pending();
+  expect((await server.details()).overview.why).toBe(overview.why);
   expectProblem(await server.ask('plan'), 409, 'Conflict');
   expect((await server.details()).proposals.find(({ id }) => id === first.proposal)?.status).toBe('withdrawn');
   const readCheckout = async () =>
