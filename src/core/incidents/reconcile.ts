@@ -12,7 +12,7 @@ import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
-import { isLikelyToRefire } from './status.ts';
+import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
   buildEnding,
@@ -20,7 +20,6 @@ import {
   buildReinvestigation,
   combine,
   fromStep,
-  isExecuting,
   loadRemediations,
   requireIncident,
   type Transition,
@@ -37,6 +36,8 @@ interface State {
   remediations: Remediation[];
   /** A fix began to change its target and was neither completed nor rolled back. */
   hasUnfinishedFix: boolean;
+  /** A user's request has left the incident to them, so resolved alerts do not close it. */
+  isHandedOver: boolean;
   /** Of the fixes that have run in this investigation. */
   verifications: Verification[];
   flapping: SuppressionSettings['flapping'];
@@ -98,6 +99,10 @@ async function loadState(
     alerts: (await loadItems(store, schemas.alert, partition, prefixes.alert)).map(({ value }) => value),
     remediations,
     hasUnfinishedFix: await hasUnfinishedFix(store, remediations),
+    isHandedOver: await isHandedOver(
+      store,
+      remediations.filter(({ id }) => incident.remediations.includes(id)),
+    ),
     verifications: verifications.map(({ value }) => value).filter(({ startedAt }) => startedAt >= since),
     flapping: (await settings.read(incident.tenant, 'suppression')).value.flapping,
     groupWaitSeconds: (await settings.read(incident.tenant, 'workflow')).value.groupWaitSeconds,
@@ -112,6 +117,15 @@ async function hasUnfinishedFix(store: Store, remediations: readonly Remediation
     if (stored && (await listRemainingChanges(store, stored.value)).length > 0) return true;
   }
   return false;
+}
+
+/** Whether an undo has failed, or an approver has kept a fix without its checks. */
+async function isHandedOver(store: Store, current: readonly Remediation[]): Promise<boolean> {
+  for (const { tenant, incident, proposal } of current.filter(({ outcome }) => outcome === 'unverified')) {
+    const stored = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal));
+    if (stored?.value.stopRequest) return true;
+  }
+  return current.some(isFailedUndo);
 }
 
 function decide(state: State): NextStep {
@@ -131,8 +145,9 @@ function decide(state: State): NextStep {
   return isDamped ? 'later' : 'investigate';
 }
 
-function decideResolved({ incident, alerts, hasUnfinishedFix, verifications, flapping, now }: State): NextStep {
-  if (hasEnded(incident.status) || hasUnfinishedFix) return 'none';
+function decideResolved(state: State): NextStep {
+  const { incident, alerts, verifications, flapping, now } = state;
+  if (hasEnded(incident.status) || state.hasUnfinishedFix || state.isHandedOver) return 'none';
   if (alerts.every(({ resolvedAt = now }) => resolvedAt <= (incident.recurredAt ?? ''))) return 'none';
   // An alert also resolves when its pod is replaced or its metric disappears.
   if (verifications.some((item) => isRechecked(item, now))) return 'later';

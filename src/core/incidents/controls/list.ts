@@ -4,9 +4,9 @@ import { MendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../../contracts/common/text.ts';
 import type { Control, PlanRequest, StopVerificationRequest } from '../../../contracts/incidents/control.ts';
 import { hasEnded } from '../../../contracts/incidents/filter.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { ActionCall, Target } from '../../../contracts/remediation/plan.ts';
-import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import type { ActionCall, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
+import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { findOpinion } from '../../planning/opinions.ts';
@@ -16,40 +16,59 @@ import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
+import { loadVerifications } from '../remediation.ts';
+import { isExecuting, isFailedUndo } from '../status.ts';
 
-type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'>;
+type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'> & {
+  /** By proposal ID. */
+  verifications: ReadonlyMap<string, Verification>;
+};
 
 /** Loads the records that an incident's controls are derived from. */
 export async function loadControlRecords(store: Store, incident: Incident): Promise<Records> {
   const load = async <T>(schema: ItemSchema<T>, prefix: string) =>
     (await loadItems(store, schema, incidentPartition(incident.tenant, incident.id), prefix)).map(({ value }) => value);
+  const operations = await load(schemas.operation, prefixes.operation);
   return {
     incident,
     findings: await load(schemas.finding, prefixes.finding),
     remediations: await load(schemas.remediation, prefixes.remediation),
     proposals: await load(schemas.proposal, prefixes.proposal),
-    operations: await load(schemas.operation, prefixes.operation),
+    operations,
+    verifications: await loadVerifications(store, { incident, operations }),
   };
 }
+
+/** Whether a plan's checks are going on. Its remediation is still `verifying` during a rollback or a question. */
+export const isBeingVerified = (
+  { status, outcome }: Remediation,
+  { stopRequest }: Proposal,
+  verification: Verification | undefined,
+): boolean => status === 'verifying' && outcome === 'pending' && verification?.verdict === 'verifying' && !stopRequest;
 
 /** Lists what an approver can ask for. Live state can still rule a request out. */
 export function listControls(records: Records): Control[] {
   if (records.incident.mergedInto !== undefined) return [];
-  return [
+  const controls = [
     ...records.proposals.flatMap((proposal) =>
       listProposalControls(records, proposal).map((type) => ({ type, id: proposal.id, title: proposal.plan.title })),
     ),
     ...listRequestableCalls(records).map(({ id, title }) => ({ type: 'plan' as const, id, title })),
   ];
+  // A requested plan never displaces one that has started.
+  return records.remediations.some(isExecuting)
+    ? controls.filter(({ type }) => type === 'roll_back' || type === 'keep')
+    : controls;
 }
 
-function listProposalControls({ remediations, operations }: Records, proposal: Proposal): Control['type'][] {
-  const { id, plan, stopRequest } = proposal;
+function listProposalControls(records: Records, proposal: Proposal): Control['type'][] {
+  const { remediations, operations, verifications } = records;
+  const { id, plan } = proposal;
   if (plan.action.id === undoActionId) return [];
   const applied = listAppliedSteps(proposal, operations);
   const active = remediations.find((item) => item.proposal === id && item.status !== 'ended');
   if (active !== undefined) {
-    if (active.status !== 'verifying' || active.outcome !== 'pending' || stopRequest) return [];
+    if (!isBeingVerified(active, proposal, verifications.get(id))) return [];
     return applied.some(({ step }) => step.effect === 'reversible') ? ['roll_back', 'keep'] : ['keep'];
   }
   // An undo that has run ends as `unverified`.
@@ -60,39 +79,55 @@ function listProposalControls({ remediations, operations }: Records, proposal: P
   return !hasUndo && applied.some(canUndo) ? ['undo'] : [];
 }
 
-/** Lists the calls of the current diagnosis that are planned if a user asks. An ID changes with the call's values. */
-export function listRequestableCalls({ incident, findings, remediations, proposals, operations }: Records) {
+/** A call that is planned if a user asks, and the finding that suggests it. */
+export interface RequestableCall {
+  /** Changes with the call's values. */
+  id: string;
+  title: string;
+  record: FindingRecord;
+  call: SourcedCall;
+}
+
+const identifyCall = ({ id, target, params }: ActionCall, object: Target): string =>
+  deriveId(id, toTargetKey(target ?? object), hashJson(params));
+
+/** Lists the calls of the current diagnosis that are planned if a user asks. */
+export function listRequestableCalls(records: Records): RequestableCall[] {
+  const { incident, findings, remediations } = records;
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
   const isMitigated = incident.status === 'recovered' && current.some(({ recovery }) => recovery === 'mitigated');
   if (hasEnded(incident.status) && !isMitigated) return [];
+  // Until an undo has run, the fix is in effect, and the problem that these calls depend on may be gone.
+  if (current.some((item) => isFailedUndo(item) || (item.source.type === 'undo' && item.status !== 'ended'))) return [];
   // If another plan was chosen instead, the revert of the blamed release stays on offer. So does a fix that an LLM opposed.
   const isIdle = isMitigated || incident.status === 'escalated';
   const isOpposed = (call: ActionCall, object: Target) =>
     !isMitigated && findOpinion(incident.diagnosis?.findings ?? [], call, call.target ?? object)?.verdict === 'opposed';
-  const listCalls = ({ analysis, actions, onRequest = [] }: Records['findings'][number]) => [
+  const listCalls = ({ analysis, actions, onRequest = [] }: FindingRecord) => [
     ...actions.filter(
       (call) => isIdle && call.inputs === undefined && (isRevertAction(call.id) || isOpposed(call, analysis.object)),
     ),
     ...(isMitigated ? [] : onRequest),
   ];
-  const identify = ({ id, target, params }: ActionCall, object: Target) =>
-    deriveId(id, toTargetKey(target ?? object), hashJson(params));
+  const planned = listPlannedCalls(records);
+  const calls = new Map<string, RequestableCall>();
+  for (const finding of incident.diagnosis?.findings ?? [])
+    for (const record of findings.filter((item) => isRecordOf(item, finding)))
+      for (const call of listCalls(record)) {
+        const id = identifyCall(call, finding.object);
+        const shown = finding.actions.find((action) => identifyCall(action, finding.object) === id);
+        if (shown && !planned.includes(id) && !calls.has(id))
+          calls.set(id, { id, title: shown.message ?? call.id, record, call });
+      }
+  return [...calls.values()];
+}
+
+/** Lists the IDs of the calls whose plans are pending or in effect. */
+function listPlannedCalls({ remediations, proposals, operations }: Records): string[] {
   const isPending = ({ id }: Proposal) => remediations.some((item) => item.proposal === id && item.status !== 'ended');
-  const planned = proposals
+  return proposals
     .filter((proposal) => isPending(proposal) || listAppliedSteps(proposal, operations).length > 0)
-    .map(({ plan }) => identify(plan.action, plan.target));
-  const calls = (incident.diagnosis?.findings ?? []).flatMap((finding) =>
-    findings
-      .filter((record) => isRecordOf(record, finding))
-      .flatMap((record) =>
-        listCalls(record).flatMap((call) => {
-          const id = identify(call, finding.object);
-          const shown = finding.actions.find((action) => identify(action, finding.object) === id);
-          return shown && !planned.includes(id) ? [{ id, title: shown.message ?? call.id, record, call }] : [];
-        }),
-      ),
-  );
-  return calls.filter((call) => call === calls.find(({ id }) => id === call.id));
+    .map(({ plan }) => identifyCall(plan.action, plan.target));
 }
 
 const missing: Record<Control['type'], string> = {

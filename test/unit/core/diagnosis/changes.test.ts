@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import { formatPlan } from '../../../../src/cli/output/plan.ts';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
-import { isRevertAction } from '../../../../src/contracts/changes/revert.ts';
+import { changeCause, isRevertAction } from '../../../../src/contracts/changes/revert.ts';
 import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
@@ -18,20 +19,23 @@ import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidat
 import { getDesiredState } from '../../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
+import { formatOwnManager } from '../../../../src/core/evidence/history/authors.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { kubernetesVerifier } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import type { CheckContext, RecoveryContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
+import { deriveId } from '../../../../src/core/platform/store/hash.ts';
 import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
-import { ago, collectedAt, crashLoopStatus, service, waiting } from '../../../support/builders/objects.ts';
+import { ago, collectedAt, crashLoopStatus, deployment, service, waiting } from '../../../support/builders/objects.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
 const { guardrails, diagnosis } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+const ownManager = formatOwnManager(deriveId('proposal'));
 const at = (seconds: number) => toInstant(Date.parse(ago(seconds)));
 
 /** Records that an object got its present state some seconds ago. `undo` turns a copy into the earlier state. */
@@ -406,7 +410,11 @@ describe('a release', () => {
     map.metadata.annotations = { 'meta.helm.sh/release-name': 'shop' };
     map.immutable = true;
     const added = updated(map, 611, ({ data }) => delete data.RETRIES);
-    const changes = [added, updated(workload, 610, oldImage)].map((change) => ({
+    const annotated = updated(find(objects, 'Deployment', 'prices'), 610, (earlier) => {
+      oldImage(earlier);
+      delete earlier.metadata.annotations[changeCause];
+    });
+    const changes = [added, annotated].map((change) => ({
       ...change,
       revision: 'Helm (release shop)',
     }));
@@ -415,7 +423,29 @@ describe('a release', () => {
       expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
       expect.stringMatching(/^ConfigMap settings is not restored/),
     ]);
+    expect(plan && formatPlan({ plan }).split('\n')[1]).toContain('Stated reason');
+    expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[0]?.text).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
+  });
+
+  it.each([
+    ['before it', 7200, undefined],
+    ['with it', 640, 'ConfigMap settings: smaller pool; Deployment prices: security patch'],
+    ['after it', 100, 'ConfigMap settings: smaller pool; Deployment prices: security patch'],
+  ])('quotes each reason with its object, unless it is older: set %s', (_, seconds, expected) => {
+    const objects = structuredClone(broken.objects);
+    const annotate = (object: KubeObject, reason: string) => {
+      object.metadata.annotations = { ...object.metadata.annotations, [changeCause]: reason };
+      return updated(object, seconds, ({ metadata }) => delete metadata.annotations[changeCause]);
+    };
+    const changes = [
+      annotate(find(objects, 'ConfigMap', 'settings'), 'smaller pool'),
+      annotate(find(objects, 'Deployment', 'prices'), 'security patch'),
+      poolChange(612),
+      updated(workload, 610, oldImage),
+    ];
+    const { reverses } = investigate({ ...broken, objects, changes }).plan ?? {};
+    expect([reverses?.by, reverses?.reason]).toEqual(['helm', expected]);
   });
 
   it('has a high risk if undoing it changes privileges', () => {
@@ -585,9 +615,12 @@ describe('a release', () => {
     expect(listFixes({ ...revert, at: at(610) }, { ...revert, at: at(250), diff }, revert)).toHaveLength(1);
   });
 
-  it("is never one of Mendgate's own fixes", () => {
-    const changes = [{ ...updated(workload, 610, oldImage), by: 'mendgate-1a2b' }];
-    expect(investigate({ ...broken, changes }).fixes).toEqual([]);
+  it.each([
+    [ownManager, 0],
+    ['mendgate-ci', 1],
+  ])("is never one of Mendgate's own fixes: one by %s gets %i plans", (by, count) => {
+    const changes = [{ ...updated(workload, 610, oldImage), by }];
+    expect(investigate({ ...broken, changes }).fixes).toHaveLength(count);
   });
 });
 
@@ -641,13 +674,15 @@ it("leads an alert to a rule's cause two services away", () => {
   expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');
 });
 
-it('scales a stopped workload to the count that the history has', () => {
+it('scales a stopped workload to the count that the history has, and quotes even an older reason', () => {
   const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
+  Object.assign(find(stopped, 'Deployment', 'prices').metadata.annotations ?? {}, { [changeCause]: 'compromised' });
   const change = updated(find(stopped, 'Deployment', 'prices'), 320, ({ spec }) => {
     spec.replicas = 6;
   });
   const { plan } = investigate({ objects: [...callers, ...stopped], changes: [change] });
   expect(plan?.action).toMatchObject({ id: 'workload.scale', params: { replicas: 6 } });
+  expect(plan?.reverses?.reason).toBe('compromised');
 });
 
 it('starts a workload that was stopped for a stated reason only on request', () => {
@@ -839,6 +874,32 @@ it('verifies a revert after which the faulty ConfigMap is pruned, unless a workl
   };
   expect(await check(appWithService('prices'))).toBe('passed');
   expect(await check(appWithService('prices', readsSettings))).toBe('waiting');
+});
+
+it('still blames a release after its revert was rolled back', () => {
+  const { objects, reads } = crashingApp('front', 'Abbruch');
+  const workload = find(objects, 'Deployment', 'front') as Deployment;
+  const good = structuredClone(workload.spec.template);
+  for (const container of good.spec.containers) container.image = 'registry.example/shop/cart:1.4.1';
+  const restarted = {
+    ...good,
+    metadata: { ...good.metadata, annotations: { 'mendgate/config-checksum': 'e61af761e5da' } },
+  };
+  const revisions = deployment('front', [
+    { number: 0, template: good, replicas: 0 },
+    { number: 2, template: restarted, replicas: 0, age: 200 },
+    { number: 3, template: workload.spec.template, age: 610 },
+  ]);
+  const faulty = find(objects, 'ReplicaSet', 'front').metadata;
+  Object.assign(revisions.at(-1)?.metadata ?? {}, { name: faulty.name, uid: faulty.uid });
+  const { finding } = investigate({
+    objects: [...revisions, ...objects.filter(({ kind }) => kind !== 'Deployment' && kind !== 'ReplicaSet')],
+    reads,
+    changes: [{ object: toTarget(workload), at: at(100), by: ownManager, message: 'changed' }],
+  });
+  expect(finding?.analysis.suspects).toMatchObject([
+    { at: at(610), fields: [{ before: 'registry.example/shop/cart:1.4.1' }] },
+  ]);
 });
 
 describe('without a history', () => {
