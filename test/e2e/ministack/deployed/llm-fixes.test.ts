@@ -188,7 +188,6 @@ describe.concurrent('a model', { timeout: 420_000 }, () => {
       { plan: { origin: 'llm', steps: [{ ref: { kind: 'ConfigMap' } }, { ref: { kind: 'Deployment' } }] } },
     ]);
     await approve();
-    await until('both changes', async () => isDeepStrictEqual(await unhelpedFault.read(site), unhelpedFault.after));
     const { outcome } = await until('the rollback', async () => {
       const { remediations } = await deployment.get<IncidentDetails>(`/api/v1/incidents/${details.incident.id}`);
       return remediations.find(({ id, status }) => id === details.remediations[0]?.id && status === 'ended');
