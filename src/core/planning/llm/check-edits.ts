@@ -49,7 +49,7 @@ export function checkModelEdits(
       const field = `${nameEdit(edit)} of ${describeTarget(toTarget(after))}`;
       if (verdict !== 'free' && verdict !== 'confirm') return refuse(field, verdict);
       result.hasValues = true;
-      if (verdict === 'confirm') result.toConfirm.push(maskText(describeEdit(field, edit)));
+      if (verdict === 'confirm' && !isImplied(edit, edits)) result.toConfirm.push(maskText(describeEdit(field, edit)));
     }
   }
   if (result.toConfirm.join(' ').length <= maxConfirmedLength) return result;
@@ -105,6 +105,12 @@ function describeSurroundings(cluster: ClusterState, object: KubeObject): Surrou
     commandVariables: new Set(users.flatMap((user) => listCommandVariables(user, listConfigMaps(user)))),
   };
 }
+
+/** The name of a list's item is part of the path of its other fields. */
+const isImplied = (edit: FieldEdit, edits: readonly FieldEdit[]): boolean =>
+  edit.schema.endsWith('.*.name') &&
+  edit.path.at(-2) === (edit.before ?? edit.after) &&
+  edits.some((other) => other !== edit && other.id.startsWith(edit.id.slice(0, -'name'.length)));
 
 const nameEdit = ({ id, settings: [setting] }: FieldEdit): string =>
   truncateText(setting ?? id.replace(/^spec\.(?:jobTemplate\.spec\.)?template\.spec\./, ''), 200);

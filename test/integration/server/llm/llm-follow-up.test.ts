@@ -316,7 +316,7 @@ test("new text of the model's is approved only with a separate confirmation, whi
     planHash,
     plan: { toConfirm },
   } = await server.waitForRequest();
-  expect(toConfirm).toContainEqual(expect.stringMatching(/ARENA.*small/));
+  expect(toConfirm).toEqual([expect.stringMatching(/ARENA.*small/)]);
   const verdict = 'approved';
   expectProblem(await server.post(`approvals/${name}/decision`, { verdict, planHash }), 409, 'Conflict');
   const approvalRequests = [{ approvalRequest: name, planHash }];
