@@ -73,7 +73,7 @@ export function selectPlan(options: SelectOptions): SelectResult {
 }
 
 /** Builds a plan for each of a finding's actions, in order. */
-export function buildPlans({ finding, findings, chosen, cluster, guardrails, demo }: SelectOptions): BuiltPlans {
+function buildPlans({ finding, findings, chosen, cluster, guardrails, demo }: SelectOptions): BuiltPlans {
   const plans: Plan[] = [];
   const refusals: string[] = [];
   const unsafe: string[] = [];

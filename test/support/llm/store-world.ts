@@ -29,7 +29,7 @@ const variables = {
   JAVA_TOOL_OPTIONS: '-Xms64m -Xmx512m',
   TASK: 'cleanup --dry-run --workers 4',
 };
-export const ordersContainer = {
+const ordersContainer = {
   command: ['sh', '-c', '/app/strat.sh $TASK'],
   args: ['--threads=4'],
   ports: [{ name: 'http', containerPort: 8080 }],

@@ -17,7 +17,7 @@ export interface Field {
 }
 
 /** Matches the schema of a map whose keys are chosen by users. */
-export const userMap =
+const userMap =
   /(?:^|\.)(?:data|binaryData|labels|annotations|selector|matchLabels|nodeSelector|volumeAttributes|options|parameters)$/;
 
 /** Lists the fields that users set, by their path joined with dots. An empty map or list is a field without text. */

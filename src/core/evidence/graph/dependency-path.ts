@@ -89,13 +89,13 @@ const listDependencies = memoizeByState((cluster, object: KubeObject): (KubeObje
 });
 
 /** Lists the services that traces show a workload to call. */
-export function listTracedCallees(cluster: ClusterState, { metadata: { namespace, name } }: KubeObject) {
+function listTracedCallees(cluster: ClusterState, { metadata: { namespace, name } }: KubeObject) {
   const traced = cluster.signals('calls', namespace);
   return (traced.is === 'found' ? traced.items : []).filter((call) => getCallerName(call) === name).map(parseCallee);
 }
 
 /** Lists a server's workers. They have no Service, and get their work through a queue or database that it uses too. */
-export function listWorkers(cluster: ClusterState, server: KubeObject): KubeObject[] {
+function listWorkers(cluster: ClusterState, server: KubeObject): KubeObject[] {
   if (!hasService(cluster, server)) return [];
   return getDependencyEdges(cluster, server)
     .flatMap(({ address, destination }) =>
