@@ -18,7 +18,7 @@ import { fetchMatches, findApprovalRequest, type ListOptions } from '../client/l
 import { askToConfirm, canPrompt } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
 import { formatChoices, formatPlan, toConfirmQuestion } from '../output/plan.ts';
-import { colorize, printLine, printTable, riskStyle } from '../output/terminal.ts';
+import { colorize, printLine, printStderr, printTable, riskStyle } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { parseRunTime } from '../run-time.ts';
 import type { Session } from '../session.ts';
@@ -242,7 +242,11 @@ async function selectRequests(client: ApiClient, ids: readonly string[], all: bo
     throw new MendgateError('InvalidInput', '--all cannot be combined with IDs', 'Specify either IDs or --all.');
   if (ids.length > 0) return Promise.all(ids.map((id) => findApprovalRequest(client, id)));
   const items = await client.listAll('list-approvals');
-  if (all) return items.filter(isCompletePlan);
+  if (all) {
+    const skipped = items.filter((request) => !isCompletePlan(request)).map(({ code }) => code);
+    if (skipped.length > 0) printStderr(`--all leaves out ${skipped.join(', ')}. Decide on each by its code.`);
+    return items.filter(isCompletePlan);
+  }
   const [only] = items;
   if (items.length === 1 && only !== undefined) return [only];
   if (items.length === 0)

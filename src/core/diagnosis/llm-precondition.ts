@@ -14,7 +14,7 @@ import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { Write } from '../actions/action.ts';
 import { describeTarget, findTarget } from '../actions/edit.ts';
 import { getWrittenObject, isEdit } from '../actions/sequence.ts';
-import { digestFields, listFields } from '../evidence/changes/fields.ts';
+import { digestFields, listChangedFields } from '../evidence/changes/fields.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
@@ -47,10 +47,9 @@ export const recordEdits = (writes: readonly Write[]): LlmFacts['edited'] =>
   writes
     .filter((write) => isEdit(write) && write.verb === 'patch')
     .map((write) => {
-      const [before, after] = [listFields(write.object), listFields(getWrittenObject(write))];
-      const fields = [...new Map([...before, ...after])]
-        .filter(([id, { name }]) => before.get(id)?.text !== after.get(id)?.text && !name.endsWith('/restartedAt'))
-        .map(([id]) => id);
+      const fields = listChangedFields(write.object, getWrittenObject(write))
+        .filter(({ name }) => !name.endsWith('/restartedAt'))
+        .map(({ id }) => id);
       return { object: toTarget(write.object), fields, digest: digestFields(write.object, fields) };
     });
 

@@ -32,14 +32,15 @@ const verbatimFields = new Set(['quote', 'lines', 'command', 'commands', 'plan']
 /** Programs whose names are not English words. Any other word starts a command only if an option or path follows. */
 const programs =
   'kubectl|oc|helm|aws|gcloud|az|eksctl|terraform|docker|crictl|etcdctl|systemctl|sudo|curl|wget|ssh|bash|sh|eval|rm|dd|mkfs\\S{0,8}|chmod|chown|iptables|psql|mysql|mongosh|redis-cli|rabbitmqctl';
-const commandStart = String.raw`(?<![\w/.'-])(?:(?:${programs}) |[a-z][\w.-]{1,30} (?=-{1,2}[A-Za-z\d])|(?:DROP|TRUNCATE|DELETE FROM|ALTER|GRANT) |UPDATE \S{1,80} SET )`;
+const directory = String.raw`[.~]{0,2}/(?:[\w.-]{1,40}/){0,6}`;
+const commandStart = String.raw`(?<![\w/.-]|\w')(?:(?:${directory})?(?:${programs})\s|[a-z][\w.-]{1,30} (?=-{1,2}[A-Za-z\d])|(?:DROP|TRUNCATE|DELETE FROM|ALTER|GRANT) |UPDATE \S{1,80} SET )`;
 /** Outside of quotes, a command ends with its sentence or at a word that continues the sentence. */
 const commandRest = String.raw`(?:"[^"\n]{0,400}"|(?<=[ =])'[^'\n]{0,400}'|(?![.,:!?](?: |$)| \(| (?:to|and|or|then|so|if|as|because|which|before|after|until|is|was|shows?) )[^\n\x60]){1,400}`;
 const commandPattern = new RegExp(
   String.raw`\x60{3}(?:[a-z]{0,12}\n)?(?<block>[^]*?)(?:\x60{3}|(?![^]))|\x60(?<span>[^\x60\n]+)\x60|${commandStart}${commandRest}`,
   'gm',
 );
-const verdictLabel = / ?\[command guard:[^\]\n]{0,80}\]/gi;
+const verdictLabel = / ?\[\s?command\s?guard:[^\][]{0,80}\]/gi;
 /** Inline code is also used for names and values. A command has a program and arguments. */
 const hasCommandForm = /^(?:\$ )?(?:\w+=\S* )*[\w./-]+ +[^\s=]|^(?:reboot|shutdown|halt|poweroff)$|[|;&]|\$\(/;
 
@@ -52,11 +53,22 @@ function startsWithProgram(text: string, guard: CommandGuard): boolean {
   );
 }
 
+/** Returns a text as it will be shown, without a verdict that the model wrote itself. Indentation stays. */
+function normalizeProse(text: string): string {
+  const spaced = text.replace(/(?<=\S)(?:[^\S\n]|[^\P{C}\n])+/gu, ' ');
+  const result = spaced.replace(verdictLabel, '');
+  // Removing one label can complete another.
+  return result === spaced ? result : normalizeProse(result);
+}
+
+/** Removes all commands from a message of Mendgate that repeats a model's input. */
+export const removeCommands = (text: string): string =>
+  normalizeProse(text).replace(new RegExp(commandStart + commandRest, 'g'), refusedCommand);
+
 /** Removes the commands that may write from prose, and writes the guard's verdict after the others. */
 function checkProse(text: string, guard: CommandGuard): string {
-  // A model could write a verdict itself.
-  return text.replace(verdictLabel, '').replace(commandPattern, (match, block?: string, span?: string) => {
-    const command = (block ?? span ?? match).trim();
+  return normalizeProse(text).replace(commandPattern, (match, block?: string, span?: string) => {
+    const command = (block ?? span ?? match.replace(new RegExp(`^${directory}`), '').replace('\n', ' ')).trim();
     if (span !== undefined && !hasCommandForm.test(command)) return match;
     const isCommand =
       block !== undefined ||

@@ -77,7 +77,7 @@ export async function buildOfflinePlans(options: {
     const objection = finding.actions.find(({ opinion }) => opinion?.verdict === 'opposed')?.opinion;
     if (plans.length === 0 && isOpposed(finding))
       unplanned.push({ object, reason: `the LLM objects: ${objection?.reason}` });
-    if (finding.origin === 'llm' && findRecommended(findings) === undefined)
+    if (finding.origin === 'llm' && plans.length === 0 && findRecommended(findings) === undefined)
       unplanned.push({ object, reason: `the LLM found "${finding.cause.title}", but recommends no plan` });
   }
   return { plans, unplanned, incomplete };

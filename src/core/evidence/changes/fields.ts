@@ -4,7 +4,7 @@ import { asRecord } from '../state/parse.ts';
 
 /** A string, number or boolean in an object. */
 export interface Field {
-  /** The keys from the root. A list element is identified by its `name` if it has one. */
+  /** The keys from the root. A list element is identified by its `name` if that is its own, or else as `#INDEX`. */
   path: string[];
   /**
    * The path with `*` for each list element and each key that a user chose, such as `spec.ports.*.name`. A rule about
@@ -20,19 +20,24 @@ export interface Field {
 const userMap =
   /(?:^|\.)(?:data|binaryData|labels|annotations|selector|matchLabels|nodeSelector|volumeAttributes|options|parameters)$/;
 
-/** Lists the fields that users set, by their path joined with dots. An empty map or list is a field without text. */
+/** No two paths have the same ID, so one field cannot hide another. */
+const toFieldId = (path: readonly string[]): string =>
+  path.map((key) => (/[."]/.test(key) ? JSON.stringify(key) : key)).join('.');
+
+/** Lists the fields that users set, by their ID. An empty map or list is a field without text. */
 export function listFields(object: KubeObject | undefined): Map<string, Field> {
   const fields = new Map<string, Field>();
   function visit(value: unknown, path: string[], schema: string, name: string): void {
     if (value === undefined || value === null) return;
     if (typeof value !== 'object' || Object.keys(value).length === 0) {
-      fields.set(path.join('.'), { path, schema, name, text: typeof value === 'object' ? '' : String(value) });
+      fields.set(toFieldId(path), { path, schema, name, text: typeof value === 'object' ? '' : String(value) });
     } else if (Array.isArray(value)) {
       const seen = new Set<unknown>();
       for (const [index, item] of value.entries()) {
         const id = asRecord(item).name;
         const flag = /^-[\w-]+$/.test(value[index - 1]) ? value[index - 1] : name;
-        visit(item, [...path, typeof id === 'string' && !seen.has(id) ? id : `#${index}`], `${schema}.*`, flag);
+        const isOwnName = typeof id === 'string' && !id.startsWith('#') && !seen.has(id);
+        visit(item, [...path, isOwnName ? id : `#${index}`], `${schema}.*`, flag);
         seen.add(id);
       }
     } else {
@@ -47,6 +52,26 @@ export function listFields(object: KubeObject | undefined): Map<string, Field> {
   const { apiVersion: _version, kind: _kind, status: _status, metadata, ...body } = object;
   visit({ ...body, metadata: { labels: metadata.labels, annotations: metadata.annotations } }, [], '', '');
   return fields;
+}
+
+/** A field that is changed, added or removed. */
+export interface ChangedField extends Omit<Field, 'text'> {
+  id: string;
+  before: string | undefined;
+  after: string | undefined;
+}
+
+/** Lists the fields in which two versions of an object differ. */
+export function listChangedFields(object: KubeObject | undefined, result: KubeObject): ChangedField[] {
+  const [old, updated] = [listFields(object), listFields(result)];
+  return [...new Map([...old, ...updated])]
+    .map(([id, { text: _text, ...field }]) => ({
+      ...field,
+      id,
+      before: old.get(id)?.text,
+      after: updated.get(id)?.text,
+    }))
+    .filter(({ before, after }) => before !== after);
 }
 
 /** Hashes the values of some fields of an object. */

@@ -4,13 +4,14 @@ import { truncateText } from '../../../contracts/common/text.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { FindingRecord } from '../../../contracts/incidents/incident.ts';
 import type { Observation, ProposedStep } from '../../../contracts/llm/investigation.ts';
-import { describeInput, type SourcedCall, type Target } from '../../../contracts/remediation/plan.ts';
+import { type ActionCall, describeInput, type SourcedCall, type Target } from '../../../contracts/remediation/plan.ts';
 import { describeTarget } from '../../actions/edit.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { getClusterState } from '../../evidence/state/cluster-state.ts';
 import { memoizeByObject } from '../../evidence/state/list-cache.ts';
 import { buildPlan } from '../../planning/build-plan.ts';
 import { isRecordOf } from '../../planning/select-findings.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { isResourceInScope } from '../investigation/reads/scope.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
@@ -29,19 +30,21 @@ export interface Candidate {
 const maxCandidates = 10;
 const maxDiffLength = 1200;
 
-/** Identifies a fix. Only a revert is told apart by its values, because others are calculated from current usage. */
-export const getCandidateId = ({ id, params }: Pick<SourcedCall, 'id' | 'params'>, target: Target): string =>
-  `fix-${deriveId(id, toTargetKey(target), isRevertAction(id) ? hashJson(params) : '').slice(0, 6)}`;
+/** Only a revert is identified by its values. Others are calculated from current usage, so their position counts. */
+function getCandidateId(call: SourcedCall, target: Target, calls: readonly SourcedCall[]): string {
+  const position = calls.filter(({ id }) => id === call.id).indexOf(call);
+  return `fix-${deriveId(call.id, toTargetKey(target), isRevertAction(call.id) ? hashJson(call.params) : position).slice(0, 6)}`;
+}
 
 /** Lists the fixes of the rules that are in scope, in the rules' order. */
 export const listCandidates = memoizeByObject(({ diagnosis, records = [], scope }: InvestigationSubject) => {
   const all = diagnosis.findings.flatMap((finding): Candidate[] => {
     const record = records.findLast((item) => isRecordOf(item, finding));
     if (record === undefined || !isResourceInScope(scope, finding.object)) return [];
-    return [...record.actions, ...(record.onRequest ?? [])].map((call) => {
+    return [...record.actions, ...(record.onRequest ?? [])].map((call, _, calls) => {
       const { target = finding.object } = call;
       const isProposed = record.actions.includes(call);
-      return { id: getCandidateId(call, target), finding, record, call: { ...call, target }, isProposed };
+      return { id: getCandidateId(call, target, calls), finding, record, call: { ...call, target }, isProposed };
     });
   });
   return all
@@ -50,6 +53,21 @@ export const listCandidates = memoizeByObject(({ diagnosis, records = [], scope 
     .filter((item, _, sorted) => item === sorted.find(({ id }) => id === item.id))
     .slice(0, maxCandidates);
 });
+
+/** Returns the candidate that is a finding's fix. */
+export function findCandidate(
+  fix: ActionCall,
+  { object }: Finding,
+  subject: InvestigationSubject,
+): Candidate | undefined {
+  const same = listCandidates(subject).filter(
+    ({ call }) => call.id === fix.id && toTargetKey(call.target) === toTargetKey(fix.target ?? object),
+  );
+  // Several findings can have one fix, each with values of its own.
+  return (
+    same.find(({ call }) => isJsonEqual(call.params, fix.params)) ?? (isRevertAction(fix.id) ? undefined : same[0])
+  );
+}
 
 /** Shows each candidate with its ID, target and diff. */
 export function describeCandidates(subject: InvestigationSubject): Omit<Observation, 'id'>[] {

@@ -10,7 +10,7 @@ import { toTargetKey } from '../../evidence/format.ts';
 import { selectRuleFindings } from '../../planning/opinions.ts';
 import { isSameOutage } from '../../planning/select-findings.ts';
 import { filterPlannable, toCall } from '../../planning/suggestions.ts';
-import { getCandidateId } from '../fixes/candidates.ts';
+import { findCandidate } from '../fixes/candidates.ts';
 import { describeLimit } from './loop.ts';
 import type { InvestigationSubject } from './subject.ts';
 import { type AcceptedFinding, validateFinding } from './validate.ts';
@@ -44,7 +44,8 @@ export function applyInvestigation(
   const kept = diagnosis.findings.filter(
     (rule) => !(getCause(rule.cause.id)?.category === 'unknown' && isSameOutage(own, rule) && !hasFix(rule)),
   );
-  const findings = isAdvice ? [...kept, own] : [own, ...addOpinions(kept, (id) => toOpinion(id, accepted, problems))];
+  const judged = addOpinions(kept, (fix, rule) => toOpinion(findCandidate(fix, rule, subject)?.id, accepted, problems));
+  const findings = isAdvice ? [...kept, own] : [own, ...judged];
   const { analysis, affected } = accepted;
   const onRequest = own.actions.filter((action) => action.onRequest).map(toCall);
   return {
@@ -78,16 +79,24 @@ const isFix = ({ executable, inputs, onRequest }: SuggestedAction): boolean =>
   executable || Boolean(inputs ?? onRequest);
 const hasFix = ({ actions }: Finding): boolean => actions.some(isFix);
 
-const addOpinions = (findings: readonly Finding[], getOpinion: (candidate: string) => Opinion | undefined): Finding[] =>
+const addOpinions = (
+  findings: readonly Finding[],
+  getOpinion: (fix: SuggestedAction, finding: Finding) => Opinion | undefined,
+): Finding[] =>
   findings.map((finding) => ({
     ...finding,
     actions: finding.actions.map((action) => {
-      const opinion = isFix(action) ? getOpinion(getCandidateId(action, action.target ?? finding.object)) : undefined;
+      const opinion = isFix(action) ? getOpinion(action, finding) : undefined;
       return opinion ? { ...action, opinion } : action;
     }),
   }));
 
-function toOpinion(candidate: string, accepted: AcceptedFinding, problems: readonly string[]): Opinion | undefined {
+function toOpinion(
+  candidate: string | undefined,
+  accepted: AcceptedFinding,
+  problems: readonly string[],
+): Opinion | undefined {
+  if (candidate === undefined) return undefined;
   const { recommended, objections, analysis } = accepted;
   if (candidate === recommended) return { verdict: 'recommended', reason: analysis.cause.title };
   const reason = objections.get(candidate);

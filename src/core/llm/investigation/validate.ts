@@ -10,6 +10,7 @@ import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { redactText } from '../../platform/common/redaction.ts';
+import { removeCommands } from '../commands.ts';
 import { findRecommendedCandidate, listCandidates } from '../fixes/candidates.ts';
 import { type AcceptedFix, checkFix } from '../fixes/check-fix.ts';
 import { findObject, getSurroundings, listAffected, resolveObject } from '../fixes/targets.ts';
@@ -49,13 +50,16 @@ export function validateFinding(
   if (finding === null) return { problems: [] };
   const ref = resolveObject(finding.object, subject);
   const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
-  if (problem !== undefined)
-    return { problems: [`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`] };
-
   const clean = (text: string) => markUnknownNames(sanitizeReply(text), subject.clusterState);
+  // The reason for a rejection can repeat what the model wrote.
+  const cleanProblem = (text: string) => clean(removeCommands(text));
+  if (problem !== undefined)
+    return { problems: [cleanProblem(`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`)] };
+
   const stated = toAnalysis(finding, ref, observations, subject, clean);
   const objections = new Map(finding.objections.map(({ candidate, reason }) => [candidate, clean(reason)]));
-  const { candidate, fix, problems } = checkDecision(finding, stated, subject);
+  const { candidate, fix, ...decision } = checkDecision(finding, stated, subject);
+  const problems = decision.problems.map(cleanProblem);
   const workloads = listAffected([ref, ...(fix?.targets ?? [])], subject);
   const accepted = {
     analysis: addFacts(stated, fix, workloads, getSurroundings(subject).cluster),
@@ -77,13 +81,13 @@ function checkDecision(
   subject: InvestigationSubject,
 ): { candidate?: string; fix?: AcceptedFix; problems: string[] } {
   const isOpposed = (id: string) => objections.some(({ candidate }) => candidate === id);
-  const reject = (reason: string) => ({
-    problems: [sanitizeReply(`The LLM's plan was rejected: ${addPeriod(reason)}`)],
-  });
+  const reject = (reason: string) => ({ problems: [`The LLM's plan was rejected: ${addPeriod(reason)}`] });
   if (plan.length === 0) {
     const open = listCandidates(subject).filter(({ id, isProposed }) => isProposed && !isOpposed(id));
     const ids = open.map(({ id }) => id).join(', ');
-    return { problems: open.length > 0 ? [`The LLM neither recommends a plan nor objects to ${ids}.`] : [] };
+    return {
+      problems: open.length > 0 ? [`The LLM neither recommends a plan nor objects to ${ids} of the rules.`] : [],
+    };
   }
   const opposed = plan.find(({ action }) => isOpposed(action));
   if (opposed !== undefined && plan.length === 1) return reject(`it both recommends and opposes ${opposed.action}`);

@@ -1,10 +1,16 @@
 // The one check of what a model writes. It compares the objects that a plan leaves with those that it would leave
 // without the model's own values, so it holds for every action and however an edit is split into steps.
 
+import { Json } from '../../../contracts/common/json.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import type { SourcedCall } from '../../../contracts/remediation/plan.ts';
-import { listCalls, patchActionId, sequenceActionId } from '../../../contracts/remediation/sequence.ts';
+import type { SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
+import {
+  listCalls,
+  patchActionId,
+  type SequenceStep,
+  sequenceActionId,
+} from '../../../contracts/remediation/sequence.ts';
 import type { ActionContext, ActionRefusal, Write } from '../../actions/action.ts';
 import { listReferences } from '../../actions/consumers.ts';
 import { draftAction } from '../../actions/draft.ts';
@@ -49,26 +55,28 @@ export function checkModelEdits(
       const field = `${nameEdit(edit)} of ${describeTarget(toTarget(after))}`;
       if (verdict !== 'free' && verdict !== 'confirm') return refuse(field, verdict);
       result.hasValues = true;
-      if (verdict === 'confirm' && !isImplied(edit, edits)) result.toConfirm.push(maskText(describeEdit(field, edit)));
+      if (verdict === 'confirm' && !isImplied(edit, edits))
+        result.toConfirm.push(maskText(toConfirmation(field, edit)));
     }
   }
   if (result.toConfirm.join(' ').length <= maxConfirmedLength) return result;
   return { refused: 'it has more new text than an approver can confirm: change only the lines at fault' };
 }
 
-/** Drafts the steps whose values come from the history or a rule, and the edits that an approver fills in. */
-function draftWithoutModelValues(call: SourcedCall, context: ActionContext): Write[] {
-  const steps = listCalls({ ...call, target: context.target }).flatMap(({ id, target, params, ...step }) => {
+/** Lists the steps whose values come from the history or a rule, and the edits that an approver fills in. */
+function listTrustedSteps(call: SourcedCall & { target: Target }): SequenceStep[] {
+  return listCalls(call).flatMap(({ id, target, params, ...step }) => {
     const isDerived = 'source' in step ? step.source !== 'llm' : step.isDerived;
-    if (isDerived && id !== patchActionId) return { id, target, params };
-    const edits =
-      id === patchActionId
-        ? FieldPatch.array()
-            .parse(params.edits)
-            .filter(({ input }) => input)
-        : [];
-    return edits.length > 0 ? { id, target, params: { edits } } : [];
+    if (id !== patchActionId) return isDerived ? { id, target, params } : [];
+    const edits = FieldPatch.array()
+      .parse(params.edits)
+      .filter(({ input }) => input);
+    return edits.length > 0 ? { id, target, params: { edits: Json.parse(edits) } } : [];
   });
+}
+
+function draftWithoutModelValues(call: SourcedCall, context: ActionContext): Write[] {
+  const steps = listTrustedSteps({ ...call, target: context.target });
   const sequence = findAction(sequenceActionId);
   const { edits: _edits, ...entered } = call.id === patchActionId || call.id === sequenceActionId ? call.params : {};
   const draft =
@@ -110,7 +118,7 @@ function describeSurroundings(cluster: ClusterState, object: KubeObject): Surrou
 const isImplied = (edit: FieldEdit, edits: readonly FieldEdit[]): boolean =>
   edit.schema.endsWith('.*.name') &&
   edit.path.at(-2) === (edit.before ?? edit.after) &&
-  edits.some((other) => other !== edit && other.id.startsWith(edit.id.slice(0, -'name'.length)));
+  edits.some((other) => other !== edit && edit.path.slice(0, -1).every((key, index) => key === other.path[index]));
 
 const nameEdit = ({ id, settings: [setting] }: FieldEdit): string =>
   truncateText(setting ?? id.replace(/^spec\.(?:jobTemplate\.spec\.)?template\.spec\./, ''), 200);
@@ -119,9 +127,9 @@ const refuse = (field: string, kind: ReservedKind): ActionRefusal => ({
   refused: `the edit of ${field} sets ${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}, which an LLM cannot write. Restore an earlier value with change.revert, or give this edit \`ask: true\` so that the approver chooses the value`,
 });
 
-function describeEdit(field: string, edit: FieldEdit): string {
+function toConfirmation(field: string, edit: FieldEdit): string {
   // JSON shows spaces and control characters.
-  const quote = (lines: string[]) => lines.map((line) => JSON.stringify(line.trim())).join(', ');
+  const quote = (lines: string[]) => lines.map((line) => JSON.stringify(line)).join(', ');
   const clauses = compareLines(edit).map(({ removed, added }) => {
     if (added.length === 0) return `remove ${quote(removed)}`;
     return removed.length === 0 ? `add ${quote(added)}` : `change ${quote(removed)} to ${quote(added)}`;

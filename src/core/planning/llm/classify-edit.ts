@@ -1,10 +1,10 @@
 // Decides who may choose the new value of a field. The patterns for reserved values can miss a setting with an unusual
-// name. That does not make its edit free: only a swap of one recognized kind of value is, and all else is confirmed.
+// name. That does not make its edit free: only a new size, count or time is, and all else is confirmed.
 
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
 import { listFields } from '../../evidence/changes/fields.ts';
-import { compareTokens, type FieldEdit } from './field-edits.ts';
+import { compareTokens, type FieldEdit, type Replacement } from './field-edits.ts';
 import { isAddressSetting, splitName, type Token } from './tokens.ts';
 
 /** The kinds of value that a model never writes. */
@@ -46,12 +46,11 @@ const securityKinds = ['NetworkPolicy', 'ServiceAccount'];
 const codeSetting =
   /^(?:ld |dyld |path$|env$|bash |ifs$|shell$)|(?:python|node|perl|ruby|class|gem|lua|dotnet) ?(?:path|startup|opts?|options|lib)|\b(?:java|jvm|jdk|catalina) .*(?:opts|options)$|\b(?:cmd|command|exec|eval|entrypoint|script|snippets?|hooks?|cron ?tab|procfile|makefile|plugins?|preload|load ?module|include|lua|sh|bash|py|js|mjs|cjs|rb|pl|php|sql|ps1)\b/;
 const imageSetting = /\bimage\b/;
-const identitySetting = /user(?! ?agent)|login|\b(?:roles?|account|arn|client id|issuer)\b/;
+const identitySetting = /user(?!s\b| ?agent)|login|\b(?:roles?|account|arn|client id|issuer)\b/;
 const securitySetting =
   /auth|passw|requirepass|secret|token|credential|secur|verif|encrypt|protect|permi|privileg|ssl|tls|\b(?:acl|hba|allow\w*|deny|admins?|cors|csrf|origins?|trust\w*|anonymous|public|cert\w*|ca|jwt|jwks|oidc|keys?|whitelist|bind)\b/;
 const quantitySetting =
   /time ?out|deadline|interval|seconds|delay|period|threshold|pool|conn(?:ection)?s|workers|threads|proc(?:esse)?s|concurrency|buffers?|mem|heap|size|retries|attempts|backlog|replicas|\b(?:cpu|storage)$/;
-const choiceSetting = /\b(?:policy|strategy|format|log level)$/;
 
 /** A script, or a line of a crontab. */
 const scriptText =
@@ -59,22 +58,24 @@ const scriptText =
 /** Kubernetes and shells replace these with the value of a variable, which can be a Secret, or run them. */
 const expansion = /\$[({][^)}\n]{0,100}|`/g;
 
+const word = /[\w./%-]+/g;
+
 const isCode = (name: string, text = ''): boolean => codeSetting.test(splitName(name)) || scriptText.test(text);
 
 /** Classifies the edit of one field. */
 export function classifyEdit(edit: FieldEdit, surroundings: Surroundings): EditClass {
   const replacements = compareTokens(edit);
-  const swaps = hasSamePunctuation(edit, replacements) ? listSwaps(replacements) : undefined;
+  const isResized = hasSameLayout(edit) && !changesComment(edit, replacements) && isOnlyResize(replacements);
   const added = replacements.flatMap((item) => item.added);
   const removed = replacements.flatMap((item) => item.removed);
   const reserved = findReservedKind(edit, surroundings) ?? findAddress(edit, { added, removed }, surroundings);
-  if (reserved === undefined) return swaps?.every((swap) => isPlainSwap(swap, edit)) ? 'free' : 'confirm';
+  if (reserved === undefined) return isResized && !lowersLimit(edit) ? 'free' : 'confirm';
   // Taking away a reference or an address writes neither.
   if (edit.after === undefined && (reserved === 'identity' || reserved === 'address')) return 'confirm';
   // A heap size in a command, or the lifetime of a token, is still only a size.
-  const isText = edit.settings.length > 0 || reserved === 'command';
-  const isResized = swaps?.every(([old, token]) => isResize(old, token) && hasUnitOrQuantityName(token));
-  return isText && isResized && reserved !== 'image' && reserved !== 'address' ? 'confirm' : reserved;
+  const isInText = edit.settings.length > 0 || reserved === 'command';
+  const canHaveSize = isInText && reserved !== 'image' && reserved !== 'address';
+  return canHaveSize && isResized ? 'confirm' : reserved;
 }
 
 function findReservedKind(
@@ -101,58 +102,46 @@ function findAddress(
   { services }: Surroundings,
 ): 'address' | undefined {
   if (settings.length === 0) return undefined;
-  const isHost = ({ type, text }: Token) => type === 'address' || services.has(text);
   // The name of a new setting is one of its own tokens.
   const names = new Set(settings.flatMap((name) => name.split('.')));
+  const isHost = ({ type, text }: Token) => type === 'address' || (services.has(text) && !names.has(text));
   const hasNewWord = added.some(({ type, text }) => type === 'word' && /^\w/.test(text) && !names.has(text));
   const isForAddress = removed.some(isHost) || settings.some(isAddressSetting);
   return added.some(isHost) || (hasNewWord && isForAddress) ? 'address' : undefined;
 }
 
-type Swap = [old: Token, token: Token];
+/** Punctuation and indentation decide how a text is read. */
+const hasSameLayout = ({ before, after }: FieldEdit): boolean =>
+  before !== undefined && before.replace(word, 'w') === after?.replace(word, 'w');
 
-/** Pairs each new token with the one that it replaces. Undefined if any is only added or only removed. */
-function listSwaps(replacements: ReturnType<typeof compareTokens>): Swap[] | undefined {
-  if (replacements.length === 0 || replacements.some(({ added, removed }) => added.length !== removed.length))
-    return undefined;
-  return replacements.flatMap(({ added, removed }) =>
-    added.map((token, index): Swap => [removed[index] ?? token, token]),
-  );
+/** A word that differs without being a token is in a comment, which can become a setting. */
+function changesComment({ before, after }: FieldEdit, replacements: readonly Replacement<Token>[]): boolean {
+  const old = before?.match(word) ?? [];
+  const changed = (after?.match(word) ?? []).filter((text, index) => text !== old[index]);
+  return changed.length > replacements.flatMap(({ added }) => added).length;
 }
 
-/** Punctuation and indentation decide how a text is read, and a comment can become a setting. */
-function hasSamePunctuation({ before, after }: FieldEdit, replacements: ReturnType<typeof compareTokens>): boolean {
-  if (before === undefined || after === undefined) return false;
-  const toShape = (text: string) => text.replace(/[\w./%-]+/g, 'w');
-  const countWords = (text: string, other: string) => {
-    const words = other.match(/[\w./%-]+/g) ?? [];
-    return (text.match(/[\w./%-]+/g) ?? []).filter((word, index) => word !== words[index]).length;
-  };
-  // A word that differs without being a token is in a comment.
-  return (
-    toShape(before) === toShape(after) && countWords(after, before) <= replacements.flatMap((item) => item.added).length
+const isOnlyResize = (replacements: readonly Replacement<Token>[]): boolean =>
+  replacements.length > 0 &&
+  replacements.every(
+    ({ added, removed }) =>
+      added.length === removed.length && added.every((token, index) => isResize(removed[index], token)),
   );
-}
 
-/** Zero often means off or unlimited, and one means on. */
-const isResize = (old: Token, token: Token): boolean =>
-  old.type === 'number' &&
-  token.type === 'number' &&
+/** A word is never free: `allow` for `deny` looks like any other. Zero often means off or unlimited, and one means on. */
+const isResize = (old: Token | undefined, token: Token): boolean =>
+  old !== undefined &&
+  isQuantity(old) &&
+  isQuantity(token) &&
   Number.parseFloat(token.text) > 0 &&
   !(old.text === '0' && token.text === '1');
 
-const hasUnitOrQuantityName = ({ text, setting }: Token): boolean =>
-  /[a-z%]$/i.test(text) || quantitySetting.test(splitName(setting));
+const isQuantity = ({ type, text, setting }: Token): boolean =>
+  type === 'number' && (/[a-z%]$/i.test(text) || quantitySetting.test(splitName(setting)));
 
-function isPlainSwap([old, token]: Swap, { schema, settings }: FieldEdit): boolean {
-  // A lower limit kills or throttles a container.
-  if (schema.includes('.resources.limits.')) return (parseQuantity(token.text) ?? 0n) > (parseQuantity(old.text) ?? 0n);
-  // A number in a field of the API is a size, count or time, unless it is a port.
-  if (isResize(old, token)) return settings.length === 0 || hasUnitOrQuantityName(token);
-  if (old.type !== 'word' || token.type !== 'word') return false;
-  if (schema.endsWith('Probe.httpGet.path')) return /^\/[\w/.-]*$/.test(token.text);
-  return choiceSetting.test(splitName(token.setting)) && /^[a-z][\w-]*$/i.test(token.text);
-}
+/** A lower limit kills or throttles a container. */
+const lowersLimit = ({ schema, before, after }: FieldEdit): boolean =>
+  schema.includes('.resources.limits.') && (parseQuantity(after) ?? 0n) <= (parseQuantity(before) ?? 0n);
 
 /** Lists the variables that the commands of a workload expand, also through other variables, and their ConfigMap keys. */
 export function listCommandVariables(workload: KubeObject, configMaps: readonly KubeObject[]): string[] {

@@ -3,15 +3,11 @@
 import { diffArrays } from 'diff';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { diffSettings, readConfigMapSettings } from '../../actions/safety/settings.ts';
-import { type Field, listFields } from '../../evidence/changes/fields.ts';
+import { type ChangedField, listChangedFields } from '../../evidence/changes/fields.ts';
 import { splitTokens, type Token } from './tokens.ts';
 
-/** A field that is changed, added or removed. */
-export interface FieldEdit extends Pick<Field, 'path' | 'schema' | 'name'> {
-  /** The path joined with dots. It identifies the field, and `schema` says what kind of field it is. */
-  id: string;
-  before: string | undefined;
-  after: string | undefined;
+/** A changed field, with the settings that it holds. */
+export interface FieldEdit extends ChangedField {
   /** The names of the changed settings, if the field holds configuration: a variable, an annotation or a file. */
   settings: string[];
 }
@@ -21,25 +17,22 @@ const restartAnnotations = ['mendgate/config-checksum', 'kubectl.kubernetes.io/r
 /** Comparing takes quadratic time. A larger edit counts as a replacement of everything. */
 const maxEditLength = 200;
 
-/** Lists the fields in which two versions of an object differ. */
+/** Lists the fields in which two versions of an object differ, apart from those of a restart. */
 export function listFieldEdits(object: KubeObject | undefined, result: KubeObject): FieldEdit[] {
-  const [old, updated] = [listFields(object), listFields(result)];
-  return [...new Map([...old, ...updated])].flatMap(([id, { path, schema, name }]) => {
-    const [before, after] = [old.get(id)?.text, updated.get(id)?.text];
+  return listChangedFields(object, result).flatMap((edit) => {
+    const { schema, name, before, after } = edit;
     const isRestart =
       schema === 'spec.template.metadata.annotations.*' &&
       restartAnnotations.includes(name) &&
       /^[\w:.-]*$/.test(after ?? '');
     const isEmptyMap = !before && !after && /\.(?:annotations|resources)$/.test(schema);
-    if (before === after || isEmptyMap || isRestart) return [];
-    const edit = { id, path, schema, name, before, after };
-    return { ...edit, settings: listSettings(edit) };
+    return isEmptyMap || isRestart ? [] : { ...edit, settings: listSettings(edit) };
   });
 }
 
-function listSettings({ path, schema, name, before, after }: Omit<FieldEdit, 'settings'>): string[] {
-  if (/\.env\.\*\.\w+$/.test(schema)) return [path.at(-2) ?? ''];
-  if (schema.endsWith('.annotations.*')) return [name];
+function listSettings({ path, schema, name, before, after }: ChangedField): string[] {
+  if (schema.endsWith('.env.*.name')) return [after ?? before ?? ''];
+  if (/\.(?:env\.\*\.value|annotations\.\*)$/.test(schema)) return [name];
   if (path[0] !== 'data') return [];
   if (!`${before}${after}`.includes('\n')) return [name];
   const read = (text = '') =>
