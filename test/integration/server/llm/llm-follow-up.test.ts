@@ -43,7 +43,7 @@ const recommend = (input: AgentInput) => ({ plan: [candidateStep(findCandidate(i
 const objection = 'Finance allows no more than that.';
 const oppose = (input: AgentInput) => ({
   plan: [],
-  objections: [{ candidate: findCandidate(input), reason: objection }],
+  objections: ['128Mi', '256Mi'].map((size) => ({ candidate: findCandidate(input, size), reason: objection })),
 });
 
 interface Options {
