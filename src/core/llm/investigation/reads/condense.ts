@@ -88,7 +88,9 @@ function groupRepeats(logs: readonly PodLog[], at: Instant): Repeat[] {
         isEarly: index < edgeLines,
       };
       repeats.delete(key);
-      repeats.set(key, { ...repeat, last: line, count: repeat.count + 1, pods: repeat.pods.add(pod) });
+      // Another pod may have logged it earlier.
+      const [since] = [repeat.since, entry.at].sort();
+      repeats.set(key, { ...repeat, since, last: line, count: repeat.count + 1, pods: repeat.pods.add(pod) });
     }
   return [...repeats.values()];
 }
