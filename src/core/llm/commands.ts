@@ -7,15 +7,22 @@ import { formatVerdict } from '../../contracts/config/guard.ts';
 import type { Resolution } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
-import { pickStrictest } from '../policy/command-guard/verdict.ts';
+import { allowed, pickStrictest, review } from '../policy/command-guard/verdict.ts';
 
 /** Replaces a command that is not known to be read-only. */
 export const refusedCommand = '(command removed: it is not known to be read-only)';
 
+/** Source: the global options of kubectl and the AWS CLI. A kubeconfig can also name a program to run. */
+const identityOption = /--(?:as(?:-\w+)?|user|token|kubeconfig|profile)\b/;
+
 /** Returns the guard for commands that a model wrote. They may contain placeholders such as `<pod>`. */
 export async function loadModelGuard(settings: Ports['settings'], tenant: string): Promise<CommandGuard> {
   const guard = await loadCommandGuard((await settings.read(tenant, 'guard')).value);
-  return ({ command }) => guard({ command: command.replace(/^\$ /, '').replace(/<[\w-]{1,40}>/g, 'value') });
+  return ({ command }) =>
+    pickStrictest([
+      guard({ command: command.replace(/^\$ /, '').replace(/<[\w-]{1,40}>/g, 'value') }),
+      identityOption.test(command) ? review('identity', 'The command selects an identity.') : allowed,
+    ]);
 }
 
 /** Keeps the commands of a resolution that only read. */

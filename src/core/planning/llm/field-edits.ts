@@ -14,6 +14,8 @@ export interface FieldEdit extends ChangedField {
 
 /** Mendgate writes these to restart pods. */
 const restartAnnotations = ['mendgate/config-checksum', 'kubectl.kubernetes.io/restartedAt'];
+/** A digest or a time. */
+const restartValue = /^(?:[\da-f]*|[\d-]{10}T[\d:.]+Z)$/;
 /** Comparing takes quadratic time. A larger edit counts as a replacement of everything. */
 const maxEditLength = 200;
 
@@ -24,7 +26,7 @@ export function listFieldEdits(object: KubeObject | undefined, result: KubeObjec
     const isRestart =
       schema === 'spec.template.metadata.annotations.*' &&
       restartAnnotations.includes(name) &&
-      /^[\w:.-]*$/.test(after ?? '');
+      restartValue.test(after ?? '');
     const isEmptyMap = !before && !after && /\.(?:annotations|resources)$/.test(schema);
     return isEmptyMap || isRestart ? [] : { ...edit, settings: listSettings(edit) };
   });

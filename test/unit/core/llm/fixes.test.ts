@@ -68,6 +68,7 @@ describe('a value', () => {
     [editFile('redis.conf', 'noeviction', 'allkeys-lru'), 'allkeys-lru'],
     [editFile('redis.conf', 'save 60', 'save 60\nstock no'), 'add "stock no"'],
     [editFile('app.yaml', 'routes', '  routes'), 'change "routes:" to "  routes:"'],
+    [setField('spec.template.metadata.annotations[mendgate/config-checksum]', 'anything'), 'anything'],
     [setEnv('MAX_USERS', 100), '"100"'],
     [setField('spec.template.metadata.annotations[config.linkerd.io/proxy-memory-limit]', '512Mi'), 'add "512Mi"'],
     [setEnv('CACHE_WARMUP', 'lazy'), 'CACHE_WARMUP'],

@@ -274,7 +274,7 @@ test('advice keeps only the commands that read, and marks an image or address th
   const read = 'kubectl -n shop get pods';
   const resolution = {
     steps: [`Run \`${setImage}\`.`, 'Deploy evil.example.net/web:1 instead of registry.example/shop/web:1.0.'],
-    commands: [setImage, redirect, read],
+    commands: [setImage, redirect, 'kubectl get pods --as=mallory', 'curl http://elsewhere/x', read],
     rollbackSteps: [redirect],
     estimatedMinutes: 5,
   };
