@@ -135,6 +135,7 @@ describe('error handling', () => {
     const { page } = await browser.open();
     await signInToConsole(page, server);
     const alternative = {
+      id: 'workload.roll-back',
       action: { id: 'workload.roll-back', params: { revision: 1, replicaSet: 'cart-1' }, risk: 'medium' },
       title: 'Roll cart back to revision 1',
       solution: 'Restore the pod template of revision 1.',

@@ -104,7 +104,7 @@ test('keeps a plan that is being verified, and then undoes it', async () => {
   await page.getByText('Undoes a fix').first().waitFor();
   await capture('undo-pending');
   await approve();
-  await page.getByText('The fix was undone').first().waitFor();
+  await page.getByText('Fix undone').first().waitFor();
   await page.setViewportSize({ width: 390, height: 844 });
   await capture('undone');
   expect((await run('undo')).stderr).toContain('no finished fix');

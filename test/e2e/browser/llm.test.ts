@@ -1,8 +1,9 @@
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { openSettings, signInToConsole } from '../../support/browser/demo-server.ts';
 import { answerWith, buildFinding, patchStep, scriptAgent } from '../../support/llm/agent-script.ts';
-import { setUpBrowser } from './browser.ts';
+import { getScreenshotDir, setUpBrowser } from './browser.ts';
 import { answering, markup, raiseLimit, startDemoServerWithLlm } from './scripted-model.ts';
 
 const browser = setUpBrowser();
@@ -108,7 +109,7 @@ test("a model's plan is labeled, and its new text must be confirmed in the dialo
   await signInToConsole(page, server);
   await page.goto(`${server.address}/approvals`);
   await page.getByRole('region', { name: 'Pending approval' }).getByText('LLM-generated').first().waitFor();
-  await page.getByText('LLM-generated plan').waitFor({ state: 'attached' });
+  await page.getByText('LLM-generated plan', { exact: true }).waitFor({ state: 'attached' });
   await page.getByRole('button', { name: 'Approve' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByText('LLM-generated').first().waitFor();
@@ -117,6 +118,7 @@ test("a model's plan is labeled, and its new text must be confirmed in the dialo
   const getRequest = () => server.get(`/api/v1/approvals/${name}`);
   expect(await getRequest()).toMatchObject({ status: 'pending' });
 
+  await page.screenshot({ path: join(getScreenshotDir(), 'confirm-text.png'), animations: 'disabled' });
   await dialog.getByRole('checkbox', { name: /CACHE/ }).check();
   await dialog.getByRole('button', { name: 'Approve' }).click();
   await expect.poll(getRequest, { timeout: 60_000 }).toMatchObject({ status: 'approved' });

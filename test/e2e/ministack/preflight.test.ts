@@ -214,9 +214,12 @@ function runApp(cdkContext: object = {}, credentials = account) {
 test("the CDK app sends Mendgate's own request to each model, in the stack's Region", async () => {
   const calls = await startAws({});
   await runApp();
-  const request = (model: string) =>
-    expect.stringMatching(new RegExp(`${model}.*/eu-west-1/.*"temperature".*json_schema`));
-  expect(calls.filter((call) => call.includes('/converse'))).toEqual([request('haiku'), request('sonnet')]);
+  const request = (model: string, option: string) =>
+    expect.stringMatching(new RegExp(`${model}.*/eu-west-1/(?=.*"${option}").*json_schema`));
+  expect(calls.filter((call) => call.includes('/converse'))).toEqual([
+    request('haiku', 'temperature'),
+    request('sonnet', 'effort'),
+  ]);
 });
 
 test('a failed check stops the CDK app until it is skipped', async () => {
