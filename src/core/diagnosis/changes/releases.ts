@@ -37,14 +37,15 @@ export const listReleases = memoizeByState((cluster, namespace: string | undefin
       .slice(Math.max(0, index - maxCompared), index)
       .map((earlier) => ({ earlier, later, link: findLink(earlier, later) })),
   );
-  for (const wanted of ['content', 'time'])
-    for (const { earlier, later } of links.filter(({ link }) => link === wanted)) {
-      const [first = [], second = []] = [releases.get(earlier), releases.get(later)];
-      // A deletion has no commit, so its time alone could join two of them.
-      if (first === second || (wanted === 'time' && haveOtherCommits(first, second))) continue;
-      first.push(...second);
-      for (const item of second) releases.set(item, first);
-    }
+  const { content = [], time = [] } = Object.groupBy(links, ({ link }) => link ?? 'none');
+  time.sort((a, b) => measureGap(a.earlier, a.later) - measureGap(b.earlier, b.later));
+  for (const { earlier, later, link } of [...content, ...time]) {
+    const [first = [], second = []] = [releases.get(earlier), releases.get(later)];
+    // A deletion has no commit, so its time alone could join two of them. It joins the nearest.
+    if (first === second || (link === 'time' && haveOtherCommits(first, second))) continue;
+    first.push(...second);
+    for (const item of second) releases.set(item, first);
+  }
   return [...Map.groupBy(differences, (item) => releases.get(item)).values()];
 });
 
@@ -53,12 +54,17 @@ function haveOtherCommits(a: Release, b: Release): boolean {
   return first.length > 0 && second.length > 0 && !first.some((commit) => second.includes(commit));
 }
 
-/** Says whether two changes belong to one release: by what they contain, or only by their time and author. */
-function findLink(a: Difference, b: Difference): 'content' | 'time' | undefined {
-  const gap = Math.max(
+/** Returns the seconds between the periods in which two changes were made, or 0 if those overlap. */
+const measureGap = (a: Difference, b: Difference): number =>
+  Math.max(
+    0,
     secondsBetween(a.lastAt ?? a.at, b.notBefore ?? b.at),
     secondsBetween(b.lastAt ?? b.at, a.notBefore ?? a.at),
   );
+
+/** Says whether two changes belong to one release: by what they contain, or only by their time and author. */
+function findLink(a: Difference, b: Difference): 'content' | 'time' | undefined {
+  const gap = measureGap(a, b);
   if (gap > maxGapSeconds.pipeline || a.target.namespace !== b.target.namespace) return undefined;
   // A change whose time is only known roughly would otherwise join every release of that period.
   if ([a, b].some(({ at, notBefore = at }) => secondsBetween(notBefore, at) > maxGapSeconds.pipeline)) return undefined;

@@ -512,6 +512,15 @@ describe('a release', () => {
     ]);
   });
 
+  it('includes a deletion that is nearer to its commit than to the one before', () => {
+    const changes = [
+      { ...updated(find(callers, 'Deployment', 'front'), 615, oldImage), revision: 'Argo CD', commit: 'aaaa' },
+      { ...updated(workload, 610, oldImage), revision: 'Argo CD', commit: 'bbbb' },
+      deleted(configMap('limits', { RETRIES: '3' }), 608),
+    ];
+    expect(listSteps({ ...broken, changes })).toEqual(['kubernetes.create limits', 'kubernetes.patch prices']);
+  });
+
   describe('that a later commit has built on', () => {
     const rename = (from: string, to: string, seconds: number, commit: string): Change => {
       const [before, after] = [from, to].map((name) =>
