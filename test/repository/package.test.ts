@@ -37,6 +37,7 @@ const shipped = [
   /^statemachines\/[\w-]+\.asl\.json$/,
   /^events\/[\w-]+\/[\w-]+\.json$/,
   /^examples\/knowledge\/[\w/-]+\.(md|html|txt|csv|json|log)$/,
+  /^examples\/incidents\/([a-z-]+\.tar\.gz|incidents\.json|README\.md)$/,
   /^examples\/proposals\.yaml$/,
   /^examples\/control-plane\/rules\.json$/,
   /^examples\/runbooks\/[\w-]+\.yaml$/,
