@@ -9,6 +9,7 @@ import { describeGap, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { toKubernetesResource } from '../alerts/load-balancers.ts';
 import { type RawDelivery, redactAlert, validateDelivery } from '../alerts/parse-delivery.ts';
 import { collectClusterState } from './collect/collect.ts';
+import { addPathEvidence, findRequestPath } from './collect/path-evidence.ts';
 import { diagnose } from './diagnose.ts';
 import type { DiagnosisResult } from './result.ts';
 import { addAlertingPodLogs, hasLogStore } from './stored-logs/read.ts';
@@ -55,13 +56,15 @@ export function narrowToAlerts<S extends { namespace?: string | undefined }>(
   return isNarrow && scope.namespace === undefined ? { ...scope, namespace } : scope;
 }
 
-/** Collects a cluster's state and, as for an incident, the stored logs of the deleted pods that firing alerts name. */
+/** Collects a cluster's state and, as for an incident, what follows from firing alerts. */
 export async function collectForAlerts(
   options: Parameters<typeof collectClusterState>[0],
   alerts: readonly SuppliedAlert[] = [],
 ): Promise<ClusterStateRecord> {
   const alerting = alerts.flatMap((alert) => getAlertResource(alert) ?? []);
-  const record = await collectClusterState({ ...options, alerting });
+  const collected = await collectClusterState({ ...options, alerting });
+  const path = findRequestPath(collected, { alerts });
+  const record = path ? await addPathEvidence(options, collected, path) : collected;
   if (!hasLogStore(options.cluster.evidenceSources)) return record;
   return addAlertingPodLogs(options, record, listAlertingPods(alerts.filter(({ isResolved }) => !isResolved)));
 }

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { StoredState } from '../../../contracts/store/items.ts';
 import { locateIncident } from '../../diagnosis/aws/to-cluster.ts';
 import { loadClusterState, loadSharedState } from '../../diagnosis/collect/load.ts';
+import { addPathEvidence, findRequestPath } from '../../diagnosis/collect/path-evidence.ts';
 import { diagnose } from '../../diagnosis/diagnose.ts';
 import { addAlertingPodLogs, hasLogStore } from '../../diagnosis/stored-logs/read.ts';
 import { listAlertingPods } from '../../diagnosis/stored-logs/requests.ts';
@@ -29,7 +30,7 @@ const maxWorkloads = 2;
 
 /**
  * Adds to a read, which other incidents may share, what follows from this incident's alerts: the stored logs of the
- * deleted pods that they name, and the commits in the releases of their workloads.
+ * deleted pods that they name, a closer look at their path, and the commits in the releases of their workloads.
  *
  * @returns The same state if there is nothing to add.
  */
@@ -53,21 +54,24 @@ export async function addIncidentEvidence(
     openIncidentSources(ports, incident, { cluster: source, session }),
     listRepositories(store, tenant),
   ]);
-  if (!hasLogStore(evidenceSources) && repositories.length === 0) return state;
   const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, session), prefixes.alert);
   const alerts = stored.flatMap(({ value }) => (value.resolvedAt === undefined ? value.alert : []));
   const pods = hasLogStore(evidenceSources) ? listAlertingPods(alerts) : [];
-  if (pods.length === 0 && repositories.length === 0) return state;
 
   const shared = await loadSharedState(objects, state.sha256);
   // An alert about an AWS resource can name a cluster that was not read.
   if (shared.reads.length === 0) return state;
+  const path = findRequestPath(shared, { alerts });
+  if (path === undefined && pods.length === 0 && repositories.length === 0) return state;
   const reader = await ports.clusters.open(source, 'reader', { session });
   const settings = (await ports.settings.read(tenant, 'diagnosis')).value;
   const context = { ports, repositories, reader, state: getClusterState(shared), cluster: source, project };
   const released = repositories.length > 0 ? listSuspectWorkloads(shared, alerts) : [];
+  const reading = { cluster: { ...reader, evidenceSources }, settings };
   const [withLogs, ...ranges] = await Promise.all([
-    addAlertingPodLogs({ cluster: { ...reader, evidenceSources }, settings }, shared, pods),
+    addAlertingPodLogs(reading, shared, pods).then((record) =>
+      path ? addPathEvidence(reading, record, path) : record,
+    ),
     ...released.map((workload) => listCommitRanges(context, workload)),
   ]);
   const commits = ranges.flat();

@@ -1,0 +1,50 @@
+// The reads that are worth their cost only if ready pods fail for a reason that the first reads do not settle.
+
+import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import type { Cluster } from '../../platform/ports/cluster.ts';
+import { describeFailure, hasStarted } from '../changes/failures.ts';
+import { surveyEvidence } from '../survey.ts';
+import { locateAlerts, resolveScope, type Symptoms } from '../symptoms.ts';
+import type { QueryContext } from './run-queries.ts';
+
+/** The workloads that the requests behind some alerts pass through. */
+export interface RequestPath {
+  cluster: ClusterState;
+  /** Nearest to the alerts first. */
+  workloads: readonly KubeObject[];
+}
+
+/** What the reads need. */
+export interface PathContext extends Pick<QueryContext, 'settings'> {
+  cluster: QueryContext['cluster'] & Pick<Cluster, 'evidenceSources'>;
+}
+
+const maxWorkloads = 12;
+
+/** Returns the path behind firing alerts. Undefined if pods on it cannot run, which needs no further explanation. */
+export function findRequestPath(record: ClusterStateRecord, symptoms: Symptoms): RequestPath | undefined {
+  const survey = surveyEvidence(record, resolveScope(record, symptoms));
+  const { cluster } = survey;
+  const { firing, objects } = locateAlerts(survey, symptoms);
+  const workloads = [...findDependencyPath(cluster, firing.length > 0 ? objects : []).values()]
+    .flatMap(({ object }) => (object && isWorkloadKind(object.kind) ? object : []))
+    .slice(0, maxWorkloads);
+  const isDown = (workload: KubeObject) => {
+    const failure = describeFailure(cluster, workload);
+    return !hasStarted(failure) || failure?.stages.has('crash');
+  };
+  return workloads.length === 0 || workloads.some(isDown) ? undefined : { cluster, workloads };
+}
+
+/** Adds the evidence about a path to a record. A read that fails is recorded as a gap. */
+export async function addPathEvidence(
+  _context: PathContext,
+  record: ClusterStateRecord,
+  _path: RequestPath,
+): Promise<ClusterStateRecord> {
+  return record;
+}
