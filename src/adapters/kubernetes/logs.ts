@@ -43,7 +43,7 @@ export async function readLogs(
     const text = response.body.toString('utf8');
     if (isLogFileMissing(text)) return undefined;
     if (untilSeconds === undefined) return tail(text);
-    return takeUntil(text, Date.now() + transport.getClockSkewMs() - untilSeconds * 1000);
+    return takeUntil(text, Date.now() + transport.getClockSkewMs() - untilSeconds * 1000, request.timestamps);
   }
   if (isObjectNotFound(response) || (response.status === 400 && isContainerNotStarted(response))) return undefined;
   const resource = `logs of pod/${request.namespace}/${request.pod} ${request.container}`;
@@ -58,10 +58,10 @@ const isContainerNotStarted = (response: HttpResponse): boolean =>
 // The kubelet returns 200 even if the container runtime has removed the log file.
 const isLogFileMissing = (text: string): boolean => /^unable to retrieve container logs for \S+$/.test(text.trimEnd());
 
-/** Returns the complete lines that were written before a time, without the kubelet's timestamps. */
-function takeUntil(text: string, untilMillis: number): string {
+/** Returns the complete lines that were written before a time. */
+function takeUntil(text: string, untilMillis: number, keepTimestamps = false): string {
   return [...text.matchAll(/^(\S{20,40}) (.*\n)/gm)]
-    .flatMap(([, timestamp = '', line]) => (Date.parse(timestamp) < untilMillis ? line : []))
+    .flatMap(([whole, timestamp = '', line]) => (Date.parse(timestamp) < untilMillis ? (keepTimestamps ? whole : line) : []))
     .join('');
 }
 

@@ -44,6 +44,8 @@ export const QueryResult = z.discriminatedUnion('is', [
     /** For each line, how many seconds before the collection the kubelet received it. */
     ages: z.array(z.number()).optional(),
     stored: LogStore.optional(),
+    /** The part around the start of a failure, if `text` does not reach back to it. */
+    earlier: z.strictObject({ text: z.string(), ages: z.array(z.number()) }).optional(),
   }),
   z.strictObject({ is: z.literal('metrics'), items: z.array(MetricSeries), gaps }),
   z.strictObject({ is: z.literal('calls'), items: z.array(TraceEdge), gaps }),

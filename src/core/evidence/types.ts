@@ -59,6 +59,7 @@ interface CollectedLog {
   text: string;
   ages?: readonly number[] | undefined;
   stored?: LogStore | undefined;
+  earlier?: { text: string; ages: readonly number[] } | undefined;
 }
 
 /** Identifies the log of a container's current or previous instance. */

@@ -13,6 +13,11 @@ export interface LogLine extends LogEntry {
   index: number;
   status: number | undefined;
 }
+/** A time span. */
+export interface Period {
+  from: Instant;
+  to: Instant;
+}
 /** The log of one container, without health checks and scrapes. */
 export interface ContainerLog {
   container: PodContainer;
@@ -21,6 +26,10 @@ export interface ContainerLog {
   startsAt: Instant | undefined;
   /** The lines of each template, oldest first. */
   templates: ReadonlyMap<string, readonly LogLine[]>;
+  /** The lines of each template in an earlier part of the log, if that was read too. */
+  earlier: ReadonlyMap<string, readonly LogLine[]>;
+  /** The periods that were read, oldest first. Empty if the log has no timestamps. */
+  periods: readonly Period[];
   /** The container is not ready, and this is the log of its last failed run. */
   hasExited: boolean;
 }
@@ -46,12 +55,20 @@ function readLog(cluster: ClusterState, container: PodContainer): ContainerLog |
   const query = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: spec.name, previous };
   const log = cluster.peekLog(query);
   if (log === undefined) return undefined;
-  const lines = parseLogEntries(log.text, cluster.at, log.ages)
-    .filter((entry) => !isMonitoring(entry))
-    .slice(-limits.entries)
-    .map((entry, index): LogLine => ({ ...entry, index, status: findStatus(entry) }));
+  const entries = parseLogEntries(log.text, cluster.at, log.ages);
+  const lines = toLines(entries);
+  const from = entries.find(({ at }) => at !== undefined)?.at;
+  const earlier = parseLogEntries(log.earlier?.text ?? '', cluster.at, log.earlier?.ages).filter(
+    ({ at }) => at && from && at < from,
+  );
+  const periods = [
+    { from: earlier[0]?.at, to: earlier.at(-1)?.at },
+    { from, to: cluster.at },
+  ];
   return {
     container,
+    earlier: Map.groupBy(toLines(earlier), toLogTemplate),
+    periods: periods.flatMap(({ from, to }) => (from && to ? { from, to } : [])),
     from: citeQuery({ verb: 'logs', ...query }),
     length: lines.length,
     startsAt: lines.find(({ at }) => at !== undefined)?.at,
@@ -59,6 +76,12 @@ function readLog(cluster: ClusterState, container: PodContainer): ContainerLog |
     hasExited,
   };
 }
+
+const toLines = (entries: readonly LogEntry[]): LogLine[] =>
+  entries
+    .filter((entry) => !isMonitoring(entry))
+    .slice(-limits.entries)
+    .map((entry, index) => ({ ...entry, index, status: findStatus(entry) }));
 
 /** Lists the templates of a container's usual work: those that it repeats, without errors, until shortly before `end`. */
 export const listUsualTemplates = (log: ContainerLog, end = log.length): string[] =>

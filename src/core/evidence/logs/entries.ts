@@ -11,6 +11,8 @@ export interface LogEntry {
   /** The first line, as logged. */
   line: string;
   texts: string[];
+  /** The line of a stack trace that states its innermost exception, if that is not the first line. */
+  exception?: string;
   /** Set for access log entries. `upstream` is set for outbound requests. The path has no query string or IDs. */
   request?: { status: number; path: string; upstream?: { host: string; port: number } };
 }
@@ -28,7 +30,10 @@ const isoTimestamp =
   /^(?:[DIWEFA], |(?:[a-z]{1,20}=[\w.-]{1,40} ){0,2}@?(?:time|ts|timestamp|t)=)?[[("]{0,2}(\d{4})[-/](\d\d)[-/](\d\d)[T _](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?( ?(?:Z|[+-]\d\d:?\d\d)\b)?/;
 /** Stack frames and indented lines belong to the previous entry. */
 const continuationLine =
-  /^(?:\s+\S|at |Caused by:|\.\.\. \d+ more|---> |goroutine \d|During handling of|The above exception)/;
+  /^(?:\s+\S|at |Caused by:|\.\.\. \d+ more|---> |goroutine \d|During handling of|The above exception|[}\]],?$)/;
+/** Unlike a frame, the line of an exception is not indented. It has a type and, usually, a message. */
+const exceptionLine = /^(?:Caused by: |\s{0,4}---> |\s{0,4}\[cause\]: )?((?:[\w$]{1,80}(?:\.|::)){0,12}[A-Z]\w{1,80}(?: \[\w{1,60}\])?: .*|[\w.$]{1,200}(?:Error|Exception))$/;
+const pythonTraceback = 'Traceback (most recent call last):';
 /** Go and logfmt escape the line breaks of a multiline error. */
 const escapedBreak = /(?:\\r)?\\n(?:\\t| {1,20})?/;
 const method = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';
@@ -56,24 +61,43 @@ const absoluteUrl = /^(https?):\/\/([\w.-]{1,253})(?::(\d{1,5}))?(?:[/?#]|$)/;
  */
 export function parseLogEntries(log: string, collectedAt: Instant, ages?: readonly number[]): LogEntry[] {
   const entries: LogEntry[] = [];
-  let current: LogEntry | undefined;
+  let [isOpen, isInTraceback] = [false, false];
   for (const [index, raw] of splitLines(log).entries()) {
     const line = raw.replace(criPrefix, '').trimEnd();
     if (line.trim() === '') continue;
+    const current = entries.at(-1);
     if (
       current !== undefined &&
       current.request === undefined &&
-      (continuationLine.test(line) || continuesEntry(current, line, collectedAt))
+      (isInTraceback || continuationLine.test(line) || (isOpen && isUnmarked(line, collectedAt)))
     ) {
       if (current.texts.length < maxLinesPerEntry) current.texts.push(line.trim());
-      continue;
+      const exception = exceptionLine.exec(line)?.[1];
+      if (exception !== undefined && (isInTraceback || !isDetail(exception))) current.exception = exception;
+    } else {
+      const entry = parseEntry(line, collectedAt);
+      const age = ages?.[index];
+      // Only the application's own timestamps show where an entry ends.
+      isOpen = entry.at !== undefined && (entry.level === 'error' || entry.level === 'warn');
+      entries.push(age === undefined ? entry : { ...entry, at: addSeconds(collectedAt, -age) });
     }
-    current = parseEntry(line, collectedAt);
-    const age = ages?.[index];
-    // The copy leaves `current` undated: only the application's own timestamps show where an entry ends.
-    entries.push(age === undefined ? current : { ...current, at: addSeconds(collectedAt, -age) });
+    // Python ends a traceback with its exception, whatever that line looks like.
+    isInTraceback = line.endsWith(pythonTraceback) || (isInTraceback && /^\s/.test(line));
   }
   return entries;
+}
+
+/** Databases add lines such as `DETAIL: …` to an error. */
+const isDetail = (line: string): boolean => /^[A-Z]+: /.test(line);
+
+const maxMessageChars = 300;
+
+/** Returns an entry as one line of at most 300 characters, with the exception of its stack trace. */
+export function summarizeEntry({ line, exception }: LogEntry): string {
+  const first = line.trim();
+  if (exception === undefined || first.includes(exception)) return first.slice(0, maxMessageChars);
+  const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
+  return `${prefix}${exception}`.slice(0, maxMessageChars);
 }
 
 const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;
@@ -82,9 +106,7 @@ export const isMonitoring = ({ request, line }: LogEntry): boolean =>
   request !== undefined && (monitoringPath.test(request.path) || line.includes('kube-probe/'));
 
 /** After a timestamped error or warning, lines without a timestamp are its exception message or stack trace. */
-const continuesEntry = ({ at, level }: LogEntry, line: string, collectedAt: Instant): boolean =>
-  at !== undefined &&
-  (level === 'error' || level === 'warn') &&
+const isUnmarked = (line: string, collectedAt: Instant): boolean =>
   !isoTimestamp.test(line) &&
   !line.startsWith('{') &&
   parseLogTimestamp(line, collectedAt) === undefined &&
@@ -106,7 +128,9 @@ function parseEntry(line: string, collectedAt: Instant): LogEntry {
   const json = parseJsonLogLine(rest);
   if (json !== undefined) {
     const { level, texts, request } = json;
+    const exception = texts.slice(1).findLast((text) => exceptionLine.test(text));
     return {
+      ...(exception && { exception }),
       level,
       at: parseTimeField(json.time) ?? at,
       line,

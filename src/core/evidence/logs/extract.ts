@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { findVariableMentions } from '../cluster/configuration/missing-variable.ts';
-import { type LogEntry, parseLogEntries } from './entries.ts';
+import { type LogEntry, parseLogEntries, summarizeEntry } from './entries.ts';
 import { createLineMatcher, type LogMatch, matchLogEntry } from './matcher.ts';
 import { findResolvedSignals, isDependencySignal } from './resolved.ts';
 import type { LogSignal, LogSignalKind } from './signal.ts';
@@ -151,7 +151,7 @@ function recordMatch(tallies: Map<string, Tally>, match: LogMatch, entry: LogEnt
     const hasMoreText = entry.texts.length > 1 || entry.line.length > 300;
     const context = hasMoreText && { context: entry.texts.join('\n').slice(0, 2000) };
     tallies.set(key, {
-      signal: { ...match, line: entry.line.trim().slice(0, 300), count: 1, fromEnd: 0, ...times, ...context },
+      signal: { ...match, line: summarizeEntry(entry), count: 1, fromEnd: 0, ...times, ...context },
       levelRank,
       lastIndex: index,
       ...(entry.at !== undefined && { recentTimes: [entry.at] }),

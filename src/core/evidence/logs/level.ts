@@ -35,6 +35,8 @@ const channel = /\s[\w-]{1,40}\.(DEBUG|INFO|NOTICE|WARNING|ERROR|CRITICAL|ALERT|
 const column = /(?:^|\t)(trace|debug|info|notice|warn|warning|error|dpanic|panic|fatal)\t/;
 const bracketed =
   /(?:^|[\s\]])[[(<](trace|debug|info|note|notice|system|warn|warning|error|err|fatal|critical|crit|panic|alert|emerg)[\])>]/i;
+/** Gitea, Beego and Tornado abbreviate the level to a letter. */
+const letter = /(?:^|\s)\[([TDIWEF])[\] ]/;
 const leading = /^(trce|dbug|info|warn|fail|crit|error|warning|fatal|panic|debug|notice)(?=:| \()/i;
 /** Redis marks warnings with `#`. The other markers are informational. */
 const redis = /^\d{1,7}:[XCSM] .{10,40} ([#*.-]) /;
@@ -44,7 +46,7 @@ export function detectLogLevel(line: string): LogLevel | undefined {
   const head = line.slice(0, 160);
   const mark = redis.exec(head)?.[1];
   if (mark !== undefined) return mark === '#' ? 'warn' : 'info';
-  for (const pattern of [klog, column, field, channel, bracketed, uppercase, leading]) {
+  for (const pattern of [klog, column, field, channel, bracketed, uppercase, letter, leading]) {
     const match = pattern.exec(head);
     if (match !== null) return parseLogLevel(match[1]);
   }

@@ -12,6 +12,7 @@ import {
   listUsualTemplates,
   readContainerLogs,
 } from './container-log.ts';
+import { summarizeEntry } from './entries.ts';
 
 /** A log message that is new or surging in a workload. */
 export interface NovelLog {
@@ -34,7 +35,7 @@ export interface NovelLog {
   pods: string[];
 }
 
-const limits = { results: 10, sampleChars: 400 };
+const maxResults = 10;
 /** Healthy software logs a few errors in a row now and then. */
 const minOccurrences = 5;
 /** A message surges if its rate is this many times the earlier one. */
@@ -77,7 +78,7 @@ export const findNovelLogs = memoizeByState((cluster, view: WorkloadView): reado
   return [...Map.groupBy(found.sort(compareLogs), ({ template }) => template).values()]
     .flatMap(([first, ...rest]) => (first === undefined ? [] : mergeLogs(first, rest)))
     .sort(compareLogs)
-    .slice(0, limits.results);
+    .slice(0, maxResults);
 });
 
 /** Lists one line for each error or warning that a workload keeps logging, whether or not it is known to be new. */
@@ -117,7 +118,7 @@ function assessTemplate(
   if (status > 0 ? status < 400 && level !== 'error' : level === 'info') return undefined;
   const report = (lines: readonly LogLine[], since: Instant | undefined, isOngoing: boolean): NovelLog => ({
     template,
-    sample: [last.line.trim(), ...last.texts.slice(1).slice(-1)].join(' ').slice(0, limits.sampleChars),
+    sample: summarizeEntry(last),
     from: log.from,
     count: lines.length,
     ...(since && { since }),

@@ -42,7 +42,7 @@ export type LogSignalKind = keyof typeof logSignalKinds;
 /** A recognized error, aggregated over its occurrences in one log. Details that the log omits are absent. */
 export interface LogSignal {
   kind: LogSignalKind;
-  /** The first matching line, truncated to 300 characters. */
+  /** The first matching entry as one line, with the exception of its stack trace. */
   line: string;
   /** The start of the whole entry, if it has more text than `line`, such as a stack trace. */
   context?: string;

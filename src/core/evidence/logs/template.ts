@@ -16,15 +16,20 @@ export function findStatus({ request, texts: [text = ''] }: LogEntry): number | 
 
 /**
  * Returns what all occurrences of a log message have in common, in any language: its first words without times,
- * numbers, IDs, addresses, query strings and quoted values, followed by its HTTP status class, such as `5xx`.
+ * numbers, IDs, addresses, query strings and quoted values, followed by the type of its exception and its HTTP status class, such as `5xx`.
  */
 export function toLogTemplate(entry: LogEntry): string {
   const text = entry.request?.path.split('/', 3).join('/') ?? entry.texts[0] ?? entry.line;
+  const status = findStatus(entry);
+  // One handler logs the same first line for every kind of exception.
+  const type = entry.exception?.split(': ', 1) ?? [];
+  return [...listWords(text), ...type, ...(status ? [`${Math.floor(status / 100)}xx`] : [])].join(' ');
+}
+
+function listWords(text: string): string[] {
   const message = text
     .slice(0, maxChars)
     .replace(/\?\S+|[\w.+-]{1,64}@[\w.-]+/g, ' ')
     .replace(quotedValue, ' ');
-  const words = maskVariableWords(message).match(/\p{L}[\p{L}\p{M}_-]*/gu);
-  const status = findStatus(entry);
-  return [...(words ?? []).slice(0, maxWords), ...(status ? [`${Math.floor(status / 100)}xx`] : [])].join(' ');
+  return (maskVariableWords(message).match(/\p{L}[\p{L}\p{M}_-]*/gu) ?? []).slice(0, maxWords);
 }
