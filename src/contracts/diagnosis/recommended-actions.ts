@@ -37,6 +37,7 @@ export const recommendedActions = {
   'network-policy.set-peers': { risk: 'critical', title: 'Allow the blocked traffic in a NetworkPolicy' },
   'job.set-fields': { risk: 'medium', title: 'Update the schedule or deadlines of a Job or CronJob' },
   'job.recreate': { risk: 'medium', title: 'Recreate the Job' },
+  'job.suspend': { risk: 'medium', title: 'Suspend a running Job' },
   'cron.suspend': { risk: 'medium', title: 'Suspend a CronJob' },
   'cron.resume': { risk: 'medium', title: 'Resume a CronJob' },
   'pod.delete': { risk: 'low', title: 'Delete a pod so that its controller recreates it' },

@@ -44,6 +44,7 @@ const argsBuilders: Readonly<Record<string, ArgsBuilder>> = {
         ]
       : undefined,
   'cron.resume': (object) => buildPatchArgs(object, { suspend: false }),
+  'job.suspend': (object) => buildPatchArgs(object, { suspend: true }),
   'cron.suspend': (object) => buildPatchArgs(object, { suspend: true }),
   'node.cordon': ({ kind, name }) => (kind === 'Node' ? ['cordon', name] : undefined),
   'node.uncordon': (_, { nodes, taint }) => {
@@ -55,7 +56,8 @@ const argsBuilders: Readonly<Record<string, ArgsBuilder>> = {
 };
 
 /** One-time operations, and changes to fields that manifests do not set, are not reverted by GitOps tools. */
-export const survivesReconciliation = (id: string): boolean => /^(?:pod|node|rollout)\.|^workload\.restart$/.test(id);
+export const survivesReconciliation = (id: string): boolean =>
+  /^(?:pod|node|rollout)\.|^(?:workload\.restart|job\.suspend)$/.test(id);
 
 interface CommandContext {
   /** The tool or controller that manages the object. */

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { KubeObject, PodTemplate } from '../../../contracts/kubernetes/core.ts';
-import { Job } from '../../../contracts/kubernetes/workloads.ts';
+import { CronJob, Job } from '../../../contracts/kubernetes/workloads.ts';
 import { findCondition } from '../../evidence/cluster/pods/pod-state.ts';
 import type { Action } from '../action.ts';
 import {
@@ -10,6 +10,7 @@ import {
   draftCreation,
   formatPairs,
   readEditableTarget,
+  readObject,
   toDraft,
 } from './define.ts';
 
@@ -40,6 +41,36 @@ const resumeCron = defineObjectEdit({
     };
   },
 });
+
+const suspendJob = defineObjectEdit({
+  id: 'job.suspend',
+  title: 'Suspend a running Job',
+  risk: 'medium',
+  group: 'jobs',
+  kinds: ['Job'],
+  reads: ['CronJob'],
+  schema: Job,
+  params: z.strictObject({}),
+  edit(job, _params, { cluster }) {
+    const { namespace, name, ownerReferences } = job.metadata;
+    if (!isRunningJob(job)) return { refused: `Job ${name} is not running` };
+    job.spec = { ...job.spec, suspend: true };
+    const owner = ownerReferences?.find(({ kind }) => kind === 'CronJob');
+    const cron = owner && readObject(cluster, { kind: 'CronJob', namespace, name: owner.name }, CronJob);
+    // A CronJob counts a suspended Job as active.
+    const laterRuns =
+      cron?.spec.concurrencyPolicy === 'Forbid'
+        ? 'starts no other run until this Job has finished or is deleted'
+        : 'still starts its next run on schedule, which may cause the same problem';
+    return {
+      title: `Suspend Job ${name}`,
+      solution: `Its running pods are deleted, with their logs and unfinished work. New pods start when the Job is resumed.${owner ? ` CronJob ${owner.name} ${laterRuns}.` : ''}`,
+    };
+  },
+});
+
+/** Whether a Job has active pods and is not suspended. */
+export const isRunningJob = ({ spec, status }: Job): boolean => !spec?.suspend && (status?.active ?? 0) > 0;
 
 const setFields = defineObjectEdit({
   ...cronEdit,
@@ -139,4 +170,4 @@ const deleteJob: Action = {
 };
 
 /** The actions on Jobs and CronJobs, other than changes to their pod templates. */
-export const jobActions: readonly Action[] = [resumeCron, setFields, retryJob, deleteJob];
+export const jobActions: readonly Action[] = [resumeCron, suspendJob, setFields, retryJob, deleteJob];

@@ -15,11 +15,12 @@ const updateAutoscaler = defineObjectEdit({
   reads: ['Deployment', 'StatefulSet'],
   schema: Autoscaler,
   params: z.strictObject({
+    minReplicas: z.int().min(1).optional(),
     maxReplicas: z.int().min(1).optional(),
     kind: z.enum(['Deployment', 'StatefulSet']).default('Deployment'),
     workload: ObjectName.optional(),
   }),
-  edit({ metadata, spec }, { maxReplicas, kind, workload }, { cluster }) {
+  edit({ metadata, spec }, { minReplicas, maxReplicas, kind, workload }, { cluster }) {
     if (workload !== undefined) {
       const ref = { kind, namespace: metadata.namespace, name: workload };
       if (cluster.get(ref).is !== 'found') return { refused: `${kind} ${workload} does not exist` };
@@ -28,8 +29,15 @@ const updateAutoscaler = defineObjectEdit({
       spec.scaleTargetRef = { apiVersion: 'apps/v1', kind, name: workload };
     }
     if (maxReplicas !== undefined) spec.maxReplicas = maxReplicas;
+    if (minReplicas !== undefined) spec.minReplicas = minReplicas;
+    if ((spec.minReplicas ?? 1) > (spec.maxReplicas ?? Number.POSITIVE_INFINITY))
+      return { refused: `the minimum of HPA ${metadata.name} would exceed its maximum of ${spec.maxReplicas}` };
+    const scaled = `${spec.scaleTargetRef.kind} ${spec.scaleTargetRef.name}`;
     return {
-      title: `Let HPA ${metadata.name} scale ${spec.scaleTargetRef.kind} ${spec.scaleTargetRef.name} up to ${spec.maxReplicas} replicas`,
+      title:
+        minReplicas === undefined
+          ? `Let HPA ${metadata.name} scale ${scaled} up to ${spec.maxReplicas} replicas`
+          : `Make HPA ${metadata.name} keep at least ${minReplicas} replicas of ${scaled}`,
       solution: `The autoscaler keeps between ${spec.minReplicas ?? 1} and ${spec.maxReplicas} replicas. Check that the nodes and dependencies can support that many.`,
     };
   },

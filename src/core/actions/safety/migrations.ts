@@ -1,5 +1,5 @@
 import { parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
-import type { Container, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
+import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../contracts/kubernetes/image.ts';
 import { listConfigReferences } from '../../evidence/cluster/configuration/references.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
@@ -45,6 +45,10 @@ const maxLogQueries = 10;
 const isMigrator = ({ name, image, command, args }: Container): boolean =>
   migrationName.test(JSON.stringify([name, image, command, args]));
 
+/** Whether a Job or one of its containers is named like a migration. */
+export const isMigrationJob = ({ metadata, spec }: Deployment): boolean =>
+  migrationName.test(metadata.name) || spec.template.spec.containers.some(isMigrator);
+
 /** Lists what two parts of one application would share: an image, a Secret or ConfigMap, or the label of a release. */
 function listLinks(object: KubeObject, template: PodTemplate): string[] {
   const labels = { ...template.metadata?.labels, ...object.metadata.labels };
@@ -86,10 +90,8 @@ function listRuns(cluster: ClusterState, workload: Workload) {
   const jobs = listKnown(cluster, 'Job', namespace).flatMap((job) => {
     const parsed = normalizeWorkload(job);
     if (!('value' in parsed) || !isRelated(job, parsed.value.spec.template)) return [];
-    const isNamed =
-      migrationName.test(job.metadata.name) || parsed.value.spec.template.spec.containers.some(isMigrator);
     const runs = pods.filter(({ metadata }) => isOwner(job, metadata.ownerReferences));
-    return isNamed && Number(asRecord(job.status).succeeded) > 0
+    return isMigrationJob(parsed.value) && Number(asRecord(job.status).succeeded) > 0
       ? [{ job, template: parsed.value.spec.template, pods: runs }]
       : [];
   });

@@ -29,7 +29,7 @@ export const ProposedPatch = z.strictObject({
 
 /** The Kubernetes actions that do more than a patch can say. */
 const operations =
-  /^(?:object|change|pod|rollout)\.|^workload\.(?:set-resources|roll-back|restart|scale)$|^(?:pvc\.expand|job\.(?:recreate|delete)|node\.(?:un)?cordon)$/;
+  /^(?:object|change|pod|rollout)\.|^workload\.(?:set-resources|roll-back|restart|scale)$|^(?:pvc\.expand|job\.(?:recreate|delete|suspend)|node\.(?:un)?cordon)$/;
 
 /** Lists the actions that a model may call for an incident. */
 export const listOfferedActions = ({ clusterState, guardrails }: InvestigationSubject): Action[] =>

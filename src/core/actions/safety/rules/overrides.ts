@@ -17,11 +17,13 @@ import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } fro
 
 const toRef = ({ kind, metadata: { namespace, name } }: KubeObject) => ({ kind, namespace, name });
 
-/** Operators do not set a restart's annotation, a pause or a node's cordon, so they leave them alone. */
+/** Controllers do not set a restart's annotation, a pause, a Job's suspension or a node's cordon, so they leave them alone. */
 const changesDesiredState = ({ before, after }: ObjectChange): boolean =>
   before.kind !== 'Node' &&
   listValueChanges(before, after).some(
-    ({ path }) => !/^spec\.paused$|\.annotations$|kubernetes\.io\/restartedAt$/.test(path),
+    ({ path }) =>
+      !(before.kind === 'Job' && path === 'spec.suspend') &&
+      !/^spec\.paused$|\.annotations$|kubernetes\.io\/restartedAt$/.test(path),
   );
 
 const operator: SafetyRule = {

@@ -5,10 +5,11 @@ import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { isReady, listContainers } from '../../../evidence/cluster/pods/pod-state.ts';
 import type { Revision } from '../../../evidence/cluster/workloads/revisions.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
 import { findRevisionFailure } from '../../workloads/workload.ts';
 import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type WorkloadChange } from '../effect.ts';
 import { isDowngrade } from '../images.ts';
-import { findMigration, listMigrationJobs } from '../migrations.ts';
+import { findMigration, isMigrationJob, listMigrationJobs } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
 import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
 
@@ -130,6 +131,13 @@ const migration: SafetyRule = {
     ...effect.workloads.flatMap((change) => checkOlderImage(effect, change)),
     ...listReturningWorkloads(effect).flatMap((change) => checkOlderSchema(effect, change)),
     ...listRecreatedWorkloads(effect).flatMap((workload) => checkRecreatedImage(effect, workload)),
+    ...effect.objects
+      .filter(({ after }) => after.kind === 'Job' && asRecord(after.spec).suspend === true)
+      .flatMap(({ before }) => effect.workloads.filter(({ workload }) => workload.object === before))
+      .filter(({ before }) => isMigrationJob(before))
+      .flatMap(({ name }) =>
+        warn(`Job ${name} looks like a migration, so suspending it may leave the schema half changed`),
+      ),
   ],
 };
 

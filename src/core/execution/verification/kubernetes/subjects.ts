@@ -38,6 +38,7 @@ function isRetired(plan: Plan, object: Target): boolean {
   if (created.some((ref) => isSameObject(ref, object))) return false;
   return (
     isCordoned(plan, object) ||
+    isSuspended(plan, object) ||
     (object.kind === 'Job' && created.some(({ kind }) => kind === 'Job')) ||
     listRemovedPods(plan).some((pod) => isSameObject(pod, object)) ||
     plan.steps.some(({ type, ref }) => type === 'kubernetes.delete' && isSameObject(ref, object))
@@ -65,6 +66,10 @@ const listPatches = (plan: Plan, object: Target): PatchStep[] =>
     .map((step) => (step.type === 'git.change' ? step.equivalent : step))
     .filter((step) => step.type === 'kubernetes.patch')
     .filter(({ ref }) => isSameObject(ref, object));
+
+/** Whether the plan suspends a Job. Its pods then end, so only other objects can show a recovery. */
+export const isSuspended = (plan: Plan, object: Target): boolean =>
+  object.kind === 'Job' && findPlannedValue(plan, object, '/spec/suspend') === true;
 
 /** A node that is drained may have been cordoned before the plan. */
 const isCordoned = (plan: Plan, object: Target): boolean =>

@@ -23,7 +23,7 @@ import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
 import { detectGrowth } from '../../../evidence/metrics/memory.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
-import { listPlanObjects } from '../kubernetes/subjects.ts';
+import { isSuspended, listPlanObjects } from '../kubernetes/subjects.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
 import { findView, type SymptomReader } from './evidence.ts';
 import { fullVolumePercent, getMemoryLimit } from './growth.ts';
@@ -55,7 +55,7 @@ export interface SymptomSubject {
 export async function captureSymptoms(reader: SymptomReader, subject: SymptomSubject): Promise<SymptomRecord> {
   const { plan, alerts } = subject;
   const affected = plan.verification.type === 'kubernetes' ? (plan.verification.affected ?? []) : [];
-  const planned = selectResources(listPlanObjects(plan));
+  const planned = selectResources(listRunningObjects(plan));
   const named = dedupe([...planned, ...selectResources(alerts.flatMap(({ resource }) => resource ?? []))]);
 
   async function expand<T>(resources: readonly Resource[], list: (cluster: ClusterState, item: Resource) => T[]) {
@@ -72,7 +72,9 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
   const reported = await expand(named, resolveWorkloads);
   const others = await expand(selectResources(affected), resolveWorkloads);
   const callers = await expandWorkloads(named, listUpstreamCallers);
-  const workloads = dedupe([...reported, ...others, ...callers]).slice(0, limits.workloads);
+  const workloads = dedupe([...reported, ...others, ...callers])
+    .filter((view) => !isSuspended(plan, view))
+    .slice(0, limits.workloads);
   const logs = await Promise.all(workloads.map((view) => captureLogs(reader, view, subject)));
   const metrics = await Promise.all(workloads.map((view) => captureMetrics(reader, view)));
   const services = (await expand(named, resolveServices)).map(toTarget);
@@ -96,6 +98,8 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
     wasHealthy: isAlreadyHealthy(plan, reported),
   };
 }
+
+const listRunningObjects = (plan: Plan) => listPlanObjects(plan).filter((object) => !isSuspended(plan, object));
 
 /** Selects the namespaced objects that are within the limits. */
 function selectResources(resources: readonly Resource[]): Resource[] {
@@ -246,7 +250,7 @@ function isAlreadyHealthy(plan: Plan, workloads: readonly WorkloadView[]): boole
   const hasFinding = plan.preconditions.some(({ cause }) => !isRuleCause(cause));
   if (plan.verification.type !== 'kubernetes' || !hasFinding) return false;
   if (plan.preconditions.some(hasHealthyPods)) return true;
-  return listPlanObjects(plan).every((object) => {
+  return listRunningObjects(plan).every((object) => {
     const view = workloads.find((item) => toTargetKey(item) === toTargetKey(object));
     return view !== undefined && hasReadyPods(view) && view.problems.length === 0 && view.failedPods.length === 0;
   });

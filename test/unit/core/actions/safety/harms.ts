@@ -976,6 +976,15 @@ export const harms: Harm[] = [
       ]),
   ],
   [
+    'migration',
+    'warning',
+    'suspends a migration',
+    (name, bad) => ({
+      objects: [{ ...job(bad ? 'migrate' : 'report', name, 1), status: { active: 1 } }],
+      action: 'job.suspend',
+    }),
+  ],
+  [
     'access',
     'warning',
     'recreates a ServiceAccount',

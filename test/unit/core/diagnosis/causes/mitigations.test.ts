@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import { findAction } from '../../../../../src/core/actions/registry.ts';
+import type { Fix } from '../../../../../src/core/diagnosis/causes/fix.ts';
+import { addCapacity } from '../../../../../src/core/diagnosis/causes/fixes/capacity.ts';
+import { suspendJob } from '../../../../../src/core/diagnosis/causes/fixes/jobs.ts';
+import { listSubjects } from '../../../../../src/core/execution/verification/kubernetes/subjects.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
+import { guardrails } from '../../../../support/builders/actions.ts';
+import { memory, object, ownedBy, type Release, toCluster, toTarget, workload } from '../../actions/safety/world.ts';
+
+/** Plans the fixes for the first object, with the safety check and the guardrails. */
+function plan(fixes: Fix<{ demandFactor: number }>[], objects: KubeObject[], demandFactor = 3) {
+  const cluster = toCluster({ objects });
+  const analysis = createEmptyAnalysis(toTarget(objects[0] as KubeObject), { id: 'test', title: 'Overload' });
+  const context = { analysis, facts: { demandFactor }, cluster, guardrails, hasSameCause: () => false };
+  return fixes.flatMap(({ action: id, derive }) =>
+    [derive(context) ?? []].flat().map((values) => {
+      const action = { id, risk: findAction(id)?.risk ?? 'low', params: {}, source: 'state' as const, ...values };
+      const built = buildPlan({ analysis, action, cluster, guardrails, demo: false, chosenBy: 'submitter' });
+      if ('refused' in built) throw new Error(built.refused);
+      return built.plan;
+    }),
+  );
+}
+
+const web = (release: Release = {}) => workload('web', [{ pods: ['ready', 'ready'], ...release }]);
+const autoscaler = (minReplicas: number, maxReplicas: number) =>
+  object('HorizontalPodAutoscaler', 'web', {
+    spec: { scaleTargetRef: { kind: 'Deployment', name: 'web' }, minReplicas, maxReplicas },
+  });
+const quota = (pods: string) =>
+  object('ResourceQuota', 'team', { spec: { hard: { pods } }, status: { hard: { pods }, used: { pods: '2' } } });
+const withClaim = (mode: string) => [
+  ...web({ spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'disk' } }] } }),
+  object('PersistentVolumeClaim', 'disk', { spec: { accessModes: [mode] } }),
+];
+
+test.each<[string, KubeObject[], object | undefined, number?]>([
+  ['multiplies the replicas', web(), { replicas: 6 }],
+  ['stays within the guardrail', web({ container: memory('1Mi') }), { replicas: guardrails.maxReplicas }, 80],
+  ['stays within a quota', [...web(), quota('3')], { replicas: 3 }],
+  ['needs room in a quota', [...web(), quota('2')], undefined],
+  ['stays within the nodes', web({ container: memory('3Gi') }), { replicas: 3 }],
+  ['raises the maximum that an autoscaler has reached', [...web(), autoscaler(1, 2)], { maxReplicas: 6 }],
+  ['raises the minimum of another autoscaler', [...web(), autoscaler(1, 10)], { minReplicas: 6 }],
+  ['raises both bounds if it must', [...web(), autoscaler(1, 4)], { minReplicas: 6, maxReplicas: 6 }],
+  ['shares a ReadWriteMany volume', withClaim('ReadWriteMany'), { replicas: 6 }],
+  ['does not share a ReadWriteOnce volume', withClaim('ReadWriteOnce'), undefined],
+  ['does not copy a data store', web({ container: { image: 'postgres:16' } }), undefined],
+])('adding capacity %s', (_, objects, params, demandFactor) => {
+  expect(plan(addCapacity, objects, demandFactor).map(({ action }) => action.params)).toEqual(params ? [params] : []);
+});
+
+const job = (active: number, metadata = {}) =>
+  object(
+    'Job',
+    'report',
+    { spec: { template: { spec: { containers: [{ name: 'app', image: 'report:1' }] } } }, status: { active } },
+    metadata,
+  );
+
+test('a running Job is suspended reversibly, and need not complete for the plan to succeed', () => {
+  const [suspension] = plan([suspendJob], [job(1)]);
+  expect(suspension?.steps).toMatchObject([
+    { effect: 'reversible', changes: [{ path: '/spec/suspend', after: true }] },
+  ]);
+  const affected = web().slice(0, 1).map(toTarget);
+  expect(suspension && listSubjects(suspension, affected, toCluster({ objects: [] }))).toEqual(affected);
+  expect(plan([suspendJob], [job(0)])).toEqual([]);
+});
+
+test.each([
+  ['Forbid', 'CronJob nightly starts no other run'],
+  ['Allow', 'CronJob nightly still starts its next run'],
+])('suspending a run says what a CronJob with the policy %s does next', (concurrencyPolicy, text) => {
+  const cron = object('CronJob', 'nightly', { spec: { schedule: '@daily', concurrencyPolicy } });
+  expect(plan([suspendJob], [job(1, ownedBy('CronJob', 'nightly')), cron])[0]?.solution).toContain(text);
+});
