@@ -68,7 +68,8 @@ export function filterNodes(
   });
 }
 
-const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'] as const;
+/** The labels that name the zone of a node or volume. */
+export const zoneLabels = ['topology.kubernetes.io/zone', 'failure-domain.beta.kubernetes.io/zone'] as const;
 const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region'] as const;
 
 /** Lists, for each PVC of the pod, the bound volume or the volumes that it could bind to. */
