@@ -1,5 +1,6 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import { blameChanges } from './changes/blame.ts';
+import { followFailure } from './follow/follow.ts';
 import { linkToAlerts } from './link.ts';
 import { mergeHypotheses, selectHypotheses } from './merge.ts';
 import { orderHypotheses } from './order.ts';
@@ -20,12 +21,14 @@ export function diagnose(evidence: ClusterStateRecord, symptoms: Symptoms): Diag
   const alerting = symptoms.alerts && locateAlerts(survey, symptoms);
   // 3. Link hypotheses to the alerting objects that they can reach.
   const linked = alerting ? linkToAlerts(survey.cluster, survey.hypotheses, alerting) : survey.hypotheses;
-  // 4. Add the changes that may have caused each failure.
-  const blamed = blameChanges(survey.cluster, linked, alerting);
-  // 5. Let causes replace their effects.
+  // 4. Follow errors and signals to where the failure starts.
+  const followed = followFailure(survey.cluster, linked, alerting);
+  // 5. Add the changes that may have caused each failure.
+  const blamed = blameChanges(survey.cluster, followed, alerting);
+  // 6. Let causes replace their effects.
   const merged = mergeHypotheses(blamed);
-  // 6. Order them, most urgent first.
+  // 7. Order them, most urgent first.
   const ordered = orderHypotheses(merged);
-  // 7. Keep those that explain the symptoms, and say what is still unknown.
+  // 8. Keep those that explain the symptoms, and say what is still unknown.
   return buildResult(survey, selectHypotheses(ordered, survey, alerting), alerting);
 }

@@ -37,7 +37,7 @@ function replaceEffects(hypotheses: readonly Hypothesis[]): Hypothesis[] {
 }
 
 /** A cause takes over what its effects affect, their urgency and link, and a line of evidence from each new source. */
-function absorb(cause: Hypothesis, effects: readonly Hypothesis[]): Hypothesis {
+export function absorb(cause: Hypothesis, effects: readonly Hypothesis[]): Hypothesis {
   if (effects.length === 0) return cause;
   const { analysis } = cause;
   const all = [cause, ...effects];

@@ -66,6 +66,8 @@ export interface CauseDefinition<S extends FactSchemas> extends RankingHints, Wi
   readonly title: string;
   /** Defaults to 1. Increment it when the same evidence may produce other facts, to invalidate older preconditions. */
   readonly version?: number;
+  /** Set if it is found from a symptom, so that `detect` cannot confirm it. It lasts for as long as the symptom does. */
+  readonly needsSymptom?: true;
   readonly kinds: readonly Kind[];
   /** Kinds to list in every diagnosis. Each costs a request, so prefer `followUpQueries` for rarely needed kinds. */
   readonly requiredKinds: readonly Kind[];

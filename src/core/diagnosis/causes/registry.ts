@@ -14,6 +14,7 @@ import { lifecycleCauses } from './lifecycle/registry.ts';
 import { metricCauses } from './metrics/registry.ts';
 import { networkCauses } from './network/registry.ts';
 import { nodeCauses } from './node/registry.ts';
+import { requestCauses } from './requests/registry.ts';
 import { rolloutCauses } from './rollout/registry.ts';
 import { scalingCauses } from './scaling/registry.ts';
 import { schedulingCauses } from './scheduling/registry.ts';
@@ -34,6 +35,7 @@ export const causes: readonly Cause[] = [
   ...storageCauses,
   ...networkCauses,
   ...dependencyCauses,
+  ...requestCauses,
   ...customResourceCauses,
   awsIdentityUnavailable,
   suspectChange,

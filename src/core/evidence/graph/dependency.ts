@@ -134,7 +134,7 @@ const matchesHost = ({ destination }: DependencyEdge, host: string): boolean =>
   (destination.service.spec.clusterIP === host || host.startsWith(`${destination.service.metadata.name}.`));
 
 /** Whether a host is a public domain or IP address. A private address may belong to a node or pod. */
-const isExternalHost = (host: string): boolean =>
+export const isExternalHost = (host: string): boolean =>
   isIpAddress(host)
     ? !/^(?:0|10|127|169\.254|172\.(?:1[6-9]|2\d|3[01])|192\.168|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|:/.test(
         host,

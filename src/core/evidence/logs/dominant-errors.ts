@@ -44,7 +44,8 @@ export const listDominantErrors = memoizeByState((cluster, view: WorkloadView): 
   return [...Map.groupBy(occurrences, ({ template }) => template)]
     .flatMap(([template, [first, ...rest]]): DominantError[] => {
       const entry = first?.lines.at(-1);
-      if (first === undefined || entry === undefined || (entry.level === 'info' && (entry.status ?? 0) < 500)) return [];
+      if (first === undefined || entry === undefined || (entry.level === 'info' && (entry.status ?? 0) < 500))
+        return [];
       const count = rest.reduce((sum, { lines }) => sum + lines.length, first.lines.length);
       if (count < minOccurrences[entry.texts.length > 2 ? 'traces' : 'lines']) return [];
       const matches = matchLogEntry(entry, matchLine);
@@ -83,3 +84,9 @@ export function toErrorEvidence({ logs: [{ from }], entry, count }: DominantErro
   const times = since ? `since ${since}` : `${count} times`;
   return { from, message: `${summarizeEntry(entry)} (logged ${times})` };
 }
+
+const telemetryCall =
+  /telemetry|ot(?:el|lp)|jaeger|zipkin|statsd|datadog|\btrac(?:es|ing)|\bspans?\b|metrics|scrap|probe|metadata\.google|:431[78]\b/i;
+
+/** Whether an error is about monitoring, which an application can do without. */
+export const isTelemetryError = (line: string): boolean => telemetryCall.test(line);

@@ -1,6 +1,6 @@
-import { type Instant, toInstant } from '../../../contracts/common/time.ts';
+import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { type MetricName, metricDefinitions } from './definitions.ts';
-import type { Metric } from './metric.ts';
+import { computeBaseline, type Metric } from './metric.ts';
 
 /** A significant difference between a metric's current value and its baseline. */
 export interface MetricChange {
@@ -26,6 +26,14 @@ export function detectMetricChange(metric: Metric): MetricChange | undefined {
   const [larger, smaller] = direction === 'up' ? [current, baseline.median] : [baseline.median, current];
   const factor = smaller <= 0 ? maxFactor : Math.min(maxFactor, larger / smaller);
   return factor < minFactor ? undefined : { metric, direction, factor };
+}
+
+/** Compares a metric with its own values before a known onset, however few they are, and else with its baseline. */
+export function detectChangeAt(metric: Metric, { earliest }: { earliest: Instant }): MetricChange | undefined {
+  const before = metric.samples.flatMap(([seconds, value]) => (1000 * seconds <= toMillis(earliest) ? value : []));
+  if (before.length === 0 || before.length === metric.samples.length) return detectMetricChange(metric);
+  const current = metric.current === undefined ? undefined : metric.samples.at(-1)?.[1];
+  return detectMetricChange({ ...metric, baseline: computeBaseline(before), baselineSource: 'past', current });
 }
 
 /** A rate over several minutes has moved by this share of its change within seconds. */

@@ -59,6 +59,7 @@ export const findSuspect = (
 export const suspectChange = defineCause({
   id: 'change.preceded-failure',
   title: 'A recent change probably caused the failure',
+  needsSymptom: true,
   kinds: [],
   requiredKinds: [],
   facts: { failing: z.array(Json) },

@@ -8,6 +8,7 @@ import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { detectErrorProducts, isDataStoreCall, isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { identifyDependency } from '../../../evidence/graph/dependency.ts';
 import { isNodeName } from '../../../evidence/graph/inferred-edges.ts';
+import { isTelemetryError } from '../../../evidence/logs/dominant-errors.ts';
 import type { LogSignalKind } from '../../../evidence/logs/signal.ts';
 import {
   getLogSignals,
@@ -31,8 +32,6 @@ const requiredHost =
   /^(?!localhost$)[a-z][\w-]*$|\.svc(?:\.|$)|^[\w-]+\.(?!example$|invalid$)[\w-]{6,}$|\.(?:internal|amazonaws\.com)$/;
 const privateIp = /^(?:10|172\.(?:1[6-9]|2\d|3[01])|192\.168)\.\d/;
 const kubernetesApiCall = /:6?443\/(?:apis?|version)\b/;
-const optionalCall =
-  /telemetry|ot(?:el|lp)|jaeger|zipkin|statsd|datadog|\btrac(?:es|ing)|\bspans?\b|metrics|scrap|probe|metadata\.google|:431[78]\b/i;
 /** An error on an established connection, which may be that of a client. */
 const established = /\b(?:read|write) tcp\b|\bclient\b.{0,20}timed out/;
 
@@ -73,7 +72,7 @@ export const callsFailing = defineCause({
 
 function isRequiredCall(cluster: ClusterState, view: WorkloadView, signal: PodLogSignal): boolean {
   const { kind, host, line } = signal;
-  if (optionalCall.test(line) || established.test(line)) return false;
+  if (isTelemetryError(line) || established.test(line)) return false;
   // Other analyzers can inspect a server that runs in the cluster.
   const { workloads, edge } = identifyDependency(cluster, view.object, signal);
   if (workloads.length > 0 && kind !== 'lookup-failed') return false;

@@ -1,0 +1,110 @@
+// The causes that are found by following a failure along its request path. See `diagnosis/follow`.
+
+import * as z from 'zod';
+import { Target } from '../../../../contracts/remediation/plan.ts';
+import { type Cause, type CauseDefinition, defineCause, type FactSchemas } from '../cause.ts';
+import { addCapacity } from '../fixes/capacity.ts';
+import { suspendJob } from '../fixes/jobs.ts';
+import { restartPods } from '../fixes/rollouts.ts';
+import { onWorkload } from '../fixes/workloads.ts';
+
+const defineFollowedCause = <S extends FactSchemas>(
+  cause: Omit<CauseDefinition<S>, 'kinds' | 'requiredKinds' | 'detect'>,
+): Cause =>
+  defineCause({ ...cause, needsSymptom: true, kinds: [], requiredKinds: [], detect: () => ({ is: 'healthy' }) });
+
+const dependency = z.string();
+
+/** A Job or another client takes the locks, connections or time of a server that others need. */
+export const clientBlocksDependency = defineFollowedCause({
+  id: 'client.blocks-dependency',
+  title: 'A client is holding up a shared dependency',
+  explains: [
+    'database.connections-exhausted',
+    'workload.connections-exhausted',
+    'workload.pods-stuck',
+    'pod.probe-too-aggressive',
+  ],
+  facts: { dependency },
+  recommendations: ['job.suspend', 'escalate'],
+  fixes: [suspendJob],
+});
+
+/** A server refuses a password that a client read from a Secret. */
+export const credentialsOutdated = defineFollowedCause({
+  id: 'workload.credentials-outdated',
+  title: 'A server refuses the password from a Secret',
+  explains: ['workload.authentication-failed', 'database.rejects-clients'],
+  canComeFromRelease: () => true,
+  facts: { dependency, secret: z.string(), outdated: z.array(Target) },
+  recommendations: ['secret.rotate'],
+  fixes: [
+    {
+      action: 'workload.restart',
+      derive: ({ facts }) =>
+        facts.outdated.map((target) => ({
+          target,
+          params: {},
+          source: 'estimate',
+          reason: `The pods read Secret ${facts.secret} before the failure began, and new ones read its present value. They lose what they hold in memory and in emptyDir volumes.`,
+        })),
+    },
+  ],
+});
+
+/** Demand has risen above what a workload can do. */
+export const overloaded = defineFollowedCause({
+  id: 'workload.overloaded',
+  title: 'Demand is higher than the workload can serve',
+  explains: ['pod.probe-too-aggressive', 'workload.pods-stuck'],
+  facts: { demandFactor: z.number() },
+  recommendations: ['workload.scale', 'escalate'],
+  fixes: addCapacity,
+});
+
+/** A ready workload has stopped doing its work. */
+export const notAnswering = defineFollowedCause({
+  id: 'workload.not-answering',
+  title: 'A ready workload has stopped answering or taking work',
+  yieldsToOtherCauses: 'always',
+  canComeFromRelease: () => true,
+  facts: { dependency },
+  recommendations: ['escalate'],
+  fixes: [
+    {
+      action: 'workload.restart',
+      derive: onWorkload((context) =>
+        restartPods(context, 'The same pods worked before, so the fault is probably in their state.'),
+      ),
+    },
+  ],
+});
+
+/** Calls to a server outside the cluster fail. */
+export const externalDependencyFailing = defineFollowedCause({
+  id: 'dependency.external-failure',
+  title: 'A dependency outside the cluster is failing',
+  explains: ['workload.external-dependency-down', 'workload.certificate-verification-failed'],
+  canComeFromRelease: () => true,
+  facts: { dependency },
+  recommendations: ['escalate'],
+});
+
+/** The last workload on a path that shows the failure, for a reason that is not known. */
+export const failureStartsHere = defineFollowedCause({
+  id: 'workload.failure-starts-here',
+  title: 'The failure starts in this workload',
+  yieldsToOtherCauses: 'always',
+  facts: {},
+  recommendations: ['escalate'],
+});
+
+/** Causes that are found from a symptom, and not on one object. */
+export const requestCauses: readonly Cause[] = [
+  clientBlocksDependency,
+  credentialsOutdated,
+  overloaded,
+  notAnswering,
+  externalDependencyFailing,
+  failureStartsHere,
+];

@@ -1,0 +1,107 @@
+import { addSeconds, type Instant, parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { listJobRuns } from '../../../evidence/cluster/batch/runs.ts';
+import { listConfigReferences } from '../../../evidence/cluster/configuration/references.ts';
+import { listWorkloadSummaries, selectsWorkload } from '../../../evidence/cluster/network/services.ts';
+import { getStartTime } from '../../../evidence/cluster/pods/health.ts';
+import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import type { Evidence, Recommendation } from '../../../evidence/finding.ts';
+import { findBackingDataStore, isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
+import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { clientBlocksDependency } from '../../causes/requests/registry.ts';
+import { fitsBusyServer, isWaiting } from '../callees.ts';
+import { type Component, listReachable } from '../components.ts';
+import type { Trail } from '../trail.ts';
+import { type Explainer, quoteFailure } from './explanation.ts';
+
+/** A client that started this long before the first error can still have caused it, because it must warm up. */
+const leadSeconds = 120;
+/** Clocks differ, and Kubernetes rounds times down to a second. */
+const clockSeconds = 3;
+/** With an onset that is less certain than this, a start may be a coincidence. */
+const certainSeconds = 300;
+
+/** Finds a Job or another client that started as the failure began, and uses what the failing workloads wait for. */
+export const explainByNewClient: Explainer = (trail) => {
+  const { cluster, components, source, relays, error, callee, onset, hasImpact } = trail;
+  if (!hasImpact || (error && !fitsBusyServer(error)) || (callee && !callee.component)) return undefined;
+  const shared = [...listReachable(callee?.component ?? source), source, ...relays];
+  const [client] = [...new Set(shared.map(({ view }) => view.namespace))]
+    .flatMap((namespace) => listWorkloadSummaries(cluster, namespace))
+    .filter(({ object }) => !components.some((item) => item.object === object))
+    .flatMap(({ object }) => findStart(cluster, object) ?? [])
+    .filter(({ at }) => at >= addSeconds(onset.earliest, -leadSeconds) && at <= addSeconds(onset.latest, clockSeconds))
+    .flatMap((start) => findUse(cluster, start.view, shared).map((use) => ({ ...start, ...use })))
+    .sort((a, b) => b.at.localeCompare(a.at));
+  if (client === undefined) return undefined;
+  const { object, at, server, link } = client;
+  const isDated = secondsBetween(onset.earliest, onset.latest) <= certainSeconds;
+  const isBusy = [source, ...relays].some(({ errors }) =>
+    errors.some((item) => isWaiting(item) || item.matches.some(({ kind }) => kind === 'too-many-connections')),
+  );
+  const timing = isDated ? 'as the failure began' : 'shortly before the alert';
+  const store = findBackingDataStore(cluster, server.object).metadata.name;
+  return {
+    cause: clientBlocksDependency,
+    object,
+    title: `${object.kind} ${object.metadata.name} is probably holding up ${store}`,
+    confidence: 0.45 + (isDated ? 0.15 : 0) + (isBusy ? 0.2 : 0),
+    evidence: [
+      { from: citeObject(object), message: `started at ${at}, ${timing}, is still running, and ${link}` },
+      ...quoteTrail(trail),
+    ],
+    facts: { dependency: store },
+    recommendations: recommendStop(object, store),
+  };
+};
+
+const quoteTrail = (trail: Trail): Evidence[] =>
+  [trail.source, ...trail.relays.slice(-1)].flatMap((component) => quoteFailure(trail, component));
+
+function recommendStop({ kind, metadata: { name } }: KubeObject, server: string): Recommendation[] {
+  return kind === 'Job'
+    ? [{ id: 'job.suspend', message: `Suspend Job ${name}, and ask its owner to run it with less load on ${server}` }]
+    : [{ id: 'escalate', message: `Ask the owner of ${name} to stop it or to reduce its load on ${server}` }];
+}
+
+/** Returns when a workload began to run, unless that was routine. A CronJob is represented by its active run. */
+function findStart(cluster: ClusterState, workload: KubeObject) {
+  const result = getWorkloadView(cluster, workload);
+  if (result.is !== 'found') return undefined;
+  const { view } = result;
+  const [at] = view.pods.flatMap((pod) => (pod.status?.phase === 'Running' ? getStartTime(pod) : [])).sort();
+  if (at === undefined) return undefined;
+  // A new revision of a client that was there before is a release, and is judged as one.
+  if (workload.kind !== 'CronJob') return view.earlier.length === 0 ? { object: workload, view, at } : undefined;
+  const listed = listJobRuns(cluster, workload);
+  const runs = listed.is === 'found' ? listed.runs : [];
+  const active = runs.findLast(({ status }) => status?.active);
+  const isRoutine = runs.some(({ status }) => measureRun(status) >= secondsBetween(at, cluster.at));
+  return active && !isRoutine ? { object: active as KubeObject, view, at } : undefined;
+}
+
+function measureRun(status: { startTime?: unknown; completionTime?: unknown } | undefined): number {
+  const [from, to]: (Instant | undefined)[] = [status?.startTime, status?.completionTime].map(parseInstant);
+  return from && to ? secondsBetween(from, to) : 0;
+}
+
+/** Finds the component that a client uses: by an address or, because that is often secret, by a data store's Secret. */
+function findUse(cluster: ClusterState, client: WorkloadView, shared: readonly Component[]) {
+  const edges = getDependencyEdges(cluster, { ...client.object, kind: client.kind });
+  const called = shared.flatMap((server) => {
+    const edge = edges.find(
+      ({ destination }) => destination.to === 'service' && selectsWorkload(destination.service, server.view),
+    );
+    return edge ? { server, link: `connects to ${edge.address.text}` } : [];
+  });
+  const listSecrets = ({ template }: WorkloadView) =>
+    listConfigReferences(template).flatMap(({ kind, name }) => (kind === 'Secret' ? name : []));
+  const authorized = shared.flatMap((server) => {
+    const isStore = server.view.namespace === client.namespace && isDataStoreTemplate(server.view.template);
+    const secret = listSecrets(client).find((name) => isStore && listSecrets(server.view).includes(name));
+    return secret ? { server, link: `reads Secret ${secret}, as ${server.view.name} does` } : [];
+  });
+  return [...called, ...authorized].slice(0, 1);
+}

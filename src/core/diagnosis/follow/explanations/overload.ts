@@ -1,0 +1,113 @@
+import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
+import type { Evidence } from '../../../evidence/finding.ts';
+import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
+import { type LogLine, readContainerLogs } from '../../../evidence/logs/container-log.ts';
+import { compareRates, type RateChange } from '../../../evidence/logs/rates.ts';
+import { toMetricEvidence } from '../../../evidence/metrics/degraded-workload.ts';
+import { overloaded } from '../../causes/requests/registry.ts';
+import { fitsBusyServer, isWaiting } from '../callees.ts';
+import type { Component } from '../components.ts';
+import type { Trail } from '../trail.ts';
+import { type Explainer, type Explanation, quoteFailure } from './explanation.ts';
+
+/** Traffic varies by less than this. */
+const minDemandFactor = 2;
+/** A consumer that was half busy can only double its work, however much is waiting. */
+const minWorkFactor = 1.4;
+/** A rate is compared only if it rests on this many lines. */
+const minLines = 3;
+/** A consumer's own rate hides how much is waiting for it. */
+const minBacklogFactor = 4;
+
+interface Demand {
+  factor: number;
+  evidence: Evidence;
+}
+
+/** Explains a failure by more requests than before, or by consumers that work harder than before and still fall behind. */
+export const explainOverload: Explainer = (trail) => {
+  const { source, relays, error, callee, hasImpact } = trail;
+  if (!hasImpact || (error && !fitsBusyServer(error)) || (callee && !callee.component)) return undefined;
+  const [demand] = [source, ...relays].flatMap((component) => measureDemand(trail, component) ?? []);
+  for (const consumer of callee ? [] : source.consumers) {
+    const work = measureWork(trail, consumer);
+    if (work === undefined) continue;
+    const title = `${consumer.view.name} cannot keep up with the work that is queued for it`;
+    const factor = Math.max(minBacklogFactor, demand?.factor ?? 0);
+    return toExplanation(consumer, title, factor, [
+      work,
+      ...quoteFailure(trail, source),
+      ...(demand ? [demand.evidence] : []),
+    ]);
+  }
+  // Clients also send more requests when those fail at once, so the failure must look like waiting.
+  const isSlow = [source, ...relays].some(
+    ({ errors, changes }) =>
+      errors.some(isWaiting) ||
+      changes.some(({ metric, direction }) => metric.name === 'request_latency_p90_milliseconds' && direction === 'up'),
+  );
+  if (demand === undefined || !isSlow) return undefined;
+  const bottleneck = callee?.component ?? source;
+  const title = `${bottleneck.view.name} gets more requests than it can serve`;
+  return toExplanation(bottleneck, title, demand.factor, [demand.evidence, ...quoteFailure(trail, source)]);
+};
+
+function toExplanation({ object, view }: Component, title: string, factor: number, evidence: Evidence[]): Explanation {
+  const size = {
+    from: citeObject(view),
+    message: `has ${view.pods.length} ${view.pods.length === 1 ? 'pod' : 'pods'}`,
+  };
+  const advice = isDataStoreTemplate(view.template) ? 'Reduce the load' : `Add replicas of ${view.name}`;
+  return {
+    cause: overloaded,
+    object,
+    title,
+    confidence: 0.72,
+    evidence: [...evidence, size],
+    facts: { demandFactor: Math.ceil(factor) },
+    recommendations: [
+      { id: 'escalate', message: `${advice}, and find out whether the demand is expected and will last` },
+    ],
+  };
+}
+
+const isRequest = ({ status, request }: LogLine): boolean => status !== undefined && request?.upstream === undefined;
+const isWork = ({ level, status = 0 }: LogLine): boolean => level !== 'error' && level !== 'warn' && status < 400;
+
+/** Returns by how much a rate rose. A rate that was not seen before is taken to be just too low for that. */
+const getFactor = ({ before, after, seconds }: RateChange): number =>
+  after * seconds < minLines ? 1 : after / Math.max(before, 1 / seconds);
+
+const formatRates = ({ before, after }: RateChange): string =>
+  `${Math.round(60 * after)} a minute, ${Math.round(60 * before)} before the failure`;
+
+/** Retries raise the rate too, but they repeat the usual requests and get less done. */
+function measureDemand({ cluster, onset }: Trail, { view, changes }: Component): Demand | undefined {
+  const logs = readContainerLogs(cluster, view);
+  const requests = compareRates(logs, onset, isRequest);
+  const from = logs[0]?.from;
+  if (from === undefined || requests === undefined || requests.after === 0) {
+    const load = changes.find(({ metric, direction }) => metric.name === 'requests_per_second' && direction === 'up');
+    const [evidence] = load ? toMetricEvidence(view, [load]) : [];
+    return load && evidence && { factor: load.factor, evidence };
+  }
+  const served = compareRates(logs, onset, (line) => isRequest(line) && isWork(line));
+  const lines = logs.flatMap(({ templates }) => [...templates.values()].flat());
+  const [top] = [...Map.groupBy(lines, ({ request }) => request?.path)]
+    .flatMap(([path, { length }]) => (path === undefined ? [] : { path, length }))
+    .sort((a, b) => b.length - a.length);
+  const main = top && compareRates(logs, onset, ({ request }) => request?.path === top.path);
+  const isNewRequest = main !== undefined && main.before === 0 && main.after > requests.before;
+  const factor = getFactor(requests);
+  if (factor < minDemandFactor || !(isNewRequest || (served && served.after >= served.before / 2))) return undefined;
+  const detail = isNewRequest ? `. Most of the new ones are for ${top?.path}` : '';
+  return { factor, evidence: { from, message: `requests rose to ${formatRates(requests)}${detail}` } };
+}
+
+function measureWork({ cluster, onset }: Trail, { view }: Component): Evidence | undefined {
+  const logs = readContainerLogs(cluster, view);
+  const work = compareRates(logs, onset, isWork);
+  const from = logs[0]?.from;
+  if (from === undefined || work === undefined || getFactor(work) < minWorkFactor) return undefined;
+  return { from, message: `its work rose to ${formatRates(work)}, counted in log lines, and it logs no errors` };
+}

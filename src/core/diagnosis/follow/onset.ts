@@ -1,0 +1,38 @@
+import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
+import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { findNovelLogs } from '../../evidence/logs/novelty.ts';
+import type { Onset } from '../../evidence/logs/rates.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { findLastHealthyTime, getSpacing } from '../alert-query/series.ts';
+import type { ObservedAlert } from '../symptoms.ts';
+
+/** Rules commonly wait for 15 minutes, on a rate over several more. */
+const maxAlertDelaySeconds = 1800;
+/** A request that times out is logged this long after it was sent. */
+const timeoutSeconds = 10;
+
+/** Dates a failure by the first new errors of these workloads, if they agree with its alerts, and else by the alerts. */
+export function estimateOnset(
+  cluster: ClusterState,
+  views: readonly WorkloadView[],
+  firing: readonly ObservedAlert[],
+): Onset {
+  const [alerted] = firing.flatMap((alert) => dateAlert(alert) ?? []).sort((a, b) => a.latest.localeCompare(b.latest));
+  const { earliest, latest } = alerted ?? goBack(cluster.at, maxAlertDelaySeconds);
+  const [since] = views
+    .flatMap((view) => findNovelLogs(cluster, view))
+    .flatMap(({ since, isOngoing }) => (isOngoing && since && since >= earliest && since <= latest ? since : []))
+    .sort();
+  return since === undefined ? { earliest, latest } : goBack(since, timeoutSeconds);
+}
+
+function dateAlert({ startedAt, query }: ObservedAlert): Onset | undefined {
+  const result = query?.result;
+  if (!result?.violation || result.violation.beganEarlier)
+    return startedAt ? goBack(startedAt, maxAlertDelaySeconds) : undefined;
+  const { violation, rule, series } = result;
+  const onset = goBack(violation.from, (rule.windowSeconds ?? 0) + (getSpacing(series) ?? 0) + timeoutSeconds);
+  return { ...onset, earliest: findLastHealthyTime(result) ?? onset.earliest };
+}
+
+const goBack = (latest: Instant, seconds: number): Onset => ({ earliest: addSeconds(latest, -seconds), latest });
