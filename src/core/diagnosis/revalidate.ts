@@ -9,12 +9,12 @@ import { isBuiltInKind, longRunningKinds } from '../evidence/cluster/workloads/k
 import { findOrphanedWorkloads } from '../evidence/cluster/workloads/orphaned-workloads.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { listMissingServices } from '../evidence/graph/inferred-edges.ts';
-import { parseWorkload } from '../evidence/state/parse.ts';
+import { asRecord, parseWorkload } from '../evidence/state/parse.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { analyzeCandidate, getAnalyzerQueries, runAnalyzer } from './analyze-candidate.ts';
 import type { Cause } from './causes/cause.ts';
-import { suspectChange } from './causes/changes/suspect-change.ts';
-import { getCause } from './causes/registry.ts';
+import { ChangeFacts, suspectChange } from './causes/changes/suspect-change.ts';
+import { getCause, needsSymptom } from './causes/registry.ts';
 import { revalidateChange } from './changes/revalidate-change.ts';
 import { revalidateLlmFix } from './llm-precondition.ts';
 
@@ -59,6 +59,7 @@ export function revalidatePrecondition(
   if (lookup.is === 'unknown') return { is: 'unknown', message: `${lookup.source}: ${lookup.reason}` };
   if (lookup.is === 'absent') return { is: 'gone', state: 'absent', message: `${objectRef} no longer exists` };
   const { object } = lookup;
+  if (analyzer.needsSymptom) return checkStillRunning(object, objectRef);
   const verdict = runAnalyzer(analyzer, cluster, object);
   switch (verdict.is) {
     case 'unknown':
@@ -92,6 +93,19 @@ export function revalidatePrecondition(
     }
   }
 }
+
+/** The alerts say whether such a failure goes on. Its object must only be still running. */
+function checkStillRunning(object: KubeObject, objectRef: string): RevalidationResult {
+  const isRunning =
+    object.kind === 'Job' ? Boolean(asRecord(object.status).active) : asRecord(object.spec).replicas !== 0;
+  return isRunning ? { is: 'valid' } : { is: 'gone', state: 'idle', message: `${objectRef} is no longer running` };
+}
+
+/** Whether a precondition is about a failure that no pods show. */
+export const hasHealthyPods = (precondition: Precondition): boolean =>
+  precondition.analyzer === suspectChange.id
+    ? ChangeFacts.parse(precondition.facts).failing?.length === 0
+    : needsSymptom(precondition);
 
 /** Lists the follow-up queries of a precondition's analyzer. They can be outside the namespace of its object. */
 export function listPreconditionQueries(precondition: Precondition, cluster: ClusterState): EvidenceQuery[] {

@@ -47,6 +47,10 @@ export const getCause = (id: string): Cause | undefined => byId.get(id);
 /** Whether a result describes a symptom or an unexplained failure rather than a root cause. */
 export const isSymptom = (analysis: AnalysisResult): boolean => byId.get(analysis.analyzer)?.category !== undefined;
 
+/** Whether a cause is found from a symptom, so that only the symptom can show whether it has ended. */
+export const needsSymptom = ({ analyzer }: Pick<AnalysisResult, 'analyzer'>): boolean =>
+  byId.get(analyzer)?.needsSymptom === true;
+
 /** The kinds that at least one cause applies to. */
 export const analyzedKinds: readonly Kind[] = [...new Set(causes.flatMap((cause) => cause.kinds))].sort();
 const byKind = new Map<string, Cause[]>(

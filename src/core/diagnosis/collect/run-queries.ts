@@ -205,7 +205,8 @@ async function runQuery(
           container,
           previous,
           lines: settings.logLines,
-          ...(logPeriod ? { period: logPeriod } : { timestamps: true }),
+          period: logPeriod,
+          timestamps: true,
         });
         if (log === undefined) return { is: 'absent' };
         const { text, timestamps } = splitKubeletTimestamps(log, (raw) =>

@@ -42,11 +42,12 @@ export function followFailure(
   const trail = followTrail(observePath(cluster, alerting.objects, alerting.firing));
   // Rules explain pods that cannot run, and rollouts.
   if (trail === undefined || !isRunning(trail.source)) return hypotheses;
-  const explanation =
-    explainers
-      .values()
-      .map((explain) => explain(trail))
-      .find(Boolean) ?? describeSource(trail);
+  const explained = explainers
+    .values()
+    .map((explain) => explain(trail))
+    .find(Boolean);
+  if (explained === undefined && trail.source.view.unready.length > 0) return hypotheses;
+  const explanation = explained ?? describeSource(trail);
   const found = toHypothesis(trail, explanation, alerting.objects.map(toTarget));
   const { effects = [], rivals = [] } = Object.groupBy(
     hypotheses.filter((item) => isLinked(item, [...alerting.subjects]) || isOnTrail(trail, item)),

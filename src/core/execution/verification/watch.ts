@@ -2,7 +2,7 @@ import { type Instant, secondsBetween } from '../../../contracts/common/time.ts'
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Plan, Target } from '../../../contracts/remediation/plan.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
-import { getCause } from '../../diagnosis/causes/registry.ts';
+import { getCause, needsSymptom } from '../../diagnosis/causes/registry.ts';
 import { failsAgain } from '../../diagnosis/changes/revalidate-change.ts';
 import { findSubject, revalidatePrecondition } from '../../diagnosis/revalidate.ts';
 import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
@@ -44,6 +44,8 @@ export const hasProblemAgain = async (
   context.cluster.evaluate({ ...(await loadPlanScope(context)), withAllLogs }, (cluster) =>
     listWatched(context.proposal.plan).some((precondition) => {
       if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, cluster);
+      // The alerts show such a failure again.
+      if (needsSymptom(precondition)) return false;
       const result = revalidatePrecondition(precondition, cluster, { skipOtherCauses: true });
       if (result.is !== 'changed') return result.is === 'valid';
       return result.signal ? result.signal === 'present' : !hasReleaseAfter(cluster, precondition.object, recoveredAt);

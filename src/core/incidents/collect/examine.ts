@@ -42,7 +42,8 @@ export async function readEvidence(ports: CollectPorts, incident: Incident, shar
     throw error;
   });
   if (shared instanceof NotSentError || typeof shared === 'string') return shared;
-  return { shared, state: await addIncidentEvidence(ports, incident, shared), alertQueries: await startQueries() };
+  const alertQueries = await startQueries();
+  return { shared, state: await addIncidentEvidence(ports, incident, shared, alertQueries), alertQueries };
 }
 
 async function runAlertQueries(ports: CollectPorts, incident: Incident): Promise<AlertQuery[]> {

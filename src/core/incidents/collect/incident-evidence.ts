@@ -1,4 +1,5 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
+import type { AlertQuery } from '../../../contracts/alerts/query.ts';
 import { leadsToCluster } from '../../../contracts/aws/resources.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
@@ -38,6 +39,7 @@ export async function addIncidentEvidence(
   ports: EvidencePorts,
   incident: Incident,
   state: StoredState,
+  queries: readonly AlertQuery[],
 ): Promise<StoredState> {
   const { store, objects } = ports;
   // An alarm's incident gets its cluster only with the diagnosis.
@@ -55,7 +57,9 @@ export async function addIncidentEvidence(
     listRepositories(store, tenant),
   ]);
   const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, session), prefixes.alert);
-  const alerts = stored.flatMap(({ value }) => (value.resolvedAt === undefined ? value.alert : []));
+  const alerts = stored.flatMap(({ value: { alert, fingerprint, resolvedAt } }) =>
+    resolvedAt === undefined ? { ...alert, query: queries.find((query) => query.alert === fingerprint) } : [],
+  );
   const pods = hasLogStore(evidenceSources) ? listAlertingPods(alerts) : [];
 
   const shared = await loadSharedState(objects, state.sha256);

@@ -4,7 +4,7 @@ import { isRevertAction, revertActionIds } from '../../../../contracts/changes/r
 import { likelySuspect, listParts, type Suspect } from '../../../../contracts/changes/suspect.ts';
 import { Json } from '../../../../contracts/common/json.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
-import { type ActionCall, type Precondition, Target } from '../../../../contracts/remediation/plan.ts';
+import { type ActionCall, Target } from '../../../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { defineCause } from '../cause.ts';
@@ -12,10 +12,6 @@ import type { FixValues } from '../fix.ts';
 
 /** What a plan that undoes a change depends on. Without `fields`, the object was deleted. */
 export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), failing: z.array(Target).optional() });
-
-/** Whether a change was blamed for a failure that no pods show. */
-export const hasHealthyPods = ({ analyzer, facts }: Precondition): boolean =>
-  analyzer === suspectChange.id && ChangeFacts.parse(facts).failing?.length === 0;
 
 /** Returns the call that undoes a suspect, whatever the cause of its finding. A created object is left to a human. */
 export function toUndoCall(suspect: Suspect): (FixValues & { id: string }) | undefined {

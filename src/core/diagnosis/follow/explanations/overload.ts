@@ -1,8 +1,10 @@
+import { toMillis } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Evidence } from '../../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { type LogLine, readContainerLogs } from '../../../evidence/logs/container-log.ts';
 import { compareRates, type RateChange } from '../../../evidence/logs/rates.ts';
+import type { MetricName } from '../../../evidence/metrics/definitions.ts';
 import { toMetricEvidence } from '../../../evidence/metrics/degraded-workload.ts';
 import { overloaded } from '../../causes/requests/registry.ts';
 import { fitsBusyServer, isWaiting } from '../callees.ts';
@@ -14,8 +16,10 @@ import { type Explainer, type Explanation, quoteFailure } from './explanation.ts
 const minDemandFactor = 2;
 /** A consumer that was half busy can only double its work, however much is waiting. */
 const minWorkFactor = 1.4;
-/** A rate is compared only if it rests on this many lines. */
-const minLines = 3;
+/** A rate is compared only if it rests on this many lines or samples. */
+const minSamples = 3;
+/** An overloaded workload still gets at least this share of its earlier work done. */
+const minServedShare = 0.5;
 /** A consumer's own rate hides how much is waiting for it. */
 const minBacklogFactor = 4;
 
@@ -76,21 +80,18 @@ const isWork = ({ level, status = 0 }: LogLine): boolean => level !== 'error' &&
 
 /** Returns by how much a rate rose. A rate that was not seen before is taken to be just too low for that. */
 const getFactor = ({ before, after, seconds }: RateChange): number =>
-  after * seconds < minLines ? 1 : after / Math.max(before, 1 / seconds);
+  after * seconds < minSamples ? 1 : after / Math.max(before, 1 / seconds);
 
 const formatRates = ({ before, after }: RateChange): string =>
   `${Math.round(60 * after)} a minute, ${Math.round(60 * before)} before the failure`;
 
 /** Retries raise the rate too, but they repeat the usual requests and get less done. */
-function measureDemand({ cluster, onset }: Trail, { view, changes }: Component): Demand | undefined {
-  const logs = readContainerLogs(cluster, view);
+function measureDemand(trail: Trail, component: Component): Demand | undefined {
+  const { cluster, onset } = trail;
+  const logs = readContainerLogs(cluster, component.view);
   const requests = compareRates(logs, onset, isRequest);
   const from = logs[0]?.from;
-  if (from === undefined || requests === undefined || requests.after === 0) {
-    const load = changes.find(({ metric, direction }) => metric.name === 'requests_per_second' && direction === 'up');
-    const [evidence] = load ? toMetricEvidence(view, [load]) : [];
-    return load && evidence && { factor: load.factor, evidence };
-  }
+  if (from === undefined || requests === undefined || requests.after === 0) return readDemand(trail, component);
   const served = compareRates(logs, onset, (line) => isRequest(line) && isWork(line));
   const lines = logs.flatMap(({ templates }) => [...templates.values()].flat());
   const [top] = [...Map.groupBy(lines, ({ request }) => request?.path)]
@@ -99,14 +100,29 @@ function measureDemand({ cluster, onset }: Trail, { view, changes }: Component):
   const main = top && compareRates(logs, onset, ({ request }) => request?.path === top.path);
   const isNewRequest = main !== undefined && main.before === 0 && main.after > requests.before;
   const factor = getFactor(requests);
-  if (factor < minDemandFactor || !(isNewRequest || (served && served.after >= served.before / 2))) return undefined;
+  if (factor < minDemandFactor || !(isNewRequest || (served && served.after >= minServedShare * served.before)))
+    return undefined;
   const detail = isNewRequest ? `. Most of the new ones are for ${top?.path}` : '';
   return { factor, evidence: { from, message: `requests rose to ${formatRates(requests)}${detail}` } };
 }
 
+/** The same from metrics. A rate over several minutes rises for that long after its series begins, so it needs a past. */
+function readDemand({ onset }: Trail, { view, changes }: Component): Demand | undefined {
+  const find = (name: MetricName) => changes.find(({ metric }) => metric.name === name);
+  const load = find('requests_per_second');
+  if (load?.direction !== 'up') return undefined;
+  const { samples } = load.metric;
+  const past = samples.filter(([seconds]) => 1000 * seconds <= toMillis(onset.earliest));
+  const served = (load.factor * (find('request_success_percent')?.metric.current ?? 100)) / 100;
+  const [evidence] = toMetricEvidence(view, [load]);
+  const hasPast = samples.length === 0 || past.length >= minSamples;
+  return evidence && hasPast && served >= minServedShare ? { factor: load.factor, evidence } : undefined;
+}
+
 function measureWork({ cluster, onset }: Trail, { view }: Component): Evidence | undefined {
   const logs = readContainerLogs(cluster, view);
-  const work = compareRates(logs, onset, isWork);
+  // Counting some of the failure to the time before it can only make a rise look smaller.
+  const work = compareRates(logs, onset, isWork) ?? compareRates(logs, { ...onset, earliest: onset.latest }, isWork);
   const from = logs[0]?.from;
   if (from === undefined || work === undefined || getFactor(work) < minWorkFactor) return undefined;
   return { from, message: `its work rose to ${formatRates(work)}, counted in log lines, and it logs no errors` };

@@ -6,6 +6,7 @@ import { getStartTime } from '../../../evidence/cluster/pods/health.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
+import { getActivity } from '../../../evidence/logs/container-log.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { credentialsOutdated } from '../../causes/requests/registry.ts';
 import { findCallee } from '../callees.ts';
@@ -33,7 +34,10 @@ export const explainRefusedLogin: Explainer = (trail) => {
   const served = server && server.view.namespace === client.view.namespace ? listSecrets(server.view.template) : [];
   const shared = own.find((a) => served.some((b) => a.name === b.name && (a.key ?? b.key) === (b.key ?? a.key)));
   const [earlier] = client.view.earlier;
-  const isOld = (pod: Pod) => secondsBetween(getStartTime(pod), trail.onset.latest) >= minWorkedSeconds;
+  const { cluster, onset } = trail;
+  const isOld = (pod: Pod) =>
+    secondsBetween(getStartTime(pod), onset.latest) >= minWorkedSeconds &&
+    (getStartTime(pod) < onset.earliest || getActivity(cluster, client.view, pod).is !== 'unknown');
   const failing = client.errors.filter(isRefusal).flatMap(({ pods }) => pods);
   const isClientOld = (failing.length > 0 ? failing : client.view.pods).every(isOld);
   // A release that reads other Secrets is a better explanation.

@@ -1,17 +1,20 @@
 import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import { getStartTime } from '../../../evidence/cluster/pods/health.ts';
+import { getStartTime, hasLostReadiness } from '../../../evidence/cluster/pods/health.ts';
 import type { Evidence } from '../../../evidence/finding.ts';
 import { getActivity } from '../../../evidence/logs/container-log.ts';
 import { notAnswering } from '../../causes/requests/registry.ts';
-import { findCallee, isWaiting } from '../callees.ts';
-import { type Component, isTroubled } from '../components.ts';
+import { findCallee } from '../callees.ts';
+import { type Component, type CurrentError, isTroubled } from '../components.ts';
 import { type Explainer, type Explanation, quoteFailure } from './explanation.ts';
 
 /** A pod that started closer to the onset than this is not known to have worked. */
 const minWorkedSeconds = 10;
 /** A consumer that stopped longer than this before or after the onset stopped for another reason. */
 const maxGapSeconds = 120;
+
+/** A server that reports a timeout of a lock or a statement has answered. */
+const isUnanswered = ({ matches }: CurrentError): boolean => matches.some(({ kind }) => kind === 'timed-out');
 
 /** Finds a dependency that callers wait for in vain, or a consumer that stopped working, although it waits for nothing. */
 export const explainBySilence: Explainer = (trail) => {
@@ -27,12 +30,16 @@ export const explainBySilence: Explainer = (trail) => {
     const silence = { from: last.from, message: `has logged none of its usual work since ${last.since}` };
     return toExplanation(consumer, 'has stopped taking work from its queue', [silence, ...quoteFailure(trail, source)]);
   }
+  const isWorking = ({ view }: Component) =>
+    view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
+  if (source.errors.length === 0 && source.view.pods.every(hasLostReadiness) && source.dependencies.every(isWorking)) {
+    const affected = [source, ...trail.relays.slice(-1)];
+    return toExplanation(source, 'has stopped answering its readiness probe', affected.flatMap((item) => quoteFailure(trail, item)));
+  }
   const server = callee?.component;
   const waitsFor = (caller: Component) =>
-    caller.errors.some((error) => isWaiting(error) && findCallee(cluster, caller, error)?.component === server);
-  if (server === undefined || callee?.isAssumed || !waitsFor(source)) return undefined;
-  const isWorking = ({ view }: Component) => view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
-  const callers = components.filter(({ dependencies }) => dependencies.includes(server));
+    caller.errors.some((error) => isUnanswered(error) && findCallee(cluster, caller, error)?.component === server);
+  if (server === undefined || callee?.isAssumed || \1  const callers = components.filter(({ dependencies }) => dependencies.includes(server));
   const hasWorked = server.view.pods.every(
     (pod) => secondsBetween(getStartTime(pod), onset.latest) >= minWorkedSeconds,
   );

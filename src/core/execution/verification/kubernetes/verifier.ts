@@ -10,11 +10,15 @@ import { getOrigin, type KubernetesVerification, type Plan, Target } from '../..
 import { createsObject } from '../../../../contracts/remediation/step.ts';
 import { hasOutage } from '../../../alerts/incoming.ts';
 import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
-import { hasHealthyPods, suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
-import { getCause } from '../../../diagnosis/causes/registry.ts';
+import { getCause, needsSymptom } from '../../../diagnosis/causes/registry.ts';
 import { listReaders } from '../../../diagnosis/changes/exposure.ts';
 import { findPodFailure, isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
-import { getCustomWorkload, type RevalidationResult, revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
+import {
+  getCustomWorkload,
+  hasHealthyPods,
+  type RevalidationResult,
+  revalidatePrecondition,
+} from '../../../diagnosis/revalidate.ts';
 import { revalidateRule } from '../../../diagnosis/sources/user-rules.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -69,7 +73,7 @@ export const analyzerChecker: PreconditionChecker = {
   },
 };
 
-/** Revalidates a change or an LLM's fix whose failure no pods show, so that only the alerts say whether it has ended. */
+/** Revalidates a plan whose failure no pods show, so that only the alerts say whether it has ended. */
 export const changeChecker: PreconditionChecker = {
   handles: (precondition) => hasHealthyPods(precondition) || isLlmFixOfHealthyPods(precondition),
   async check(precondition, context) {
@@ -138,7 +142,7 @@ function checkPlan(
   }));
   const named = listPlanObjects(plan).map(toTargetKey);
   const own = checks.filter(({ key }) => named.includes(key));
-  const hasFinding = plan.preconditions.some((item) => getOrigin(item) === 'rules' && item.cause !== suspectChange.id);
+  const hasFinding = plan.preconditions.some((item) => getOrigin(item) === 'rules' && !needsSymptom(item));
   const isRepaired = hasFinding && own.length > 0 && own.every(({ check }) => check.is === 'passed');
   const result: RecoveryCheck = {
     ...combineChecks([...checks.map(({ check }) => check), checkNeighbors(clusterState, target, neighbors, startedAt)]),
@@ -162,8 +166,8 @@ type SubjectContext = RecoveryContext & { clusterState: ClusterState; rules: rea
 function checkSubject({ object: target, baseline }: Subject, context: SubjectContext): RecoveryCheck {
   const { clusterState, startedAt, proposal } = context;
   const revalidation = proposal.plan.preconditions
-    // That a change has been undone shows nothing: the affected objects and the symptoms do.
-    .filter(({ object, cause }) => isSameObject(object, target) && cause !== suspectChange.id)
+    // That a change has been undone, or a pod restarted, shows nothing: the affected objects and the symptoms do.
+    .filter((precondition) => isSameObject(precondition.object, target) && !needsSymptom(precondition))
     .filter((precondition) => getOrigin(precondition) !== 'llm')
     .flatMap((precondition) => {
       if (!isRuleCause(precondition.cause))

@@ -5,9 +5,9 @@ import { isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { Symptom, SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
-import { hasHealthyPods } from '../../../diagnosis/causes/changes/suspect-change.ts';
 import { podsStuck } from '../../../diagnosis/causes/dependency/stuck-pods.ts';
 import { isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
+import { hasHealthyPods } from '../../../diagnosis/revalidate.ts';
 import {
   ageSeconds,
   getRecentTermination,

@@ -6,6 +6,7 @@ import type { FindingRecord } from '../../../../contracts/incidents/incident.ts'
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import { suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
+import { needsSymptom } from '../../../diagnosis/causes/registry.ts';
 import { diagnose } from '../../../diagnosis/diagnose.ts';
 import type { AnalyzedFinding } from '../../../diagnosis/result.ts';
 import { revalidatePrecondition } from '../../../diagnosis/revalidate.ts';
@@ -116,7 +117,7 @@ export async function rebuildFromFinding(
   const scope = namespace === undefined ? {} : { namespace };
   const record = await reader.collect(scope, { alerting: [object, ...(incident.resource ? [incident.resource] : [])] });
   const [precondition] = previous.plan.preconditions;
-  const isReused = precondition && (getOrigin(precondition) === 'llm' || precondition.analyzer === suspectChange.id);
+  const isReused = precondition && (getOrigin(precondition) === 'llm' || needsSymptom(precondition));
   const diagnoseLatest = () =>
     isReused
       ? reuseFinding(previousFinding, precondition, record)
@@ -168,7 +169,7 @@ function reuseFinding(
   if (result.is === 'valid' || (result.is === 'changed' && hasOtherSuspects)) return finding;
   return result.is === 'gone' && result.state === 'healthy'
     ? { refused: `withdrawn because the problem has resolved: ${result.message}`, isResolved: true }
-    : { refused: `the LLM's finding can no longer be confirmed: ${result.message}` };
+    : { refused: `the finding can no longer be confirmed: ${result.message}` };
 }
 
 function diagnoseAgain(
