@@ -1,4 +1,4 @@
-// Usage: npm run score:diagnosis -- [--verbose] [--limit COUNT] [--match REGEX] [--degraded [NAME...]]
+// Usage: npm run score:diagnosis -- [--verbose] [--limit COUNT] [--match REGEX] [--degraded [NAME...]] [--without [CAUSE...]]
 // Measures diagnosis accuracy on the recorded incidents.
 
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -8,6 +8,7 @@ import { type Perturbation, perturbations } from './incidents/perturbations.ts';
 import { aggregateScores, type Score, scoreIncident, type Totals } from './incidents/score.ts';
 import { type DegradedScore, scoreDegraded, summarizeDegraded } from './incidents/score-degraded.ts';
 import { findFalseHealthy, listRecordings } from './incidents/score-perturbed.ts';
+import { type Comparison, compareWithoutCauses, formatComparisons, selectCauses } from './incidents/score-without.ts';
 
 const options = new Command('score-diagnosis.ts')
   .option('--verbose', 'list every incident in the development set', false)
@@ -19,15 +20,25 @@ const options = new Command('score-diagnosis.ts')
       'also score with degraded evidence; exits with 1 if a guarantee is broken',
     ).choices(Object.keys({ ...degradations, ...perturbations })),
   )
+  .option('--without [causes...]', 'instead, switch each cause off in turn and report what is lost')
   .parse()
   .opts<{
     verbose: boolean;
     limit?: number;
     match?: string;
     degraded?: true | string[];
+    without?: true | string[];
   }>();
 
 const heldOut = listHeldOutIncidents();
+if (options.without) {
+  const ids = selectCauses(options.without);
+  const comparisons: Comparison[] = [];
+  for (const { name, load } of select(listRecordings(), ({ name }) => name))
+    comparisons.push(...compareWithoutCauses(name, await load(), ids));
+  console.log(formatComparisons(ids, comparisons, (name) => options.verbose && !heldOut.has(name)));
+  process.exit();
+}
 const scores: Score[] = [];
 for (const name of select(listRecordedIncidents(), String)) {
   const { incident, diagnosis } = await diagnoseIncident(name);

@@ -7,6 +7,7 @@ import { signalFiles } from '../../src/adapters/snapshot/signals.ts';
 import { AlertQuery } from '../../src/contracts/alerts/query.ts';
 import { BlameReason, listBlamed } from '../../src/contracts/changes/suspect.ts';
 import { type Instant, toInstant } from '../../src/contracts/common/time.ts';
+import { causes } from '../../src/core/diagnosis/causes/registry.ts';
 import { collectClusterState } from '../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../src/core/diagnosis/diagnose.ts';
 import type { ObservedAlert } from '../../src/core/diagnosis/symptoms.ts';
@@ -98,7 +99,8 @@ async function planSnapshot(snapshot: string, trial: Trial, { rules }: ReplayOpt
     alerting: alerts.map(({ resource }) => resource),
     mayFollow: (called) => namespaces.includes(called),
   });
-  const { findings } = suggestFixes(diagnose(record, { alerts, withoutRules: !rules }), record, config.guardrails);
+  const disabledCauses = causes.flatMap(({ id, category }) => (rules || category === 'unknown' ? [] : id));
+  const { findings } = suggestFixes(diagnose(record, { alerts, disabledCauses }), record, config.guardrails);
   const records = findings.map(toFindingRecord);
   const { plans } = await buildOfflinePlans({ cluster, at, records, findings, config });
   return { finding: findings[0], plan: plans[0]?.plan, objects };

@@ -18,7 +18,7 @@ export interface LoadedRecording {
 }
 
 const faultsFolder = join(incidentsFolder, '../faults');
-const snapshotsFolder = join(incidentsFolder, '../diagnosis');
+const snapshotFolders = ['../diagnosis', '../snapshots'].map((path) => join(incidentsFolder, path));
 
 /** Lists the recorded incidents, the trials of generated faults and the snapshots among the fixtures. */
 export const listRecordings = (): { name: string; load(): Promise<LoadedRecording> }[] => [
@@ -32,13 +32,12 @@ export const listRecordings = (): { name: string; load(): Promise<LoadedRecordin
       return { record, symptoms: [{}, { alerts: listTrialAlerts(trial, record.at) }] };
     },
   })),
-  ...readdirSync(snapshotsFolder).map((name) => ({
-    name,
-    load: async () => ({
-      record: await collectOfflineState({ snapshot: join(snapshotsFolder, name) }, {}),
-      symptoms: [{}],
-    }),
-  })),
+  ...snapshotFolders.flatMap((folder) =>
+    readdirSync(folder).map((name) => ({
+      name,
+      load: async () => ({ record: await collectOfflineState({ snapshot: join(folder, name) }, {}), symptoms: [{}] }),
+    })),
+  ),
 ];
 
 async function readIncident(name: string): Promise<ClusterStateRecord> {

@@ -11,8 +11,8 @@ import type { CandidateReport } from './analyze-candidate.ts';
 export interface Scope {
   namespace?: string;
   object?: { kind: string; namespace?: string; name: string };
-  /** Turns off the rules for specific causes, to measure what changes and comparison find alone. */
-  withoutRules?: boolean;
+  /** The ids of causes to turn off, to measure what the other stages find without them. */
+  disabledCauses?: readonly string[];
 }
 
 /** Returns the namespace that a scope is limited to, or undefined for the whole cluster. */

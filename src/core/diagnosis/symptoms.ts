@@ -49,7 +49,8 @@ export function getAlertResource(alert: AlertLocation): Resource | undefined {
 export function resolveScope({ reads }: ClusterStateRecord, { alerts, servedReleases: _, ...scope }: Symptoms): Scope {
   if (alerts === undefined) return scope;
   const namespace = reads.find(({ query }) => query.verb === 'list' && query.kind === 'Pod')?.query.namespace;
-  return { ...(namespace !== undefined && { namespace }), ...(scope.withoutRules && { withoutRules: true }) };
+  const { disabledCauses } = scope;
+  return { ...(namespace !== undefined && { namespace }), ...(disabledCauses && { disabledCauses }) };
 }
 
 /** Finds the resources of alerts in the evidence. */

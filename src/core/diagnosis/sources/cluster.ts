@@ -45,9 +45,8 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   const called = calledNamespaces
     .flatMap((namespace) => findCandidates(cluster, { namespace }, analyzedKinds).candidates)
     .filter(({ metadata }) => metadata.namespace !== undefined);
-  const isEnabled = ({ category }: Cause) => !scope.withoutRules || category === 'unknown';
   const reports = [...candidates, ...called].map((item) =>
-    analyzeCandidate(cluster, item, getCausesForKind(item.kind).filter(isEnabled)),
+    analyzeCandidate(cluster, item, filterEnabled(getCausesForKind(item.kind), scope)),
   );
   for (const report of analyzeCustomResources(cluster, scope, reports)) reports.push(report);
   const { hypotheses, unexplained } = attributeFailures(cluster, reports);
@@ -83,6 +82,9 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
   };
 }
 
+const filterEnabled = (causes: readonly Cause[], { disabledCauses }: Scope): readonly Cause[] =>
+  disabledCauses ? causes.filter(({ id }) => !disabledCauses.includes(id)) : causes;
+
 /** Tests for the objects of other namespaces that no caller depends on. Their faults count only by what they affect. */
 function createBystanderTest(cluster: ClusterState, callers: readonly KubeObject[], namespaces: readonly string[]) {
   const path = findDependencyPath(
@@ -112,7 +114,7 @@ function analyzeCustomResources(
   const reported = new Set(failing.map(({ candidate }) => toObjectKey(candidate)));
   return [...indexCustomResources(cluster, getScopeNamespace(scope))]
     .filter(([key]) => !reported.has(key))
-    .map(([, resource]) => analyzeCandidate(cluster, resource, customResourceCauses));
+    .map(([, resource]) => analyzeCandidate(cluster, resource, filterEnabled(customResourceCauses, scope)));
 }
 
 function listCustomResourceGaps({ reads }: ClusterStateRecord): EvidenceGap[] {
