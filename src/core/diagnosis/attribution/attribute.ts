@@ -12,7 +12,7 @@ import { getCause, isSymptom } from '../causes/registry.ts';
 import { badRevision, badRevisionFacts } from '../causes/rollout/bad-revision.ts';
 import type { Hypothesis } from '../hypothesis.ts';
 import { breakCycles, findConsequences } from './consequences.ts';
-import { collectObservations } from './observations.ts';
+import { collectObservations, describeSharedTraits } from './observations.ts';
 import { reportOtherContainers } from './other-containers.ts';
 import { findRootCauses } from './root-causes.ts';
 import { createUrgencyRating, isUnhealthy } from './urgency.ts';
@@ -129,8 +129,10 @@ export function attributeFailures(cluster: ClusterState, reports: readonly Candi
   }));
   const rateUrgency = createUrgencyRating(results, cluster.at);
   const hypotheses = results.map((result) => {
-    const { report: _, ...hypothesis } = result;
-    return { ...hypothesis, urgency: rateUrgency(result) };
+    const { report, ...hypothesis } = result;
+    // The observations of an unknown cause already include them.
+    const traits = report.analyses.length > 0 ? describeSharedTraits(cluster, report, unhealthy) : [];
+    return { ...hypothesis, analysis: withObservations(result.analysis, traits), urgency: rateUrgency(result) };
   });
   return { hypotheses, unexplained };
 }

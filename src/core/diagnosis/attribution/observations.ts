@@ -4,7 +4,8 @@ import { citeObject, toCitedLine } from '../../../contracts/diagnosis/provenance
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getServicesByName } from '../../evidence/cluster/network/resolve.ts';
 import { selectsWorkload } from '../../evidence/cluster/network/services.ts';
-import { isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
+import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
+import { findSharedTraits, isTelling, type SharedTrait } from '../../evidence/cluster/pods/shared-traits.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { describeTemplateChanges } from '../../evidence/cluster/workloads/template-diff.ts';
 import { getWorkloadView, listHealthyPods, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
@@ -13,12 +14,14 @@ import { getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { findFailedRequests, minFailedRequests } from '../../evidence/logs/failed-requests.ts';
 import { findNovelLogs, toNovelEvidence } from '../../evidence/logs/novelty.ts';
 import { findRecentLogLines } from '../../evidence/logs/search.ts';
+import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { CandidateReport } from '../analyze-candidate.ts';
 
 const maxLogLines = 2;
 const maxNewErrorGaps = 10;
 const maxChanges = 5;
+const maxTraits = 2;
 const maxRelatedWorkloads = 3;
 
 /**
@@ -35,7 +38,7 @@ export function collectObservations(
   return [
     ...describeNewErrors(cluster, view),
     ...describeLatestChange(view),
-    ...describePodDifferences(view),
+    ...findTraits(cluster, view, unhealthy).map(({ evidence }) => evidence),
     ...describeRelatedWorkloads(cluster, candidate, view, others),
   ];
 }
@@ -97,24 +100,37 @@ function describeLatestChange({ current, earlier: [previous] }: WorkloadView): E
   ];
 }
 
-/** Reports a node or image shared by all unhealthy pods and by no healthy pod. */
-function describePodDifferences(view: WorkloadView): Evidence[] {
-  const [unhealthy, healthy] = [getUnhealthyPods(view), listHealthyPods(view)];
-  if (unhealthy.length === 0 || healthy.length === 0) return [];
-  const from = citeObject(view);
-  const attributes: readonly [string, (pod: Pod) => string | undefined][] = [
-    ['on node', ({ spec }) => spec.nodeName],
-    ['image', (pod) => listContainers(pod).find(({ init }) => !init)?.status.imageID],
-  ];
-  return attributes.flatMap(([label, getValue]) => {
-    const [value, ...remainder] = new Set(unhealthy.map(getValue));
-    if (value === undefined || value === '' || remainder.length > 0 || healthy.some((pod) => getValue(pod) === value))
-      return [];
-    const subject =
-      unhealthy.length === 1 ? 'the only unhealthy pod runs' : `all ${unhealthy.length} unhealthy pods run`;
-    const contrast = healthy.length === 1 ? 'the healthy pod does not' : `the ${healthy.length} healthy pods do not`;
-    return [{ from, message: `${subject} ${label} ${value}, ${contrast}` }];
-  });
+/** Describes what sets the failing pods of a workload apart, whatever their cause is. A rollout has its own evidence. */
+export function describeSharedTraits(
+  cluster: ClusterState,
+  { view }: CandidateReport,
+  unhealthy: readonly CandidateReport[],
+): Evidence[] {
+  if (view === undefined) return [];
+  return findTraits(cluster, view, unhealthy)
+    .filter(({ kind }) => view.olderPods.length === 0 || kind === 'node' || kind === 'zone' || kind === 'node-image')
+    .map(({ evidence }) => evidence);
+}
+
+const isPartlyFailing = (view: WorkloadView): boolean => view.problems.length > 0 && listHealthyPods(view).length > 0;
+
+const comparePods = (cluster: ClusterState, views: readonly WorkloadView[]): SharedTrait[] =>
+  findSharedTraits(cluster, views.flatMap(getUnhealthyPods), views.flatMap(listHealthyPods))
+    .filter(isTelling)
+    .slice(0, maxTraits);
+
+const compareAcrossWorkloads = memoizeByState((cluster, unhealthy: readonly CandidateReport[]) =>
+  comparePods(
+    cluster,
+    unhealthy.flatMap(({ view }) => (view && isPartlyFailing(view) ? view : [])),
+  ),
+);
+
+/** One failing replica says little, so all workloads that fail in part are compared together first. */
+function findTraits(cluster: ClusterState, view: WorkloadView, unhealthy: readonly CandidateReport[]): SharedTrait[] {
+  if (!isPartlyFailing(view)) return [];
+  const shared = compareAcrossWorkloads(cluster, unhealthy);
+  return shared.length > 0 ? shared : comparePods(cluster, [view]);
 }
 
 /** Reports unhealthy dependencies, then unhealthy workloads on the same node. */

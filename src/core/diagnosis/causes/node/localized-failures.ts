@@ -5,7 +5,9 @@ import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { forNode } from '../../../evidence/cluster/nodes/node-view.ts';
 import { findPodProblem, type PodProblem } from '../../../evidence/cluster/pods/health.ts';
 import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { findSharedTraits } from '../../../evidence/cluster/pods/shared-traits.ts';
 import { createFinding } from '../../../evidence/finding.ts';
+import { memoizeByLists } from '../../../evidence/state/list-cache.ts';
 import { parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { defineCause } from '../cause.ts';
@@ -14,9 +16,8 @@ import { getNotReadyReason } from './readiness.ts';
 
 interface ReplicaGroup {
   owner: Target;
-  /** One pod problem for each node that has an unhealthy replica. */
-  unhealthy: Map<string, PodProblem>;
-  healthyOn: Set<string>;
+  problems: PodProblem[];
+  healthy: Pod[];
 }
 interface FailureIndex {
   /** Per node: the number of groups that also run elsewhere, and the groups that fail only on this node. */
@@ -36,13 +37,13 @@ export const localizedPodFailures = defineCause({
   facts: {},
   recommendations: ['node.cordon', 'escalate'],
   detect: forNode((cluster, view) => {
-    const nodeGroups = getFailureIndex(cluster)?.groups.get(view.name);
+    const nodeGroups = getFailureIndex(cluster).groups.get(view.name);
     if (nodeGroups === undefined || nodeGroups.localized.length < 2) return { is: 'healthy' };
     const { total, localized } = nodeGroups;
     if (localized.length / total < (localized.length >= manyWorkloads ? 0.3 : 0.5)) return { is: 'healthy' };
     // NotReady nodes are covered by more specific analyzers.
     if (getNotReadyReason(view.node, cluster.at) !== undefined) return { is: 'healthy' };
-    const problems = localized.flatMap((group) => group.unhealthy.get(view.name) ?? []);
+    const problems = localized.flatMap((group) => group.problems.slice(-1));
     return createFinding({
       view: view.candidate,
       confidence: Math.min(0.82, 0.6 + 0.05 * localized.length),
@@ -70,18 +71,10 @@ export const localizedPodFailures = defineCause({
   fixes: vacateNode,
 });
 
-const indexCache = new WeakMap<readonly Pod[], FailureIndex>();
-function getFailureIndex(cluster: ClusterState): FailureIndex | undefined {
+const getFailureIndex = memoizeByLists((cluster): FailureIndex => {
   const listed = cluster.list('Pod', undefined);
-  if (listed.is === 'unknown') return undefined;
-  const pods = parsePods(listed.objects).valid;
-  let index = indexCache.get(pods);
-  if (index === undefined) {
-    index = buildFailureIndex(pods, cluster);
-    indexCache.set(pods, index);
-  }
-  return index;
-}
+  return buildFailureIndex(listed.is === 'found' ? parsePods(listed.objects).valid : [], cluster);
+});
 
 function buildFailureIndex(pods: readonly Pod[], cluster: ClusterState): FailureIndex {
   const byOwner = new Map<string, ReplicaGroup>();
@@ -98,23 +91,24 @@ function buildFailureIndex(pods: readonly Pod[], cluster: ClusterState): Failure
       continue;
     // Group by direct owner, because pods of different revisions are not comparable.
     const key = controller.uid ?? `${pod.metadata.namespace ?? ''}/${controller.kind}/${controller.name}`;
-    const group = byOwner.get(key) ?? { owner: getPodOwner(pod), unhealthy: new Map(), healthyOn: new Set() };
+    const group = byOwner.get(key) ?? { owner: getPodOwner(pod), problems: [], healthy: [] };
     byOwner.set(key, group);
     const problem = isReady(pod) ? undefined : findPodProblem(pod, cluster.at);
-    if (problem !== undefined && !/ConfigError:/.test(problem.message)) group.unhealthy.set(node, problem);
-    else if (isReady(pod)) group.healthyOn.add(node);
+    if (problem !== undefined && !/ConfigError:/.test(problem.message)) group.problems.push(problem);
+    else if (isReady(pod)) group.healthy.push(pod);
   }
   const groups: FailureIndex['groups'] = new Map();
   for (const group of byOwner.values()) {
-    const nodes = new Set([...group.unhealthy.keys(), ...group.healthyOn]);
+    const failing = group.problems.map(({ pod }) => pod);
+    const nodes = new Set([...failing, ...group.healthy].flatMap(({ spec }) => spec.nodeName ?? []));
     // A comparison needs at least two nodes.
     if (nodes.size < 2) continue;
+    const traits = findSharedTraits(cluster, failing, group.healthy);
     for (const node of nodes) {
       const nodeGroups = groups.get(node) ?? { total: 0, localized: [] };
       groups.set(node, nodeGroups);
       nodeGroups.total += 1;
-      if (group.unhealthy.size === 1 && group.unhealthy.has(node) && !group.healthyOn.has(node))
-        nodeGroups.localized.push(group);
+      if (traits.some(({ target }) => target?.name === node)) nodeGroups.localized.push(group);
     }
   }
   return { groups };

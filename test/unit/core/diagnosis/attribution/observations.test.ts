@@ -57,7 +57,7 @@ function collectEvidence() {
 }
 
 describe('observations about an unhealthy workload with no known cause', () => {
-  test('include new log errors, the latest change and differences between pods', () => {
+  test('include new log errors and the latest change, but not what one pod of two shares with itself', () => {
     expect(collectEvidence()).toEqual([
       '1 of 2 ready',
       'container app CrashLoopBackOff, exit 1, 4 restarts',
@@ -66,8 +66,6 @@ describe('observations about an unhealthy workload with no known cause', () => {
       expect.stringMatching(
         /^last changed in revision 2 at \S+: env A \(removed\) of container app; env B \(added\) of container app; image of container app: \S+:1 to \S+:2$/,
       ),
-      'the only unhealthy pod runs on node node-1, the healthy pod does not',
-      'the only unhealthy pod runs image sha256:2, the healthy pod does not',
     ]);
   });
 
