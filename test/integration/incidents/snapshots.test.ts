@@ -30,6 +30,13 @@ const answers: Record<string, Answer | 'healthy' | { gap: string }> = {
     only: true,
   },
   'one-restart-just-after-boot': 'healthy',
+  'slow-recovery-after-a-harmless-change': {
+    object: 'StatefulSet tsdb',
+    cause: 'pod.probe-too-aggressive',
+    evidence: [/making progress.*segment=300/],
+    advice: [/^workload\.set-probe .*failureThreshold 180/],
+    forbidden: /workload\.roll-back/,
+  },
   'slow-caller': { object: 'Deployment flight-plans', only: true, affected: ['weather', 'runways'] },
   'retransmissions-on-the-callers-node': {
     object: 'Node alder',

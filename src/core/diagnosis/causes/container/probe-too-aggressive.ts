@@ -13,6 +13,7 @@ import {
   resolvePort,
 } from '../../../evidence/cluster/probes/container-probes.ts';
 import { parseListenPorts } from '../../../evidence/cluster/probes/listeners.ts';
+import { findProgress } from '../../../evidence/cluster/probes/progress.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
 import { findLastGoodRevision } from '../../../evidence/cluster/workloads/revisions.ts';
 import { forWorkload, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
@@ -42,7 +43,12 @@ interface ProbeKill {
   podContainer: PodContainer;
   /** Has no event if the kill was recognized by its timing. */
   failure: Omit<ProbeFailure, 'event'> & Partial<ProbeFailure>;
+  /** Set if the log shows that the start was advancing when it was killed. */
+  progress?: Evidence | undefined;
 }
+
+const undoRelease = rollBack([...probeNames, 'resources', ...templateFields.application]);
+const undoResources = rollBack(['resources']);
 
 /** Detects a liveness or startup probe that restarts a container that is only slow. */
 export const probeTooAggressive = defineCause({
@@ -50,13 +56,15 @@ export const probeTooAggressive = defineCause({
   title: 'Unhealthy: probe restarts the container before it can respond',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
-  facts: { container: z.string(), probe: z.enum(probeNames) },
+  facts: { container: z.string(), probe: z.enum(probeNames), needsLongerStart: z.literal(true).optional() },
+  // Any restart repeats the same work, so a release that only caused one is not to blame.
+  canComeFromRelease: ({ facts }) => facts.needsLongerStart === undefined,
   recommendations: ['workload.set-probe'],
   detect: forWorkload((cluster, view) => {
     const { kills, gap } = listUnexplainedKills(cluster, view);
     const [first] = kills;
     if (first === undefined) return gap ?? { is: 'healthy' };
-    const { podContainer, failure } = first;
+    const { podContainer, failure, progress } = first;
     if (!isKnownSlow(cluster, view, first)) return { is: 'healthy' };
     const spec = findContainer(view.template, podContainer.spec.name);
     const timing = getProbeTiming(spec, failure.probe);
@@ -76,9 +84,12 @@ export const probeTooAggressive = defineCause({
       view,
       container: podContainer.spec.name,
       confidence:
-        (wasMoreLenient ? 0.9 : 0.76) + (podContainer.status.restartCount >= 3 ? 0.03 : 0) - (failure.event ? 0 : 0.2),
+        (wasMoreLenient || progress ? 0.9 : 0.76) +
+        (podContainer.status.restartCount >= 3 ? 0.03 : 0) -
+        (failure.event ? 0 : 0.2),
       evidence: [
         ...describeKill(first),
+        ...(progress ? [progress] : []),
         ...(wasMoreLenient
           ? [
               {
@@ -88,7 +99,11 @@ export const probeTooAggressive = defineCause({
             ]
           : []),
       ],
-      facts: { container: podContainer.spec.name, probe: failure.probe },
+      facts: {
+        container: podContainer.spec.name,
+        probe: failure.probe,
+        needsLongerStart: progress && !wasMoreLenient ? (true as const) : undefined,
+      },
       recommendations: [
         {
           id: 'workload.set-probe',
@@ -104,8 +119,11 @@ export const probeTooAggressive = defineCause({
     });
   }),
   fixes: [
-    rollBack([...probeNames, 'resources', ...templateFields.application]),
-
+    {
+      ...undoRelease,
+      // The earlier revision would begin the same work again, unless it had more resources for it.
+      derive: (context) => (context.facts.needsLongerStart ? undoResources : undoRelease).derive(context),
+    },
     {
       action: 'workload.set-probe',
       derive: onWorkload((context) => {
@@ -177,9 +195,9 @@ const startupDone = /\b(?:started|ready|listening|serving|resuming normal operat
 function isKnownSlow(
   cluster: ClusterState,
   view: WorkloadView,
-  { podContainer: { pod, spec }, failure }: ProbeKill,
+  { podContainer: { pod, spec }, failure, progress }: ProbeKill,
 ): boolean {
-  if (timedOut.test(failure.message) || findLastGoodRevision(view.earlier) !== undefined) return true;
+  if (progress || timedOut.test(failure.message) || findLastGoodRevision(view.earlier) !== undefined) return true;
   // Without one of these probes, a container is ready as soon as it runs.
   if ((spec.startupProbe ?? spec.readinessProbe) && view.pods.some(isReady)) return true;
   const log = readLog(cluster, pod, spec.name);
@@ -217,7 +235,9 @@ function findProbeKill(
   const { status, spec } = podContainer;
   const termination = status.lastState?.terminated ?? status.state?.terminated;
   if (termination === undefined || termination.reason === 'OOMKilled') return undefined;
-  if ((ageSeconds(termination.finishedAt, cluster.at) ?? 0) > maxAgeSeconds) return undefined;
+  // A container that is not ready yet may be on its way to the next kill.
+  const maxAge = maxAgeSeconds + (status.ready ? 0 : (getProbeTiming(spec, 'startupProbe')?.seconds ?? 0));
+  if ((ageSeconds(termination.finishedAt, cluster.at) ?? 0) > maxAge) return undefined;
   const found = getObjectEvents(cluster, podContainer.pod);
   if (found.is === 'unknown') return findKillByTiming(podContainer, view) ?? found;
   if (found.events.length === 0) return findKillByTiming(podContainer, view);
@@ -226,7 +246,7 @@ function findProbeKill(
       event.reason === 'Killing' &&
       /failed (?:liveness|startup) probe/.test(event.message) &&
       (event.container ?? spec.name) === spec.name &&
-      (ageSeconds(event.last, cluster.at) ?? 0) <= maxAgeSeconds,
+      (ageSeconds(event.last, cluster.at) ?? 0) <= maxAge,
   );
   // A process that exits with an error by itself also fails its probe.
   if (!killed && ![0, 137, 143].includes(termination.exitCode)) return undefined;
@@ -234,7 +254,10 @@ function findProbeKill(
   if (status.ready && (!killed || status.restartCount < 2)) return undefined;
   const failures = listProbeFailures(cluster, podContainer);
   if ('is' in failures) return failures;
-  const failure = failures.find((item) => item.probe !== 'readinessProbe' && notResponding.test(item.message));
+  const progress = wasKilledAtStart(podContainer) ? findProgress(cluster, podContainer) : undefined;
+  const failure = failures.find(
+    (item) => item.probe !== 'readinessProbe' && (progress !== undefined || notResponding.test(item.message)),
+  );
   if (failure === undefined) return undefined;
   const target = getProbeTarget(findContainer(view.template, spec.name), failure.probe);
   const port = target === undefined ? undefined : resolvePort(spec, target.port);
@@ -242,22 +265,31 @@ function findProbeKill(
   // An undeclared port suggests a wrong port, not a slow start.
   if (target !== undefined && declared.length > 0 && !declared.some((item) => item.containerPort === port))
     return undefined;
-  return { podContainer, failure };
+  return { podContainer, failure, progress };
 }
+
+/** Whether the last run ended just when the first probe that can kill it had used up its attempts. */
+function wasKilledAtStart({ pod, spec, status }: PodContainer): boolean {
+  const probe = getFirstProbe(spec);
+  const last = status.lastState?.terminated;
+  const [timing, seconds] = [getProbeTiming(spec, probe), getRunSeconds(last)];
+  if (timing === undefined || seconds === undefined) return false;
+  const shutdown = last?.exitCode === 137 ? Number(pod.spec.terminationGracePeriodSeconds ?? 30) : 0;
+  return Math.abs(seconds - shutdown - timing.seconds) <= (spec[probe]?.periodSeconds ?? 10) + timing.timeout;
+}
+
+const getFirstProbe = (spec: PodContainer['spec']) => (spec.startupProbe ? 'startupProbe' : 'livenessProbe');
 
 /** Without events: a container that was stopped by a signal just when its probe had used up its attempts. */
 function findKillByTiming(podContainer: PodContainer, view: WorkloadView): ProbeKill | undefined {
   const { pod, spec, status } = podContainer;
-  const probe = spec.startupProbe ? 'startupProbe' : 'livenessProbe';
-  const last = status.lastState?.terminated;
-  const [timing, seconds] = [getProbeTiming(spec, probe), getRunSeconds(last)];
-  if (timing === undefined || seconds === undefined || !matchesProbeFailure(probe, podContainer)) return undefined;
+  const probe = getFirstProbe(spec);
+  if (!wasKilledAtStart(podContainer) || !matchesProbeFailure(probe, podContainer)) return undefined;
   // `workload.bad-revision` covers a workload with a working revision to compare with.
   if (findLastGoodRevision(view.earlier) || !view.problems.some((problem) => problem.pod === pod)) return undefined;
-  const shutdown = last?.exitCode === 137 ? Number(pod.spec.terminationGracePeriodSeconds ?? 30) : 0;
-  if (Math.abs(seconds - shutdown - timing.seconds) > (spec[probe]?.periodSeconds ?? 10) + timing.timeout)
-    return undefined;
-  return { podContainer, failure: { probe, message: `last run ended after ${seconds} s with exit ${last?.exitCode}` } };
+  const last = status.lastState?.terminated;
+  const message = `last run ended after ${getRunSeconds(last)} s with exit ${last?.exitCode}`;
+  return { podContainer, failure: { probe, message } };
 }
 
 /** Returns the seconds until the probe kills the container and the per-attempt timeout, using Kubernetes defaults. */

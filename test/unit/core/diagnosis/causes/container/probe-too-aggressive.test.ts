@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../../../src/contracts/kubernetes/core.ts';
 import { probeTooAggressive as analyzer } from '../../../../../../src/core/diagnosis/causes/container/probe-too-aggressive.ts';
 import {
+  ago,
   clusterRecord,
   container,
   event,
@@ -95,4 +96,20 @@ describe('probe too aggressive', () => {
     const verdict = analyzeFixture(analyzer, clusterRecord(killed({})));
     expect(verdict.is === 'finding' && verdict.analysis.confidence).toBeGreaterThan(0.9);
   });
+});
+
+test.for([
+  ['a count toward a total', (step: number) => `INFO loaded segment ${20 * step}/420`, true],
+  ['a percentage', (step: number) => `INFO index is ${step}% built`, true],
+  ['a count that stands still', () => 'INFO loaded segment 20/420', false],
+  ['a clock', (step: number) => `INFO alive, uptime=${step}`, false],
+  ['attempts', (step: number) => `INFO checking the lock, attempt ${step} of 100`, false],
+  ['a count that has stalled', (step: number) => (step < 5 ? `INFO loaded segment ${step}/420` : ''), false],
+] as const)('a startup probe that gets status 503 needs more time if the log shows %s: $2', ([, format, expected]) => {
+  const spec = container({ startupProbe: { ...port, periodSeconds: 10, failureThreshold: 30 } });
+  const end = { terminated: { exitCode: 143, reason: 'Error', startedAt: ago(360), finishedAt: ago(60) } };
+  const objects = killed({ probe: 'Startup', message: 'HTTP probe failed with statuscode: 503', spec, end });
+  const text = Array.from({ length: 15 }, (_, step) => format(step) && `${ago(360 - 20 * step)} ${format(step)}\n`);
+  const reads = objects.filter(({ kind }) => kind === 'Pod').map((item) => log(item, text.join('')));
+  expect(analyzeFixture(analyzer, clusterRecord(objects, { reads })).is).toBe(expected ? 'finding' : 'healthy');
 });
