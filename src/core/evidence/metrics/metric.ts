@@ -141,7 +141,8 @@ function summarizeSingleSeries(
     labels,
     baseline: estimateBaseline(numbers),
     baselineSource: 'past',
-    current: estimateCurrentValue(samples, numbers),
+    // Used space does not fluctuate like a rate, and writes fail from the moment that a volume is full.
+    current: name.startsWith('volume_') ? numbers.at(-1) : estimateCurrentValue(samples, numbers),
     samples,
   };
 }

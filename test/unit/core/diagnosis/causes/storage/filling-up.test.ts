@@ -14,6 +14,10 @@ const series = (from: number, to: number, name = 'volume_used_percent'): MetricS
     from + ((to - from) * hour) / 24,
   ]),
 });
+const endWith = ({ values = [], ...rest }: MetricSeries, value: number): MetricSeries => ({
+  ...rest,
+  values: [...values, [(values.at(-1)?.[0] ?? 0) + 60, value]],
+});
 const listCauses = (items: MetricSeries[]) =>
   volumeUsageCauses.flatMap((analyzer) => {
     const reads = [{ query: { verb: 'signals', of: 'metrics' }, result: { is: 'metrics', items } }] as const;
@@ -27,6 +31,8 @@ const listCauses = (items: MetricSeries[]) =>
 
 const cases: [string, MetricSeries[], string[]][] = [
   ['unhealthy: full', [series(98, 99)], ['pvc.filling-up']],
+  ['unhealthy: full since the last sample', [endWith(series(44, 44), 99.7)], ['pvc.filling-up']],
+  ['healthy: emptied since the last sample', [endWith(series(99, 99), 44)], []],
   ['unhealthy: full within days', [series(80, 90)], ['pvc.filling-up']],
   ['unhealthy: no inodes left', [series(99, 99, 'volume_inodes_used_percent')], ['pvc.inodes-exhausted']],
   ['healthy: high but stable', [series(91, 91)], []],
