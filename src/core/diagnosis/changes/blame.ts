@@ -23,7 +23,9 @@ import { type Alerting, isLinked } from '../symptoms.ts';
 import { listReaders } from './exposure.ts';
 import { describeFailure, hasStarted } from './failures.ts';
 import { type AlertClues, type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
+import { routingKinds } from './reasons.ts';
 import { compareReplacedConfigMap, type Release } from './releases.ts';
+import { findStoppedTraffic } from './stopped-traffic.ts';
 import { toSuspects } from './suspects.ts';
 
 const maxSuspects = 3;
@@ -235,9 +237,13 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
       deletedPodFact in analysis.facts || (!isSymptom(analysis) && analysis.confidence >= certainConfidence),
   );
   if (firing.length === 0 || isExplained) return [];
-  const found = explain(cluster, [...objects, ...subjects.flatMap(({ deleted = [] }) => deleted)], {
+  const clues = toAlertClues(alerting);
+  const stop = findStoppedTraffic(cluster, objects, clues.alertedAt);
+  const starts = [...objects, ...(stop?.services ?? []), ...subjects.flatMap(({ deleted = [] }) => deleted)];
+  const found = explain(cluster, starts, {
     text: '',
-    ...toAlertClues(alerting),
+    ...clues,
+    healthyUntil: clues.healthyUntil ?? stop?.since,
     startsAtAlerts: true,
     isEntryFailing: subjects.some(({ entry }) => entry?.isFailing),
     isSevere: firing.some(({ severity }) => severity === 'critical' || severity === 'high'),
@@ -249,7 +255,8 @@ function blameAlerts(cluster: ClusterState, linked: readonly Hypothesis[], alert
   // A rollout in progress can fire an alert, so the alert alone is no reason to blame a change.
   const isProgressing = objects.some((object) => describeFailure(cluster, object)?.view.isProgressing);
   if (isProgressing && found.failing.every(({ object }) => object === undefined)) return [];
-  const analysis = toFinding(cluster, found);
+  const isRouting = routingKinds.includes(found.changes[0].difference.target.kind);
+  const analysis = addEvidence(toFinding(cluster, found), stop && isRouting ? [toCitedLine(stop.evidence)] : []);
   // A fault in what the objects run on is a better lead than an unlikely change.
   if (analysis.confidence < likelySuspect && linked.some(isCircumstantial)) return [];
   const affected = [...objects, ...found.failing.flatMap(({ object }) => object ?? [])].map(toTarget);

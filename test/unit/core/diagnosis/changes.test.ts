@@ -678,6 +678,38 @@ describe('an alert that nothing in the cluster confirms', () => {
   });
 });
 
+describe('an entry Service that stops the traffic, with a warning alert', () => {
+  const traffic = (until: number) => [timedLog(find(silent, 'Pod', 'front'), [['GET /orders/# 200', 590, until]])];
+  function breakService(spec: object, kind: string, reads = traffic(420)) {
+    const before = find(silent, 'Service', 'front');
+    const broken = { ...before, spec: { ...(before.spec as object), ...spec } };
+    const now = { ...broken, spec: { ...broken.spec, sessionAffinity: 'ClientIP' } };
+    const changes = [
+      updated(broken, 418, (earlier) => Object.assign(earlier, before)),
+      { ...updated(now, 310, (earlier) => Object.assign(earlier, broken)), by: 'kubectl' },
+    ];
+    const objects = silent.map((item) => (item === before ? now : item));
+    return investigate({ objects, changes, reads, kind, alert: { severity: 'medium' } });
+  }
+  const otherPort = { ports: [{ port: 81, targetPort: 'http' }] };
+
+  it.for([
+    ['ports', 'Service', otherPort],
+    ['ports', 'Deployment', otherPort],
+    ['selector', 'Service', { selector: { app: 'wiki' } }],
+    ['selector', 'Deployment', { selector: { app: 'wiki' } }],
+  ] as const)('gets its %s back for an alert on the %s, and keeps a later harmless edit', ([field, kind, spec]) => {
+    const { finding, plan } = breakService(spec, kind);
+    expect(finding?.object).toMatchObject({ kind: 'Service', name: 'front' });
+    expect(JSON.stringify(plan?.steps)).toContain(field);
+    expect(plan?.title).not.toContain('sessionAffinity');
+  });
+
+  it('is not blamed for an alert on a workload that still gets requests', () => {
+    expect(breakService(otherPort, 'Deployment', traffic(1)).plan).toBeUndefined();
+  });
+});
+
 it("leads an alert to a rule's cause two services away", () => {
   const stopped = [...app('prices', { spec: { replicas: 0 }, pod: 'none' }), service('prices')];
   expect(investigate({ objects: [...callers, ...stopped] }).finding?.object.name).toBe('prices');

@@ -1,0 +1,65 @@
+// When the way to a workload breaks, nothing logs an error. Its requests only stop.
+
+import type { Instant } from '../../../contracts/common/time.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { listSelectedWorkloads, selectsWorkload } from '../../evidence/cluster/network/services.ts';
+import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import type { Evidence } from '../../evidence/finding.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
+import { getActivity } from '../../evidence/logs/container-log.ts';
+import { parseServices } from '../../evidence/state/parse.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { listDifferences } from './differences.ts';
+import { listVersions } from './exposure.ts';
+import { describeFailure } from './failures.ts';
+import { routingKinds } from './reasons.ts';
+
+/** A workload whose ready pods have all stopped logging their work. */
+interface StoppedTraffic {
+  /** When it last worked. */
+  since: Instant;
+  evidence: Evidence;
+  /** The changed Services that lead to it, or did before. */
+  services: KubeObject[];
+}
+
+/** Finds a workload that the alerting objects are, or lead or led to, and whose requests stopped before the alert. */
+export function findStoppedTraffic(
+  cluster: ClusterState,
+  objects: readonly KubeObject[],
+  alertedAt: Instant = cluster.at,
+): StoppedTraffic | undefined {
+  const path = findDependencyPath(cluster, objects, ({ kind }) => routingKinds.includes(kind));
+  const changes = [...new Set(objects.map(({ metadata }) => metadata.namespace))]
+    .flatMap((namespace) => listDifferences(cluster, namespace))
+    .filter(({ target, type }) => target.kind === 'Service' && type === 'updated')
+    .map((difference) => ({ ...difference, versions: parseServices(listVersions(difference)).valid }));
+  const backends = changes
+    .flatMap(({ target, versions }) => (path.has(toTargetKey(target)) ? versions : []))
+    .flatMap((service) => listSelectedWorkloads(cluster, service));
+  const workloads = [...backends, ...path.values()].flatMap(({ object }) => object ?? []);
+  for (const workload of new Map(workloads.map((item) => [toObjectKey(item), item])).values()) {
+    const { view, shows } = describeFailure(cluster, workload) ?? {};
+    const silence = view && shows === 'nothing' ? findSilence(cluster, view) : undefined;
+    if (view === undefined || silence === undefined || silence.since > alertedAt) continue;
+    const { since, from } = silence;
+    return {
+      since,
+      evidence: { from, message: `${view.name} is ready, but has logged none of its usual work since ${since}` },
+      services: changes.flatMap(({ object, versions }) =>
+        object && versions.some((service) => selectsWorkload(service, view)) ? object : [],
+      ),
+    };
+  }
+  return undefined;
+}
+
+function findSilence(cluster: ClusterState, view: WorkloadView) {
+  const activities = view.pods.map((pod) => getActivity(cluster, view, pod));
+  if (activities.some(({ is }) => is === 'working')) return undefined;
+  return activities
+    .filter((activity) => activity.is === 'silent')
+    .sort((a, b) => a.since.localeCompare(b.since))
+    .at(-1);
+}
