@@ -1,6 +1,6 @@
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import { blameChanges } from './changes/blame.ts';
-import { followFailure } from './follow/follow.ts';
+import { followFailures } from './follow/follow.ts';
 import { linkToAlerts } from './link.ts';
 import { mergeHypotheses, selectHypotheses } from './merge.ts';
 import { orderHypotheses } from './order.ts';
@@ -22,7 +22,7 @@ export function diagnose(evidence: ClusterStateRecord, symptoms: Symptoms): Diag
   // 3. Link hypotheses to the alerting objects that they can reach.
   const linked = alerting ? linkToAlerts(survey.cluster, survey.hypotheses, alerting) : survey.hypotheses;
   // 4. Follow errors and signals to where the failure starts.
-  const followed = followFailure(survey.cluster, linked, alerting);
+  const followed = followFailures(survey, linked, alerting);
   // 5. Add the changes that may have caused each failure.
   const blamed = blameChanges(survey.cluster, followed, alerting);
   // 6. Let causes replace their effects.

@@ -41,6 +41,7 @@ export interface Component {
 /** The components behind some objects, nearest first, and when their failure began. */
 export interface ObservedPath {
   cluster: ClusterState;
+  starts: readonly KubeObject[];
   components: readonly Component[];
   onset: Onset;
 }
@@ -64,7 +65,7 @@ export function observePath(
     // The path leads to a worker directly, because it has no Service.
     component.consumers = toComponents(dependencies);
   }
-  return { cluster, components: [...byHop.values()], onset };
+  return { cluster, starts: objects, components: [...byHop.values()], onset };
 }
 
 function observe(cluster: ClusterState, object: KubeObject, view: WorkloadView, onset: Onset): Component {

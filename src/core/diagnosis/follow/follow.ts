@@ -1,15 +1,20 @@
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
 import { toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
-import type { Target } from '../../../contracts/remediation/plan.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { findNovelLogs } from '../../evidence/logs/novelty.ts';
+import { getDegradation, isLatencyNoise } from '../../evidence/metrics/degradation.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { omitUndefined } from '../causes/cause.ts';
 import { yieldsToChange } from '../causes/derive.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
-import { type Hypothesis, isWeak, listOtherTargets } from '../hypothesis.ts';
+import { type Hypothesis, isWeak, listAffected, listOtherTargets } from '../hypothesis.ts';
 import { absorb } from '../merge.ts';
-import { type Alerting, isLinked } from '../symptoms.ts';
+import type { Survey } from '../survey.ts';
+import type { Alerting } from '../symptoms.ts';
 import { type Component, observePath } from './components.ts';
 import { explainByNewClient } from './explanations/blocking-client.ts';
 import type { Explainer, Explanation } from './explanations/explanation.ts';
@@ -29,44 +34,88 @@ const explainers: readonly Explainer[] = [
   explainBySilence,
 ];
 
+/** Bounds the work when much of a cluster fails. */
+const maxStarts = 20;
+
 /**
- * Follows the errors and signals behind firing alerts to the workload where they start, and asks why they do. The
- * answer replaces the hypotheses that only show the failure on its way out. A rule that names a cause is preferred.
+ * Follows errors and signals to the workload where a failure starts, and asks why it does. It sets out from what firing
+ * alerts are about or, if they name nothing in particular, from each workload whose requests are seen to fail.
+ *
+ * The answer replaces the hypotheses that only show the failure on its way out. A rule that names a cause is preferred.
  */
-export function followFailure(
-  cluster: ClusterState,
+export function followFailures(
+  survey: Survey,
   hypotheses: readonly Hypothesis[],
   alerting: Alerting | undefined,
 ): readonly Hypothesis[] {
-  if (alerting === undefined || alerting.firing.length === 0) return hypotheses;
-  const trail = followTrail(observePath(cluster, alerting.objects, alerting.firing));
-  // Rules explain pods that cannot run, and rollouts.
-  if (trail === undefined || !isRunning(trail.source)) return hypotheses;
+  const { cluster } = survey;
+  if (alerting?.firing.length === 0) return hypotheses;
+  const { firing = [], objects = [], subjects = [] } = alerting ?? {};
+  const members = alerting ? subjects.flatMap((subject) => subject.members ?? []) : survey.workloads;
+  const failing = members.filter((item) => survey.isInScope(toTarget(item)) && failsRequests(cluster, item));
+  const starts = [...(objects.length > 0 ? [objects] : []), ...failing.slice(0, maxStarts).map((item) => [item])];
+  const trails = starts
+    .flatMap((start) => followTrail(observePath(cluster, start, firing)) ?? [])
+    // Rules explain pods that cannot run.
+    .filter(({ source }) => isRunning(source))
+    .sort((a, b) => b.relays.length - a.relays.length);
+  return [...Map.groupBy(trails, ({ source }) => source.object).values()].reduce((current, [first, ...rest]) => {
+    if (first === undefined) return current;
+    const relays = new Map([first, ...rest].flatMap((trail) => trail.relays).map((item) => [item.object, item]));
+    return addTrail(current, first, [...relays.values()]);
+  }, hypotheses);
+}
+
+/** Without an alert, only failed requests or worse metrics show that errors matter. */
+function failsRequests(cluster: ClusterState, workload: KubeObject): boolean {
+  const result = isLongRunning(workload) ? getWorkloadView(cluster, workload) : undefined;
+  if (result?.is !== 'found' || result.view.problems.length > 0) return false;
+  const { symptoms } = getDegradation(cluster, result.view);
+  return (
+    (symptoms.length > 0 && !isLatencyNoise(cluster, result.view.namespace, symptoms)) ||
+    findNovelLogs(cluster, result.view).some(({ isOngoing, template }) => isOngoing && template.endsWith(' 5xx'))
+  );
+}
+
+/** @param relays - Those of all trails that end at the same workload. */
+function addTrail(
+  hypotheses: readonly Hypothesis[],
+  longest: Trail,
+  relays: readonly Component[],
+): readonly Hypothesis[] {
   const explained = explainers
     .values()
-    .map((explain) => explain(trail))
+    .map((explain) => explain(longest))
     .find(Boolean);
-  if (explained === undefined && trail.source.view.unready.length > 0) return hypotheses;
-  const explanation = explained ?? describeSource(trail);
-  const found = toHypothesis(trail, explanation, alerting.objects.map(toTarget));
+  if (explained === undefined && longest.source.view.unready.length > 0) return hypotheses;
+  const trail = { ...longest, relays };
+  const found = toHypothesis(trail, explained ?? describeSource(longest));
   const { effects = [], rivals = [] } = Object.groupBy(
-    hypotheses.filter((item) => isLinked(item, [...alerting.subjects]) || isOnTrail(trail, item)),
+    hypotheses.filter((item) => isAboutPath(trail, item)),
     (item) => (isEffect(trail, found, item) ? 'effects' : 'rivals'),
   );
   const better = rivals.find((rival) => isBetter(rival, found));
-  const root = better ?? found;
-  const absorbed = better ? effects.filter((item) => isOnTrail(trail, better) && isRelayed(trail, item)) : effects;
-  const linked = isLinked(root, alerting.subjects) ? root : { ...root, link: found.link };
-  return [absorb(linked, absorbed), ...hypotheses.filter((item) => item !== root && !absorbed.includes(item))];
+  if (better && !isOn([trail.source], better)) return hypotheses;
+  const root = better ? { ...better, link: better.link ?? found.link } : found;
+  const absorbed = better ? effects.filter((item) => isRelayed(trail, item)) : effects;
+  return [absorb(root, absorbed), ...hypotheses.filter((item) => item !== better && !absorbed.includes(item))];
 }
+
+/** Whether a hypothesis is on or affects a workload of a path, or is linked to where that starts. */
+function isAboutPath({ components, starts }: Trail, item: Hypothesis): boolean {
+  const keys = new Set([...starts, ...components.map(({ object }) => object)].map(toObjectKey));
+  return [item.analysis.object, ...listAffected(item), ...(item.dependents ?? [])].some((target) =>
+    keys.has(toTargetKey(target)),
+  );
+}
+
+const isLongRunning = ({ kind }: KubeObject): boolean => longRunningKinds.some((item) => item === kind);
 
 const isRunning = ({ view }: Component): boolean =>
   view.shortfall === undefined && view.problems.every(({ symptom }) => symptom === 'not-ready');
 
 const isOn = (components: readonly Component[], { analysis }: Hypothesis): boolean =>
   components.some(({ object }) => toObjectKey(object) === toTargetKey(analysis.object));
-
-const isOnTrail = ({ source, relays }: Trail, item: Hypothesis): boolean => isOn([source, ...relays], item);
 
 const restatesFailure = (analysis: AnalysisResult): boolean => isSymptom(analysis) || yieldsToChange(analysis);
 
@@ -88,7 +137,7 @@ const isBetter = (rival: Hypothesis, { analysis }: Hypothesis): boolean =>
   !isSymptom(rival.analysis) &&
   (getCause(analysis.analyzer)?.yieldsToOtherCauses !== undefined || rival.analysis.confidence > analysis.confidence);
 
-function toHypothesis({ source, relays, hasImpact }: Trail, explanation: Explanation, alerting: Target[]): Hypothesis {
+function toHypothesis({ starts, source, relays, hasImpact }: Trail, explanation: Explanation): Hypothesis {
   const { cause, object, title, confidence, evidence, facts, recommendations } = explanation;
   const target = toTarget(object);
   return {
@@ -108,6 +157,6 @@ function toHypothesis({ source, relays, hasImpact }: Trail, explanation: Explana
       target,
     ),
     urgency: hasImpact ? 'outage' : 'possible-outage',
-    link: { via: 'path', objects: alerting },
+    link: { via: 'path', objects: starts.map(toTarget) },
   };
 }

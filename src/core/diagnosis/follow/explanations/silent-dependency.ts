@@ -30,16 +30,20 @@ export const explainBySilence: Explainer = (trail) => {
     const silence = { from: last.from, message: `has logged none of its usual work since ${last.since}` };
     return toExplanation(consumer, 'has stopped taking work from its queue', [silence, ...quoteFailure(trail, source)]);
   }
-  const isWorking = ({ view }: Component) =>
-    view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
+  const isWorking = ({ view }: Component) => view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
   if (source.errors.length === 0 && source.view.pods.every(hasLostReadiness) && source.dependencies.every(isWorking)) {
     const affected = [source, ...trail.relays.slice(-1)];
-    return toExplanation(source, 'has stopped answering its readiness probe', affected.flatMap((item) => quoteFailure(trail, item)));
+    return toExplanation(
+      source,
+      'has stopped answering its readiness probe',
+      affected.flatMap((item) => quoteFailure(trail, item)),
+    );
   }
   const server = callee?.component;
   const waitsFor = (caller: Component) =>
     caller.errors.some((error) => isUnanswered(error) && findCallee(cluster, caller, error)?.component === server);
-  if (server === undefined || callee?.isAssumed || \1  const callers = components.filter(({ dependencies }) => dependencies.includes(server));
+  if (server === undefined || callee?.isAssumed || !waitsFor(source)) return undefined;
+  const callers = components.filter(({ dependencies }) => dependencies.includes(server));
   const hasWorked = server.view.pods.every(
     (pod) => secondsBetween(getStartTime(pod), onset.latest) >= minWorkedSeconds,
   );
