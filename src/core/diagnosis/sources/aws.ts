@@ -8,6 +8,7 @@ import { formatHistory } from '../../evidence/aws/metrics.ts';
 import { type AwsView, findAwsView, formatEvent, listAlarmResources } from '../../evidence/aws/view.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { listEntries, listLinksTo, toAwsResource } from '../aws/links.ts';
+import { describeDominantErrors, describeMovedMetrics } from '../aws/observations.ts';
 import type { AwsCause, AwsDetection } from '../causes/aws/define.ts';
 import { awsCauses, awsCausesVersion } from '../causes/aws/registry.ts';
 import { suspectChange } from '../causes/changes/suspect-change.ts';
@@ -44,7 +45,13 @@ export function analyzeAws(aws: AwsEvidence, record: ClusterStateRecord): Source
   const unexplained = {
     source: formatAwsRef(aws.subject),
     reason: 'no rule explains the alert',
-    observations: [...describeAlarms(aws), ...unrelated, ...views.slice(0, 1).flatMap(describeContext)],
+    observations: [
+      ...describeAlarms(aws),
+      ...unrelated,
+      ...describeDominantErrors(views),
+      ...describeMovedMetrics(views),
+      ...views.slice(0, 1).flatMap(describeChanges),
+    ],
   };
   return { hypotheses, evidenceGaps: views.length > 0 ? [unexplained, ...aws.gaps] : [...aws.gaps, unexplained] };
 }
@@ -150,7 +157,9 @@ function toAnalysis(
     evidence: [
       ...detection.evidence.map((message) => ({ from: logs.includes(message) ? `logs of ${label}` : label, message })),
       ...describeAlarms(view.evidence),
-      ...describeContext(view).filter(({ message }) => !detection.evidence.includes(message)),
+      ...[...describeChanges(view), ...describeLogs(view)].filter(
+        ({ message }) => !detection.evidence.includes(message),
+      ),
     ],
     facts: detection.facts,
     recommendations: [{ id: 'escalate', message: detection.advice }],
@@ -165,11 +174,12 @@ export const describeAlarms = ({ alarms }: AwsEvidence): AnalysisResult['evidenc
     message: `${state} (${condition}): ${formatHistory(history)}`,
   }));
 
-const describeContext = ({ ref, changes, logs }: AwsView): AnalysisResult['evidence'] => [
-  ...changes.slice(0, 2).map((event) => ({ from: 'CloudTrail', message: formatEvent(event) })),
-  ...logs.slice(0, 2).map((event) => ({
+const describeChanges = ({ changes }: AwsView): AnalysisResult['evidence'] =>
+  changes.slice(0, 2).map((event) => ({ from: 'CloudTrail', message: formatEvent(event) }));
+
+const describeLogs = ({ ref, logs }: AwsView): AnalysisResult['evidence'] =>
+  logs.slice(0, 2).map((event) => ({
     from: `logs of ${formatAwsRef(ref)}`,
     ref: { type: 'log' as const, kind: ref.kind, name: ref.name },
     message: formatEvent(event),
-  })),
-];
+  }));

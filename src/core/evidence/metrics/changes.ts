@@ -1,6 +1,6 @@
 import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import { type MetricName, metricDefinitions } from './definitions.ts';
-import type { Metric } from './metric.ts';
+import type { Baseline, Metric } from './metric.ts';
 
 /** A significant difference between a metric's current value and its baseline. */
 export interface MetricChange {
@@ -19,13 +19,22 @@ const maxFactor = 1000;
 export function detectMetricChange(metric: Metric): MetricChange | undefined {
   const { baseline, current, name } = metric;
   if (baseline === undefined || current === undefined) return undefined;
-  const { minFactor, minDelta } = metricDefinitions[name];
+  const change = compareWithBaseline(baseline, current, metricDefinitions[name]);
+  return change && { metric, ...change };
+}
+
+/** Returns undefined unless a value differs from its baseline by both limits, and by more than its usual variation. */
+export function compareWithBaseline(
+  baseline: Baseline,
+  current: number,
+  { minFactor, minDelta }: { minFactor: number; minDelta: number },
+): Omit<MetricChange, 'metric'> | undefined {
   const delta = Math.abs(current - baseline.median);
   if (delta < minDelta || delta < minDeviations * baseline.spread) return undefined;
   const direction = current > baseline.median ? 'up' : 'down';
   const [larger, smaller] = direction === 'up' ? [current, baseline.median] : [baseline.median, current];
   const factor = smaller <= 0 ? maxFactor : Math.min(maxFactor, larger / smaller);
-  return factor < minFactor ? undefined : { metric, direction, factor };
+  return factor < minFactor ? undefined : { direction, factor };
 }
 
 /** A rate over several minutes has moved by this share of its change within seconds. */

@@ -89,3 +89,33 @@ test.each([
     fix: isOffered ? { messagesPerSecond: 5 } : undefined,
   });
 });
+
+test("shows the dominant errors, and the metrics that moved at the alarm's onset, if no rule explains it", () => {
+  const errors = ['ERROR rare', ...[1, 2, 3].map((id) => `ERROR order ${id} was rejected`)];
+  const metrics = { Duration: stepAt(20, 100, 900), Invocations: stepAt(20, 50, undefined), ConcurrentExecutions: 3 };
+  const subject = { ...lambda({}, metrics), logs: errors.map((message) => ({ at: minutesAgo(1), message })) };
+  const related = database({}, { CPUUtilization: stepAt(90, 5, 30) }, 'ERROR: deadlock detected');
+  const metric = {
+    query: '',
+    threshold: { operator: '>' as const, value: 500 },
+    periodSeconds: 60,
+    evaluationPeriods: 1,
+  };
+  const history = subject.metrics.Duration ?? [];
+  const aws = {
+    subject: { ...subject.ref, account: '111122223333', region: 'eu-west-1' },
+    resources: [subject, related],
+    alertMetrics: ['Duration'],
+    alarms: [{ name: 'slow', state: 'ALARM', condition: '', metricNames: ['Duration'], history, metric }],
+    gaps: [],
+    enabledActions: [],
+  };
+  const [gap] = diagnose({ schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws }, {}).evidenceGaps;
+  expect(gap?.observations?.slice(1).map(({ message }) => message)).toEqual([
+    '2026-03-01T07:59:00Z ERROR order 1 was rejected (3 of the last 4 errors)',
+    '2026-03-01T07:59:00Z ERROR rare (1 of the last 4 errors)',
+    '2026-03-01T07:59:00Z ERROR: deadlock detected (1 of the last 1 errors)',
+    "Invocations fell from 50 to 0 at the alarm's onset, 07:40Z",
+    "Duration rose from 100 to 900 at the alarm's onset, 07:40Z",
+  ]);
+});
