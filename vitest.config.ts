@@ -12,6 +12,11 @@ process.env.NODE_COMPILE_CACHE ??= fileURLToPath(new URL('node_modules/.cache/no
 // Servers that tests start must not download a model.
 process.env.MENDGATE_EMBEDDINGS = 'off';
 
+const isEndToEnd = process.argv.some((arg) => /\be2e\b/.test(arg));
+
+// In-process tests must not connect to the hosts that their fixtures name.
+if (!isEndToEnd) process.env.MENDGATE_ADDRESS_CHECKS = 'off';
+
 // Lambda handlers would print every audit event.
 process.env.POWERTOOLS_LOG_LEVEL = 'WARN';
 
@@ -76,7 +81,7 @@ const endToEnd = [
 export default defineConfig({
   test: {
     // End-to-end suites install and start servers, so they run only when named: `vitest run test/e2e/browser`.
-    projects: [...inProcess, ...(process.argv.some((arg) => /\be2e\b/.test(arg)) ? endToEnd : [])],
+    projects: [...inProcess, ...(isEndToEnd ? endToEnd : [])],
     tags: [
       { name: 'slow', description: 'An in-process test that `npm test` skips. CI runs it.' },
       { name: 'smoke', description: 'An end-to-end test that CI runs on every change.' },

@@ -4,12 +4,12 @@ import { type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { connect, isIP, type LookupFunction } from 'node:net';
 import { pipeline, type Readable } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
+import { checkServerIdentity, connect as connectTls } from 'node:tls';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { ProbeOf } from '../../contracts/probes/manifest.ts';
 import type { CertificateObservation, HttpObservation } from '../../contracts/probes/observations.ts';
-import type { Prober } from '../../core/platform/ports/probes.ts';
+import type { AddressProber, Prober } from '../../core/platform/ports/probes.ts';
 import { buildSocketOptions, type Endpoint, toEndpoint } from '../shared/outbound.ts';
 
 const maxRedirects = 10;
@@ -60,6 +60,16 @@ const createProber = (restrict: Restriction): Prober => ({
 export const networkProber = createProber(() => undefined);
 /** Like `networkProber`, but refuses metadata addresses. A server uses it, because API users define its probes. */
 export const restrictedProber = createProber((endpoint) => buildSocketOptions(endpoint).lookup);
+
+/** Creates the prober for addresses that come from a cluster, whose `localhost` is not this machine. */
+export function createAddressProber(origin: string): AddressProber | undefined {
+  // Tests connect to stand-ins of clusters, whose objects name hosts that must not be contacted.
+  if (process.env.MENDGATE_ADDRESS_CHECKS === 'off') return undefined;
+  const { resolve, connect, readCertificate } = createProber(
+    (endpoint) => buildSocketOptions({ ...endpoint, mustBeRemote: true }).lookup,
+  );
+  return { origin, resolve, connect, readCertificate };
+}
 
 async function followRedirects(
   probe: ProbeOf<'http'>,
@@ -166,8 +176,11 @@ async function readCertificate(
   });
   try {
     await once(socket, 'secureConnect', { signal });
+    const certificate = socket.getPeerCertificate();
     return {
-      expiresAt: new Date(socket.getPeerCertificate().valid_to).toISOString(),
+      subject: String(certificate.subject?.CN ?? certificate.subjectaltname ?? ''),
+      matchesName: checkServerIdentity(serverName, certificate) === undefined,
+      expiresAt: new Date(certificate.valid_to).toISOString(),
       problem: socket.authorized ? undefined : String(socket.authorizationError),
     };
   } finally {

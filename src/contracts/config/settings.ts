@@ -90,6 +90,8 @@ export const DiagnosisSettings = z.strictObject({
       seconds: z.number().min(0).max(120),
     })
     .optional(),
+  /** How many configured addresses a diagnosis, and then a model, may connect to. Defaults to 6. */
+  maxAddressChecks: z.int().min(0).max(20).optional(),
   /** What one incident's log searches may scan in sources that charge for it. Defaults to 20. */
   maxScannedGigabytes: z.number().min(0).max(10_000).optional(),
 });

@@ -44,6 +44,9 @@ export interface HttpObservation {
 
 /** A server's certificate. `problem` is the OpenSSL error code if it is not trusted. */
 export interface CertificateObservation {
+  subject: string;
+  /** Whether it is for the requested name, whoever issued it. */
+  matchesName: boolean;
   expiresAt: Instant;
   problem: string | undefined;
 }

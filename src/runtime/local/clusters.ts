@@ -3,6 +3,7 @@ import type { DemoCluster } from '../../adapters/demo/index.ts';
 import { createClusterSources } from '../../adapters/evidence/client.ts';
 import { createKubernetesClusters } from '../../adapters/kubernetes/clusters.ts';
 import { serverLimits } from '../../adapters/kubernetes/connection.ts';
+import { createAddressProber } from '../../adapters/probes/network.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ClusterConfig, type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
 import { attachSources } from '../../core/platform/access/evidence-sources/attach.ts';
@@ -10,16 +11,22 @@ import type { Cluster, Clusters } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 import type { LocalCluster } from './cluster-file.ts';
 
-/** Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has evidence sources. */
-export function createKubeconfigClusters(configs: readonly LocalCluster[]): Clusters {
+/**
+ * Creates the `Clusters` port for kubeconfig clusters. Only the reader identity has evidence sources and checks addresses.
+ *
+ * @param origin - Names this process in the results of those checks.
+ */
+export function createKubeconfigClusters(configs: readonly LocalCluster[], origin = 'the Mendgate server'): Clusters {
   const clusters = createKubernetesClusters(configs, serverLimits);
+  const addressProber = createAddressProber(origin);
   // Callers share concurrent reads per cluster object.
   const withSignals = new WeakMap<Cluster, Cluster>();
   return {
     async open(id, identity, context) {
       const cluster = await clusters.open(id, identity, context);
       if (identity !== 'reader') return cluster;
-      const extended = withSignals.get(cluster) ?? attachSources(cluster, listClusterSources(configs, id));
+      const extended =
+        withSignals.get(cluster) ?? attachSources({ ...cluster, addressProber }, listClusterSources(configs, id));
       withSignals.set(cluster, extended);
       return extended;
     },

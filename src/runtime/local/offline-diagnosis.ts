@@ -78,9 +78,10 @@ export async function openTarget(
     return { cluster, at, source, unreadable };
   }
   const { context, kubeconfig, evidence } = target;
-  const clusters = createKubeconfigClusters([
-    { kind: 'kubeconfig', id: context, path: kubeconfig, reader: context, evidence },
-  ]);
+  const clusters = createKubeconfigClusters(
+    [{ kind: 'kubeconfig', id: context, path: kubeconfig, reader: context, evidence }],
+    'the machine of the Mendgate CLI',
+  );
   const cluster = withReadDeadline(await clusters.open(target.context, 'reader'), timeoutSeconds);
   return { cluster, at: new Date().toISOString(), source: target.context, unreadable: [] };
 }

@@ -5,6 +5,7 @@ import type { ClusterIdentity, ClusterInfo, EksIdentity } from '../../../contrac
 import type { GitOpsKind } from '../../../contracts/gitops/source.ts';
 import type { Kind, KubeObject, ObjectRef } from '../../../contracts/kubernetes/core.ts';
 import type { EvidenceClient, SignalSource } from './evidence-sources.ts';
+import type { AddressProber } from './probes.ts';
 
 /** A connected cluster. */
 export type InventoryCluster = ClusterInfo & { eks?: EksIdentity };
@@ -81,6 +82,8 @@ export interface Cluster {
   readonly signals?: SignalSource;
   /** The evidence sources that apply to the cluster. `signals` merges their signals. */
   readonly evidenceSources?: readonly EvidenceClient[];
+  /** Only the reader of a live cluster has one. */
+  readonly addressProber?: AddressProber | undefined;
   /** Set if reading logs needs no API requests. Logs are then collected for healthy pods too. */
   readonly hasLocalLogs?: true;
   /** Lists that a snapshot has for other namespaces but not for these. An empty result for them means unknown. */

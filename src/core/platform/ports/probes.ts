@@ -26,6 +26,12 @@ export interface Prober {
   openContainers(timeoutSeconds: number): Promise<ContainerReader>;
 }
 
+/** Probes the addresses in a cluster's configuration. It can send no request, and refuses loopback addresses. */
+export interface AddressProber extends Pick<Prober, 'resolve' | 'connect' | 'readCertificate'> {
+  /** Where the probes run, such as `the Mendgate server`. */
+  readonly origin: string;
+}
+
 /** Read-only access to a container runtime. */
 export interface ContainerReader {
   list(): Promise<{ name: string; image: string; status: string }[]>;

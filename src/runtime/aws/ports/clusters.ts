@@ -9,6 +9,7 @@ import {
   connectWithKubeconfigFile,
   connectWithKubeconfigSecret,
 } from '../../../adapters/kubernetes/kubeconfig-sources.ts';
+import { createAddressProber } from '../../../adapters/probes/network.ts';
 import { createSecretsManagerReader } from '../../../adapters/secrets/secrets-manager.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import type { ClusterIdentity } from '../../../contracts/deployment/clusters.ts';
@@ -33,10 +34,12 @@ export const clusters = memoizePort((environment): Clusters => {
     createKubernetesClusters(configs, {}, createConnectors(environment), Date.now),
     deploymentSecrets(environment),
   );
+  const addressProber = createAddressProber(`the Lambda function ${process.env.AWS_LAMBDA_FUNCTION_NAME}`);
   return {
     async open(id, identity, caller) {
       const cluster = await provider.open(id, identity, caller);
-      return identity === 'reader' ? attachSources(cluster, listClusterSources(environment, id, caller)) : cluster;
+      if (identity !== 'reader') return cluster;
+      return attachSources({ ...cluster, addressProber }, listClusterSources(environment, id, caller));
     },
   };
 });
