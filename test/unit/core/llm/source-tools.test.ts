@@ -107,7 +107,7 @@ describe('the tools of evidence sources', () => {
         many.map((id) => `ERROR ${id}: ${secret}`),
         rest,
       ),
-      /other distinct lines omitted/,
+      /other distinct records omitted/,
     ],
     [
       'mcp',

@@ -1,7 +1,7 @@
 import { truncateText } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { parseLogEntries } from '../../../evidence/logs/entries.ts';
-import { findStatus } from '../../../evidence/logs/template.ts';
+import { type LogEntry, parseLogEntries } from '../../../evidence/logs/entries.ts';
+import { findStatus, toLogTemplate } from '../../../evidence/logs/template.ts';
 
 /** The lines of one pod's log, oldest first. */
 export interface PodLog {
@@ -9,28 +9,41 @@ export interface PodLog {
   lines: readonly string[];
 }
 
-/** Lines that differ only in their times, numbers and IDs. */
+/** A line and its stack trace or other continuation lines, as logged. */
+interface LogRecord {
+  entry: LogEntry;
+  lines: string[];
+}
+
+/** Records that differ only in their times, numbers and IDs. */
 interface Repeat {
-  first: string;
-  last: string;
+  first: LogRecord;
+  last: LogRecord;
+  /** Also shared by records that differ in addresses, quoted values or frames. */
+  template: string;
   since: Instant | undefined;
   count: number;
   pods: Set<string>;
   isProblem: boolean;
-  isFrame: boolean;
-  /** Whether it is among the first lines of a log, where applications print their settings. */
+  /** Whether it is among the first records of a log, where applications print their settings. */
   isEarly: boolean;
 }
 
 const maxLineLength = 500;
-const edgeLines = 6;
+const edgeRecords = 6;
+const mainFrames = 8;
 /** A stack frame of Java, Node.js, Python or Go. Python prints the source code below it. */
 const frame = /^\s+(?:at |File "|\S+\.go:\d)/;
+/** Where runtimes and package managers install code. */
+const libraryPath =
+  /node_modules|\bnode:|(?:site|dist)-packages|\/usr\/(?:local\/)?(?:lib|go)\/|\/pkg\/mod\/|\/vendor\//;
 const problemWords = /error|exception|fail|fatal|panic|refused|denied|time[d ]*out|invalid|cannot|unable|not found/i;
+const omission = '\t...';
 
 /**
  * Merges the logs of replicas into about `maxLength` characters. Lines stay literal, so that they can be quoted. If they
- * do not fit, each kind of line is shown once with its count. The end, errors, the start and rare lines are kept first.
+ * do not fit, each kind of record is shown once with its count. The most frequent problems and the end are kept first,
+ * and no template is shown twice while another is missing.
  */
 export function condenseLogs(logs: readonly PodLog[], at: Instant, maxLength: number): string {
   const all = logs.flatMap(({ lines }) => lines);
@@ -38,62 +51,137 @@ export function condenseLogs(logs: readonly PodLog[], at: Instant, maxLength: nu
   if (isShort && logs.length === 1) return all.join('\n');
 
   const repeats = groupRepeats(logs, at);
-  const frames = repeats.filter(({ isFrame }) => isFrame);
-  const newest = repeats.filter(({ isFrame }) => !isFrame).reverse();
+  const totals = new Map<Repeat, number>();
+  const newest = [...Map.groupBy(repeats.toReversed(), ({ template }) => template).values()].map((group) => {
+    // The end of a log stays its end.
+    const shown = group.reduce((a, b) => (a !== repeats.at(-1) && b.count > a.count ? b : a));
+    totals.set(
+      shown,
+      group.reduce((total, { count }) => total + count, 0),
+    );
+    return shown;
+  });
+  const byCount = (a: Repeat, b: Repeat) => (totals.get(b) ?? b.count) - (totals.get(a) ?? a.count);
   const problems = newest.filter(({ isProblem }) => isProblem);
-  const preferred = new Set([
-    ...newest.slice(0, edgeLines / 2),
-    ...problems.slice(0, edgeLines),
-    ...problems.slice(-edgeLines).reverse(),
-    ...newest.slice(0, edgeLines),
-    ...newest.filter(({ isEarly }) => isEarly).reverse(),
-    // Languages differ in whether the innermost frame is the first or the last.
-    ...frames.slice(0, edgeLines / 2),
-    ...frames.slice(-edgeLines),
-    ...problems,
-    ...newest.toSorted((a, b) => a.count - b.count),
-  ]);
-  const kept = new Map<Repeat, string>();
-  let length = 0;
-  for (const repeat of preferred) {
-    const text = formatRepeat(repeat, logs.length);
-    if (length + text.length > maxLength) continue;
-    length += text.length + 1;
-    kept.set(repeat, text);
+  const dominant = problems.toSorted(byCount);
+  const traces = dominant.filter(({ last }) => last.lines.length > 1);
+
+  const width = Math.min(maxLineLength, Math.max(200, Math.floor(maxLength / 2) - 60));
+  /** The indexes of the lines that are shown. */
+  const kept = new Map<Repeat, number[]>();
+  const render = (repeat: Repeat, shown: readonly number[] = []) =>
+    shown.length === 0 ? '' : `${formatRepeat(repeat, shown, totals.get(repeat), logs.length, width)}\n`;
+  let room = maxLength;
+  function add(repeat: Repeat, more: readonly number[]): boolean {
+    const before = kept.get(repeat);
+    const shown = [...new Set([...(before ?? []), ...more])];
+    const cost = render(repeat, shown).length - render(repeat, before).length;
+    if (cost > room) return false;
+    room -= cost;
+    kept.set(repeat, shown);
+    return true;
   }
+  function keep(wanted: readonly Repeat[], frames = 0): void {
+    for (const repeat of wanted) {
+      const { messages, details } = rankLines(repeat.last.lines);
+      if (add(repeat, [0, ...messages]) || add(repeat, [0]))
+        details.slice(0, frames).every((indexes) => add(repeat, indexes));
+    }
+  }
+  keep([...dominant.slice(0, 1), ...newest.slice(0, 1), ...dominant.slice(1, edgeRecords / 2)]);
+  keep(traces.slice(0, 1), mainFrames);
+  keep([...newest.slice(0, edgeRecords / 2), ...problems.slice(0, edgeRecords), ...dominant.slice(0, edgeRecords)]);
+  keep(traces.slice(1, edgeRecords / 2), mainFrames);
+  keep([...problems.slice(-edgeRecords).reverse(), ...newest.filter(({ isEarly }) => isEarly).reverse()]);
+  keep([
+    ...newest.toSorted(byCount).slice(0, edgeRecords / 2),
+    ...dominant,
+    ...newest.toSorted((a, b) => byCount(b, a)),
+  ]);
+  if (kept.size === newest.length) {
+    const others = repeats.filter((repeat) => !kept.has(repeat)).reverse();
+    keep(others.sort((a, b) => Number(b.isProblem) - Number(a.isProblem) || byCount(a, b)));
+  }
+  keep([...kept.keys()], Number.POSITIVE_INFINITY);
+
   const omitted = repeats.length - kept.size;
-  return [
-    ...(omitted > 0 ? [`(${omitted} other distinct lines omitted)`] : []),
-    ...repeats.flatMap((repeat) => kept.get(repeat) ?? []),
-  ].join('\n');
+  const text = repeats.map((repeat) => render(repeat, kept.get(repeat))).join('');
+  return `${omitted > 0 ? `(${omitted} other distinct records omitted)\n` : ''}${text}`.trimEnd();
 }
 
-/** Returns the groups in the order of their last lines. */
+/** An entry does not keep its lines as logged, so the parser is asked about each line whether it starts a new one. */
+function splitRecords(lines: readonly string[], at: Instant): LogRecord[] {
+  const records: LogRecord[] = [];
+  for (const line of lines) {
+    const [entry] = parseLogEntries(line, at);
+    if (entry === undefined || /^[\s^~]+$/.test(line)) continue;
+    const current = records.at(-1)?.lines;
+    const context = current && [current[0], ...current.slice(Math.max(1, current.length - 1)), line].join('\n');
+    if (context && parseLogEntries(context, at).length === 1) current.push(line);
+    else records.push({ entry, lines: [line] });
+  }
+  return records;
+}
+
+/** Returns the groups in the order of their last records. */
 function groupRepeats(logs: readonly PodLog[], at: Instant): Repeat[] {
   const repeats = new Map<string, Repeat>();
   for (const { pod, lines } of logs)
-    for (const [index, line] of lines.entries()) {
-      const [entry] = parseLogEntries(line, at);
-      if (entry === undefined || /^[\s^~]+$/.test(line)) continue;
+    for (const [index, record] of splitRecords(lines, at).entries()) {
+      const { entry } = record;
       const status = findStatus(entry) ?? 0;
-      const key = `${status} ${toShape(entry.request?.path ?? line)}`;
+      const key = `${status} ${entry.request ? toShape(entry.request.path) : record.lines.map(toShape).join('\n')}`;
+      const looksWrong = () => record.lines.some((line) => frame.test(line) || problemWords.test(line));
       const repeat = repeats.get(key) ?? {
-        first: line,
-        last: line,
+        first: record,
+        last: record,
+        template: toTemplate(record),
         since: entry.at,
         count: 0,
         pods: new Set<string>(),
-        isProblem: status >= 400 || (entry.level === undefined ? problemWords.test(line) : entry.level !== 'info'),
-        isFrame: frame.test(line) || (line.startsWith('  ') && /^\s+File "/.test(lines[index - 1] ?? '')),
-        isEarly: index < edgeLines,
+        isProblem: status >= 400 || (entry.level === undefined ? looksWrong() : entry.level !== 'info'),
+        isEarly: index < edgeRecords,
       };
       repeats.delete(key);
       // Another pod may have logged it earlier.
       const [since] = [repeat.since, entry.at].sort();
-      repeats.set(key, { ...repeat, since, last: line, count: repeat.count + 1, pods: repeat.pods.add(pod) });
+      repeats.set(key, { ...repeat, since, last: record, count: repeat.count + 1, pods: repeat.pods.add(pod) });
     }
   return [...repeats.values()];
 }
+
+/** One message, such as `request failed`, can introduce different errors. */
+function toTemplate({ entry, lines }: LogRecord): string {
+  const texts = [...entry.texts.slice(0, 2), ...rankLines(lines).messages.map((index) => lines[index] ?? '')];
+  return [entry.level, toLogTemplate(entry), ...texts.map((text) => toLogTemplate({ ...entry, texts: [text] }))].join();
+}
+
+/**
+ * Sorts the continuation lines of a record, as indexes. `messages` are its first and last exceptions. `details` are
+ * the rest, most useful first. Frameworks fill most of a trace, so one frame of each package precedes a second of any.
+ */
+function rankLines(lines: readonly string[]): { messages: number[]; details: number[][] } {
+  const isSource = (index: number) =>
+    /^\s+File "/.test(lines[index - 1] ?? '') && /^ {2}(?! *File ")/.test(lines[index] ?? '');
+  const rest = [...lines.entries()].slice(1).filter(([index]) => !isSource(index));
+  const { frames = [], texts = [] } = Object.groupBy(rest, ([, line]) => (frame.test(line) ? 'frames' : 'texts'));
+  const exceptions = texts.filter(
+    ([, line], position) => position === 0 || /^\S/.test(line) || problemWords.test(line),
+  );
+  const messages = [...new Set([...exceptions.slice(0, 1), ...exceptions.slice(-2)].map(([index]) => index))];
+  // Python prints the innermost frame last.
+  if (frames[0]?.[1].includes('File "')) frames.reverse();
+  const ranked = [...Map.groupBy(frames, ([, line]) => getPackage(line)).values()]
+    .flatMap((group) => group.map(([index, line], turn) => ({ index, turn, isLibrary: libraryPath.test(line) })))
+    .sort((a, b) => Number(a.isLibrary) - Number(b.isLibrary) || a.turn - b.turn);
+  const details = [...ranked.map(({ index }) => index), ...texts.map(([index]) => index)];
+  return { messages, details: details.map((index) => (isSource(index + 1) ? [index, index + 1] : [index])) };
+}
+
+/** Returns the folder of a frame's file or, without one, the first two parts of its name, such as `org.hibernate`. */
+const getPackage = (line: string): string | undefined =>
+  (/(?<=[\s("]|file:)\/[^\s"]*\//.exec(line.slice(0, maxLineLength)) ??
+    /\w+\.\w+/.exec(line.slice(0, maxLineLength)))?.[0];
 
 /** A host name such as `db-1` keeps its letters, so that errors about different services stay apart. */
 const toShape = (line: string): string =>
@@ -104,14 +192,28 @@ const toShape = (line: string): string =>
 
 const listNumbers = (line: string): string => (line.match(/(?<=[a-z]{2}[-:]|\.\d{1,3}:)\d+/gi) ?? []).join();
 
-function formatRepeat({ first, last, since, count, pods, isProblem, isFrame }: Repeat, podCount: number): string {
-  if (isFrame) return truncateText(last, maxLineLength);
+function formatRepeat(
+  { first, last, since, count, pods, isProblem }: Repeat,
+  shown: readonly number[],
+  total: number | undefined,
+  podCount: number,
+  width: number,
+): string {
   const notes = [
     count > 1 && `x${count}${since ? ` since ${since.slice(11, 19)}` : ''}`,
+    total !== undefined && total > count && `${total - count} similar`,
     pods.size < podCount && (pods.size === 1 ? `only ${[...pods][0]}` : `${pods.size} of ${podCount} pods`),
   ].filter(Boolean);
-  // The first error can name another host or port than the last.
-  const earlier =
-    isProblem && listNumbers(first) !== listNumbers(last) ? `${truncateText(first, maxLineLength)}\n` : '';
-  return `${earlier}${truncateText(last, maxLineLength)}${notes.length > 0 ? `  [${notes.join(', ')}]` : ''}`;
+  const [[firstHead = ''], [head = '']] = [first.lines, last.lines];
+  const indexes = new Set(shown);
+  return [
+    // The first error can name another host or port than the last.
+    ...(isProblem && listNumbers(firstHead) !== listNumbers(head) ? [truncateText(firstHead, width)] : []),
+    `${truncateText(head, width)}${notes.length > 0 ? `  [${notes.join(', ')}]` : ''}`,
+    ...last.lines
+      .slice(1)
+      .flatMap((line, index) =>
+        indexes.has(index + 1) ? truncateText(line, width) : indexes.has(index) ? omission : [],
+      ),
+  ].join('\n');
 }
