@@ -22,6 +22,7 @@ import { mayQuoteLogs } from '../../knowledge/log-documents.ts';
 import { maskJson, maskPersonalData, maskText } from '../../platform/common/masking.ts';
 import { describeCandidates } from '../fixes/candidates.ts';
 import { logsWithheld, omitLogQuotes } from '../without-logs.ts';
+import { describeAddresses } from './reads/addresses.ts';
 import { describeAwsEvidence } from './reads/aws.ts';
 import { renderChanges, sortByTime } from './reads/changes.ts';
 import { describeFocus, type Focus, findFocus } from './reads/focus.ts';
@@ -73,10 +74,16 @@ export async function collectInitialObservations(context: ToolContext, backgroun
   if (!hasCluster(clusterState)) return [...opening, ...findings, ...inAws, ...knowledge].map(mask);
 
   const cluster = createClusterState(record);
-  const focus = findFocus(cluster, subject);
+  const [onset = cluster.at] = (background.alerts ?? []).flatMap(({ startedAt }) => startedAt ?? []).sort();
+  const focus = findFocus(cluster, subject, onset);
   const results = [
     ...opening,
     ...describeSignals(record),
+    ...describeAddresses(
+      context,
+      cluster,
+      focus.workloads.map(({ object }) => object),
+    ),
     ...findings,
     ...inAws,
     ...describeCluster(cluster, scope, focus),
@@ -193,6 +200,12 @@ function describeCluster(cluster: ClusterState, scope: ReadScope, focus: Focus):
   const omitted = old.length > 0 ? [`${old.length} about pods that are healthy or gone. Use the events tool.`] : [];
   return [
     ...toOverview('cluster', 'recent changes', describeChanges(cluster, namespaces, focus), 2000),
+    ...toOverview(
+      'cluster',
+      'running Jobs and recent starts',
+      focus.newcomers.map(({ description }) => description),
+      1000,
+    ),
     ...toOverview('cluster', 'workload status', renderReplicas(longRunningKinds.flatMap(list)), 1200),
     ...toOverview('cluster', 'pod status', [...healthy, ...render(troubled, renderPods)], 1200),
     ...toOverview('cluster', 'warning events', render(current, renderEvents), 1500),

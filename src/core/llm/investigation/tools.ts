@@ -1,5 +1,6 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { maskPersonalData, maskText } from '../../platform/common/masking.ts';
+import { createAddressTool } from './reads/addresses.ts';
 import { createAwsTool } from './reads/aws.ts';
 import { createChangesTool } from './reads/changes.ts';
 import { createKnowledgeTool } from './reads/knowledge.ts';
@@ -21,7 +22,9 @@ export function createReadTools(context: ToolContext): AgentTool[] {
   const tools: AgentTool[] = [
     ...(context.cluster ? clusterTools.map((create) => create(reader)) : []),
     ...(context.aws ? [createAwsTool(context.aws, context)] : []),
-    ...[createMetricQueryTool, createStoredLogsTool, createMcpTool].flatMap((create) => create(context) ?? []),
+    ...[createAddressTool, createMetricQueryTool, createStoredLogsTool, createMcpTool].flatMap(
+      (create) => create(context) ?? [],
+    ),
     createKnowledgeTool(context),
   ];
   return tools.map((tool) => ({

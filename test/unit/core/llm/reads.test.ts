@@ -176,6 +176,40 @@ describe('logs', () => {
     expect(text.length).toBeLessThan(6500);
   });
 
+  const javaFrames = (name: string) => repeat(30, (i) => `\tat ${name}.${toWord(i)}.Handler.invoke(Handler.java:${i})`);
+  const pythonFrames = repeat(
+    30,
+    (i) => `  File "/venv/site-packages/${toWord(i)}/core.py", line 1, in run\n    next()`,
+  );
+  test.each([
+    [
+      ['ERROR request failed', 'java.sql.SQLException: pool is empty', ...javaFrames('org.hibernate')],
+      '\tat com.acme.Orders.list(Orders.java:41)',
+      javaFrames('org.springframework'),
+    ],
+    [
+      ['Traceback (most recent call last):', ...pythonFrames],
+      '  File "/app/orders.py", line 41, in list\n    pool.get()',
+      [...pythonFrames, 'TimeoutError: pool is empty'],
+    ],
+  ])("keeps the message and the application's frame of a long stack trace: %#", async (above, frame, below) => {
+    const trace = [...above, frame, ...below].map((line, index) =>
+      index === 0 ? `2026-03-01 07:59:00 ${line}` : line,
+    );
+    const { getOverview } = await open({ logs: { 'shop/web': [...trace, ...trace].join('\n') } });
+    const text = (await getOverview())['logs of pod/shop/web-*'];
+    expect(text).toContain(frame);
+    expect(text).toContain('pool is empty');
+  });
+
+  test('keeps a repeated warning among many different errors, and repeats no template while one is missing', async () => {
+    const errors = (from: number) => repeat(60, (i) => `ERROR cannot index the category ${toWord(from + i)}`);
+    const warnings = repeat(50, (i) => `WARNING user "${toWord(i)}" waited too long for the pool`);
+    const { getOverview } = await open({ logs: { 'data/db': [...errors(0), ...warnings, ...errors(60)].join('\n') } });
+    const text = (await getOverview())['logs of pod/data/db-7d9f-p0 app'];
+    expect(text?.match(/WARNING.*/g)).toEqual(['WARNING user "ej" waited too long for the pool  [49 similar]']);
+  });
+
   test('searches the pods of one workload, and says which pod differs and which logs exist', async () => {
     const logs = { 'shop/web-7d9f-p1': 'ok\nERROR disk is read-only', 'shop/web-admin': 'ERROR other workload' };
     const { run } = await open({ logs, objects: buildApp('shop/web-admin') });
@@ -302,6 +336,26 @@ describe('overview', () => {
       'logs of pod/shop/web-*': expect.stringContaining('listening'),
       'logs of pod/data/db-7d9f-p0 app': expect.stringContaining('listening'),
     });
+  });
+
+  test('includes a running Job and a client that has just started', async () => {
+    const creationTimestamp = '2026-03-01T07:55:00Z';
+    const client = buildApp('shop/crawler', { container: { env: [{ name: 'URL', value: 'http://api:80' }] } }).map(
+      (object) => ({ ...object, metadata: { ...object.metadata, creationTimestamp } }),
+    );
+    const spec = { containers: [{ name: 'app', image: 'export:1' }] };
+    const job = buildObject('Job batch/v1', 'shop/export', { spec: { template: { spec } }, status: { active: 1 } });
+    const pod = buildObject('Pod', 'shop/export-x', {
+      metadata: { ownerReferences: [{ kind: 'Job', name: 'export', uid: job.metadata.uid, controller: true }] },
+      spec,
+      status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
+    });
+    const overview = await (await open({ objects: [...client, job, pod] })).getOverview();
+    expect(overview['running Jobs and recent starts']?.split('\n')).toEqual([
+      expect.stringMatching(/^deployment\/shop\/crawler: started 5 ?m.* before .*calls service\/shop\/api$/),
+      expect.stringMatching(/^job\/shop\/export: .*running pods: 1$/),
+    ]);
+    expect(overview['job/shop/export']).toContain('export:1');
   });
 
   test("follows the alert's Service to a workload of another name", async () => {

@@ -1,6 +1,7 @@
 // The part of the overview that an engineer would read next: the objects and logs around the symptom.
 
 import type { Resource } from '../../../../contracts/common/resource.ts';
+import type { Instant } from '../../../../contracts/common/time.ts';
 import { refersTo } from '../../../../contracts/diagnosis/provenance.ts';
 import {
   EndpointSlice,
@@ -22,6 +23,7 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import { formatLabels, joinLines, renderObject, renderRevisions, toJson } from '../render.ts';
 import type { InvestigationSubject } from '../subject.ts';
 import { readLogs } from './logs.ts';
+import { listNewcomers, type Newcomer } from './newcomers.ts';
 import type { ScopedReader, ToolResult } from './reader.ts';
 import { describeSecretNames } from './secret-names.ts';
 
@@ -29,26 +31,34 @@ import { describeSecretNames } from './secret-names.ts';
 export interface Focus {
   /** Most relevant first. A workload that is scaled to zero has no view. */
   workloads: { object: KubeObject; view: WorkloadView | undefined }[];
-  /** How many of `workloads` are named by the alert or a finding, unhealthy, or recently changed. */
+  /** How many of `workloads` are named by the alert or a finding, unhealthy, recently changed, or new clients. */
   suspectCount: number;
   /** The objects of the alert and findings that are not workloads. */
   others: KubeObject[];
   /** The ConfigMaps that `workloads` use. */
   configuration: KubeObject[];
   path: Hop[];
+  newcomers: Newcomer[];
 }
 
 const maxFindings = 3;
 const maxDetailedWorkloads = 3;
 const maxWorkloadLogs = 6;
 const maxConfigMaps = 3;
+const maxNewcomers = 2;
 
 /**
- * Selects the alert's workload, those of the first findings and those that rules cannot explain, followed by their dependencies.
+ * Selects the alert's workload, those of the first findings and those that rules cannot explain, followed by the
+ * clients that have just started and by their dependencies.
  *
  * @param cluster - Contains only what is in scope.
+ * @param onset - When the first alert started. Without it, new clients are left out: a start time alone is no link.
  */
-export function findFocus(cluster: ClusterState, { scope, resource, diagnosis }: InvestigationSubject): Focus {
+export function findFocus(
+  cluster: ClusterState,
+  { scope, resource, diagnosis }: InvestigationSubject,
+  onset?: Instant,
+): Focus {
   const { namespace } = scope;
   const { candidates } = findCandidates(cluster, namespace === undefined ? {} : { namespace }, []);
   const toView = (object: KubeObject) => {
@@ -81,7 +91,8 @@ export function findFocus(cluster: ClusterState, { scope, resource, diagnosis }:
     const all = getServicesByName(cluster, object.metadata.namespace)?.values() ?? [];
     return view === undefined ? [] : [...all].filter((service) => selectsWorkload(service, view));
   });
-  const path = [...findDependencyPath(cluster, [...starts, ...services]).values()];
+  const hops = findDependencyPath(cluster, [...starts, ...services]);
+  const path = [...hops.values()];
   const onPath = path.flatMap(({ object }) => object ?? []);
 
   const changes = cluster.signals('changes', namespace);
@@ -94,13 +105,18 @@ export function findFocus(cluster: ClusterState, { scope, resource, diagnosis }:
     [...new Map(objects.map((object) => [toObjectKey(object), object])).values()].filter(({ kind }) =>
       isWorkloadKind(kind),
     );
-  const suspects = listWorkloads([...starts, ...onPath.filter(isUnhealthy), ...onPath.filter(isChanged)]);
+  const newcomers = onset === undefined ? [] : listNewcomers(cluster, candidates, hops, onset);
+  const clients = newcomers
+    .flatMap(({ object, isSuspect }) => (isSuspect && !hops.has(toObjectKey(object)) ? object : []))
+    .slice(0, maxNewcomers);
+  const suspects = listWorkloads([...starts, ...onPath.filter(isUnhealthy), ...onPath.filter(isChanged), ...clients]);
   return {
     workloads: listWorkloads([...suspects, ...onPath]).map((object) => ({ object, view: toView(object) })),
     suspectCount: suspects.length,
     others: named.filter(({ kind }) => !isWorkloadKind(kind) && kind !== 'Service'),
     configuration: onPath.flatMap((object) => listConfigMaps(cluster, toView(object))),
     path,
+    newcomers,
   };
 }
 

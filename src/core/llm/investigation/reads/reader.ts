@@ -26,7 +26,7 @@ export type ToolResult = Omit<Observation, 'id'>;
 export interface ToolContext {
   subject: InvestigationSubject;
   /** An investigation has either a cluster or an AWS account. */
-  cluster?: QueryContext['cluster'] & Pick<Cluster, 'listObjects' | 'listResourceTypes'>;
+  cluster?: QueryContext['cluster'] & Pick<Cluster, 'listObjects' | 'listResourceTypes' | 'addressProber'>;
   aws?: AwsReader;
   /** The evidence sources that apply to the incident. */
   sources?: readonly EvidenceClient[] | undefined;
@@ -106,7 +106,8 @@ export function limitRecord({ subject: { scope, clusterState }, sendLogs }: Tool
     // Dependencies are also inferred from logs, and would name the hosts in them.
     .filter(({ query }) => sendLogs || query.verb !== 'logs')
     .map(({ query, result }) => ({ query, result: sendLogs ? result : omitTerminationMessages(result) }));
-  return { ...clusterState, reads: limitReads(scope, reads) };
+  const addressChecks = clusterState.addressChecks?.filter(({ namespace }) => isInReadScope(scope, namespace));
+  return { ...clusterState, reads: limitReads(scope, reads), addressChecks };
 }
 
 /** Returns the part of recorded reads that is in scope. */
