@@ -8,8 +8,9 @@ import type { ClusterState } from '../../evidence/types.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { describeFailure, hasStarted } from '../changes/failures.ts';
 import { surveyEvidence } from '../survey.ts';
-import { locateAlerts, resolveScope, type Symptoms } from '../symptoms.ts';
+import { locateAlerts, type ObservedAlert, resolveScope, type Symptoms } from '../symptoms.ts';
 import { addAddressChecks } from './check-addresses.ts';
+import { addEarlierLogs } from './earlier-logs.ts';
 import type { QueryContext } from './run-queries.ts';
 
 /** The workloads that the requests behind some alerts pass through. */
@@ -17,6 +18,7 @@ export interface RequestPath {
   cluster: ClusterState;
   /** Nearest to the alerts first. */
   workloads: readonly KubeObject[];
+  firing: readonly ObservedAlert[];
 }
 
 /** What the reads need. */
@@ -38,7 +40,7 @@ export function findRequestPath(record: ClusterStateRecord, symptoms: Symptoms):
     const failure = describeFailure(cluster, workload);
     return !hasStarted(failure) || failure?.stages.has('crash');
   };
-  return workloads.length === 0 || workloads.some(isDown) ? undefined : { cluster, workloads };
+  return workloads.length === 0 || workloads.some(isDown) ? undefined : { cluster, workloads, firing };
 }
 
 /** Adds the evidence about a path to a record. A read that fails is recorded as a gap. */
@@ -47,5 +49,9 @@ export async function addPathEvidence(
   record: ClusterStateRecord,
   path: RequestPath,
 ): Promise<ClusterStateRecord> {
-  return addAddressChecks(context, record, path);
+  const [reads, checked] = await Promise.all([
+    addEarlierLogs(context, record, path),
+    addAddressChecks(context, record, path),
+  ]);
+  return { ...checked, reads };
 }

@@ -5,7 +5,7 @@ import type { Address } from '../../evidence/cluster/network/address.ts';
 import { selectsWorkload } from '../../evidence/cluster/network/services.ts';
 import { toNameStem } from '../../evidence/graph/attribution.ts';
 import { detectDataStoreProducts, detectEdgeProducts } from '../../evidence/graph/data-stores.ts';
-import { isExternalHost } from '../../evidence/graph/dependency.ts';
+import { isEncrypted, isExternalHost } from '../../evidence/graph/dependency.ts';
 import { type DependencyEdge, getDependencyEdges } from '../../evidence/graph/edges.ts';
 import { getLoggedEdges } from '../../evidence/graph/inferred-edges.ts';
 import type { DominantError } from '../../evidence/logs/dominant-errors.ts';
@@ -45,12 +45,15 @@ export function findCallee(cluster: ClusterState, caller: Component, error: Domi
   if (named !== undefined) return named;
   const { host, port } = matches.find((match) => match.host && isExternalHost(match.host)) ?? {};
   if (host !== undefined) return { address: { text: host, host, ...(port !== undefined && { port }) } };
-  // The stack trace of a call to a data store would show its driver, and only HTTP and TLS have these errors.
+  // An HTTP status, or a stack trace without the driver of a data store, shows that the call went to a web server.
   const isWebCall =
-    matches.some(({ kind }) => kind === 'upstream-error' || kind === 'certificate-refused') ||
-    (isWaiting(error) && entry.texts.length > 2);
-  const only = isWebCall ? pickOnlyHost(callees.filter((callee) => listProducts(callee).length === 0)) : undefined;
-  return only && products.length === 0 ? { ...only, isAssumed: true } : undefined;
+    matches.some(({ kind }) => kind === 'upstream-error') || (isWaiting(error) && entry.texts.length > 2);
+  const web = callees.filter((callee) => listProducts(callee).length === 0);
+  const encrypted = callees.filter(({ address }) => isEncrypted(address));
+  // The address of a database does not show whether it uses TLS.
+  const fitting = isCertificateError(error) ? (encrypted.length > 0 ? encrypted : callees) : isWebCall ? web : [];
+  const only = products.length === 0 ? pickOnlyHost(fitting) : undefined;
+  return only && { ...only, isAssumed: true };
 }
 
 function listCallees(cluster: ClusterState, { object, dependencies }: Component) {
@@ -79,6 +82,10 @@ const pickOnlyHost = <C extends Callee>(callees: readonly C[]): C | undefined =>
 /** Whether an error says that time ran out. */
 export const isWaiting = ({ matches, entry }: DominantError): boolean =>
   matches.some(({ kind }) => kind === 'timed-out') || entry.texts.some((text) => /timed? ?out(?![a-z=(])/i.test(text));
+
+/** Whether an error is about a TLS certificate. */
+export const isCertificateError = ({ matches }: DominantError): boolean =>
+  matches.some(({ kind }) => kind === 'certificate-refused');
 
 /** These say that a request failed, and not why. */
 const outcomeKinds: readonly LogSignalKind[] = ['requests-failed', 'crashed'];

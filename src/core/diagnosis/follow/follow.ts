@@ -18,7 +18,7 @@ import type { Alerting } from '../symptoms.ts';
 import { type Component, observePath } from './components.ts';
 import { explainByNewClient } from './explanations/blocking-client.ts';
 import type { Explainer, Explanation } from './explanations/explanation.ts';
-import { explainByExternalDependency } from './explanations/external-dependency.ts';
+import { explainByFailingDependency } from './explanations/failing-dependency.ts';
 import { explainOverload } from './explanations/overload.ts';
 import { describeSource } from './explanations/own-errors.ts';
 import { explainRefusedLogin } from './explanations/refused-login.ts';
@@ -28,7 +28,7 @@ import { followTrail, type Trail } from './trail.ts';
 /** The first that applies is taken: what an error states, then what started or rose at the onset, then what stopped. */
 const explainers: readonly Explainer[] = [
   explainRefusedLogin,
-  explainByExternalDependency,
+  explainByFailingDependency,
   explainByNewClient,
   explainOverload,
   explainBySilence,

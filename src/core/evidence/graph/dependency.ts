@@ -126,7 +126,8 @@ const connectionErrorKinds: ReadonlySet<LogSignalKind> = new Set([
   'timed-out',
 ]);
 
-const isEncrypted = ({ text, port }: Address): boolean =>
+/** Whether the scheme or port of an address implies TLS. */
+export const isEncrypted = ({ text, port }: Address): boolean =>
   /^(?:http|ws|grpc|amqp|redis|ldap|tcp|tl)s:\/\//i.test(text) || port === 443;
 const isIpAddress = (host: string): boolean => /^[\d.]{7,15}$|:/.test(host);
 const matchesHost = ({ destination }: DependencyEdge, host: string): boolean =>

@@ -28,6 +28,13 @@ const failureReasons: readonly (readonly [RegExp, string, string])[] = [
   ],
 ];
 
+/** Says why a certificate was refused, and what to do. */
+export function describeCertificateError(line: string): { reason: string; advice: string } {
+  const [, reason = 'not trusted', advice = 'check the client and server certificates'] =
+    failureReasons.find(([pattern]) => pattern.test(line)) ?? [];
+  return { reason, advice };
+}
+
 const getPodNode = ({ pods }: WorkloadView, name: string): Target[] =>
   pods.flatMap(({ metadata, spec }) =>
     metadata.name === name && spec.nodeName !== undefined ? [{ kind: 'Node', name: spec.nodeName }] : [],
@@ -43,8 +50,7 @@ export const certificateVerificationFailed = defineClientCause({
   diagnose({ cluster, client, view, isHealthy, signal, dependency }) {
     // Certificate monitors and webhook senders routinely encounter invalid external certificates.
     if (isHealthy && dependency.scope === 'outside' && !hasClientImpact(cluster, client, view)) return undefined;
-    const [, reason = 'not trusted', advice = 'check the client and server certificates'] =
-      failureReasons.find(([pattern]) => pattern.test(signal.line)) ?? [];
+    const { reason, advice } = describeCertificateError(signal.line);
     return {
       confidence: 0.78 + (reason === 'not trusted' ? 0 : 0.05),
       facts: { reason },

@@ -80,10 +80,10 @@ export const notAnswering = defineFollowedCause({
   ],
 });
 
-/** Calls to a server outside the cluster fail. */
-export const externalDependencyFailing = defineFollowedCause({
-  id: 'dependency.external-failure',
-  title: 'A dependency outside the cluster is failing',
+/** Calls fail for a reason that only the owner of their server can remove. */
+export const dependencyFailing = defineFollowedCause({
+  id: 'dependency.failing',
+  title: 'An external dependency is failing, or a certificate is refused',
   explains: ['workload.external-dependency-down', 'workload.certificate-verification-failed'],
   canComeFromRelease: () => true,
   facts: { dependency },
@@ -105,6 +105,6 @@ export const requestCauses: readonly Cause[] = [
   credentialsOutdated,
   overloaded,
   notAnswering,
-  externalDependencyFailing,
+  dependencyFailing,
   failureStartsHere,
 ];

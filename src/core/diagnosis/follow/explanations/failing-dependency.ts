@@ -1,0 +1,37 @@
+import { findAddressCheck } from '../../../evidence/graph/address-checks.ts';
+import { summarizeEntry } from '../../../evidence/logs/entries.ts';
+import { describeCertificateError } from '../../causes/dependency/tls.ts';
+import { dependencyFailing } from '../../causes/requests/registry.ts';
+import { isCertificateError, isWaiting } from '../callees.ts';
+import { describeAddress, type Explainer, quoteError } from './explanation.ts';
+
+/** Names the certificate, or the dependency outside the cluster, that the errors are about. No action can fix either. */
+export const explainByFailingDependency: Explainer = (trail) => {
+  const { cluster, source, error, callee, hasImpact } = trail;
+  if (error === undefined || callee === undefined) return undefined;
+  const certificate = isCertificateError(error) ? describeCertificateError(summarizeEntry(error.entry)) : undefined;
+  if (callee.component !== undefined && certificate === undefined) return undefined;
+  const name = callee.component?.view.name ?? callee.address.host;
+  const check = findAddressCheck(cluster, callee.address);
+  const isConfirmed = check?.result === 'fails';
+  const advice = certificate
+    ? `For ${name}, ${certificate.advice}`
+    : `Ask the owner of ${name} whether it has an outage, and check for firewall changes. It is outside the cluster`;
+  return {
+    cause: dependencyFailing,
+    // It can be the client's trust store or address that is wrong, but never its fault that a certificate has expired.
+    object: (certificate?.reason === 'expired' && callee.component?.object) || source.object,
+    title: certificate
+      ? `The TLS certificate of ${name} is refused: ${certificate.reason}`
+      : `External dependency ${name} ${isWaiting(error) ? 'does not answer in time' : 'is failing'}`,
+    confidence: (hasImpact ? 0.78 : 0.4) + (isConfirmed ? 0.12 : callee.isAssumed ? -0.12 : 0),
+    evidence: [
+      quoteError(trail, error),
+      ...(isConfirmed ? [check.evidence] : []),
+      ...describeAddress(callee),
+      ...(check && !isConfirmed ? [check.evidence] : []),
+    ],
+    facts: { dependency: name },
+    recommendations: [{ id: 'escalate', message: advice }],
+  };
+};
