@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { cloudwatch } from './cloudwatch/source.ts';
+import { mysql, postgres } from './databases/source.ts';
 import { datadog } from './datadog/source.ts';
 import { mcp } from './mcp/source.ts';
 import { elasticsearch, opensearch } from './opensearch/source.ts';
@@ -7,7 +8,16 @@ import { prometheus } from './prometheus/source.ts';
 import type { EvidenceSource } from './source.ts';
 
 /** All evidence sources. Configuration, IAM, connection tests and the reference are derived from this list. */
-export const evidenceSources = [prometheus, cloudwatch, datadog, opensearch, elasticsearch, mcp] as const;
+export const evidenceSources = [
+  prometheus,
+  cloudwatch,
+  datadog,
+  opensearch,
+  elasticsearch,
+  postgres,
+  mysql,
+  mcp,
+] as const;
 
 /** One entry in a cluster's `evidence`, without the location of its credential. */
 export type EvidenceConfig = z.infer<(typeof evidenceSources)[number]['config']>;

@@ -5,7 +5,8 @@ import { type CredentialType, Name } from './credential.ts';
 import type { ConnectionType } from './request.ts';
 
 const Host = z.union([z.hostname(), z.ipv6()], 'must be a host name or IP address, without a port');
-const Port = z.int().min(1).max(65_535);
+/** A TCP port. */
+export const Port = z.int().min(1).max(65_535);
 const Identifier = z.string().regex(/^[^\p{Cc}]{1,128}$/u, 'must be 1 to 128 printable characters');
 const Certificates = z.string().max(16_384).includes('-----BEGIN CERTIFICATE-----');
 const BaseUrl = z
@@ -19,8 +20,8 @@ const common = {
   shared: z.boolean().optional().describe('Lets the approvers of any project approve writes, unless a project owns it'),
   credential: Name,
 };
-const database = {
-  ...common,
+/** The settings that lead to a database, for connections and evidence sources. */
+export const databaseAddress = {
   host: Host,
   username: Identifier,
   database: Identifier,
@@ -28,6 +29,7 @@ const database = {
   tls: z.enum(['verify-full', 'require', 'disable']).default('verify-full'),
   ca: Certificates.optional(),
 };
+const database = { ...common, ...databaseAddress };
 const api = {
   ...common,
   url: BaseUrl,
