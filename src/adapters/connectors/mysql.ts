@@ -6,18 +6,19 @@ import type { ConnectorResult, SqlRequest } from '../../contracts/connectors/req
 import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
-import { collectRows, getTlsOptions, toSqlFailure } from './sql.ts';
+import { collectRows, getTlsOptions, type SqlServer, toSqlFailure } from './sql.ts';
 
 /** Server shutdown, lock wait timeout, killed query, killed connection, and the timeouts of MariaDB and MySQL. */
 const interruptions = [1053, 1205, 1317, 1927, 1969, 3024];
 
-function createConnection(spec: SpecOf<'mysql'>, call: Call): Connection {
+/** Opens a connection through the outbound path. It ends with the call. */
+export function createConnection(spec: SqlServer, call: Call): Connection {
   const { host, port, database, username } = spec;
   const tls = getTlsOptions(spec);
   const connection = mysql.createConnection({
     host,
     port,
-    database,
+    ...(database !== undefined && { database }),
     user: username,
     password: call.requireSecret('password').password,
     ...(tls && { ssl: { ...tls, verifyIdentity: tls.rejectUnauthorized } }),
@@ -35,9 +36,13 @@ function createConnection(spec: SpecOf<'mysql'>, call: Call): Connection {
   return connection;
 }
 
-async function prepareSession(connection: Connection, call: Call): Promise<void> {
+/** Limits the time of each statement and lock wait, and makes the session read-only if the call is. */
+export async function prepareSession(
+  connection: Connection,
+  call: Call,
+  seconds = Math.ceil(call.remainingMs / 1000),
+): Promise<void> {
   const session = connection.promise();
-  const seconds = Math.ceil(call.remainingMs / 1000);
   // MariaDB executes only the first comment, and MySQL only the second.
   await session.query(
     `SET lock_wait_timeout = ${seconds}, innodb_lock_wait_timeout = ${seconds}, autocommit = 1

@@ -6,13 +6,14 @@ import type { ConnectorResult, SqlRequest } from '../../contracts/connectors/req
 import { buildSocketOptions } from '../shared/outbound.ts';
 import type { Call } from './call.ts';
 import { superviseSocket } from './network.ts';
-import { collectRows, getTlsOptions, parseNumber, toSqlFailure } from './sql.ts';
+import { collectRows, getTlsOptions, parseNumber, type SqlServer, toSqlFailure } from './sql.ts';
 
 const queryCanceled = '57014';
 /** The SQLSTATE classes of a lost connection or server shutdown, after which the result is unknown. */
 const connectionLost = /^(08(?!P01)|57P)/;
 
-function createClient(spec: SpecOf<'postgres'>, call: Call): pg.Client {
+/** Creates a client that connects through the outbound path, and that ends with the call. */
+export function createClient(spec: SqlServer, call: Call): pg.Client {
   const { host, port, database, username } = spec;
   const socketOptions = buildSocketOptions(spec, call.resolve);
   const socket = superviseSocket(new Socket(), call);

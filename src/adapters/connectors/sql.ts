@@ -3,6 +3,11 @@ import type { SpecOf } from '../../contracts/connectors/connection.ts';
 import type { ConnectorResult } from '../../contracts/connectors/request.ts';
 import type { Call } from './call.ts';
 
+/** Where a driver connects to, and as whom. */
+export type SqlServer = Pick<SpecOf<'postgres' | 'mysql'>, 'host' | 'port' | 'username' | 'tls' | 'ca'> & {
+  database?: string;
+};
+
 /** Converts a numeric column to a number, unless its integer part would lose digits. */
 export const parseNumber = (text: string): number | string =>
   Math.abs(Number(text)) <= Number.MAX_SAFE_INTEGER ? Number(text) : text;
@@ -35,5 +40,5 @@ export function toSqlFailure(statement: string, message: string, call: Call): Co
 }
 
 /** Returns the driver's TLS options, or false if TLS is disabled. */
-export const getTlsOptions = ({ tls, ca }: SpecOf<'postgres' | 'mysql'>) =>
+export const getTlsOptions = ({ tls, ca }: SqlServer) =>
   tls !== 'disable' && { rejectUnauthorized: tls === 'verify-full', ...(ca !== undefined && { ca }) };

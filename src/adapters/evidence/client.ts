@@ -69,6 +69,7 @@ export function createEvidenceClient(name: string, config: EvidenceConfig, acces
     countRequests: (query) => call(query.budget, (reader) => reader.countRequests(query)),
     findAlertRule: (query) => call(query.budget, (reader) => reader.findAlertRule(query)),
     searchLogs: (query) => call(query.budget, (reader) => reader.searchLogs(query)),
+    readDatabase: (query) => call(query.budget, (reader) => reader.readDatabase(query)),
     listTools: (query) => call(query.budget, (reader) => reader.listTools(query)),
     callTool: (query) => call(query.budget, (reader) => reader.callTool(query)),
   };
@@ -78,6 +79,7 @@ export function createEvidenceClient(name: string, config: EvidenceConfig, acces
     languages,
     usdPerScannedGigabyte,
     periodSeconds: source.getPeriodSeconds?.(config),
+    database: source.getDatabase?.(config),
     toolNames: source.listToolNames?.(config),
   };
   const client: EvidenceClient = { name, type: config.type, ...described, ...Object.fromEntries(supported) };

@@ -7,7 +7,7 @@ const rangeSeconds = 300;
 
 /** Implements `EvidenceClient.test`. A read that fails in part fails the test, because it would be an evidence gap. */
 export async function readSample(
-  { read, searchLogs, queryMetrics, listTools, toolNames = [] }: EvidenceClient,
+  { read, searchLogs, queryMetrics, readDatabase, listTools, toolNames = [] }: EvidenceClient,
   testQuery: string | undefined,
   { namespace, at, budget }: Parameters<NonNullable<EvidenceClient['test']>>[0],
 ): Promise<string[]> {
@@ -24,6 +24,11 @@ export async function readSample(
       ({ lines }) => `logs: ${lines.length > 0 ? 'found' : 'none'} in the last 5 minutes`,
     ),
     testQuery && queryMetrics?.({ query: testQuery, range, budget }).then(() => 'queries: answered'),
+    readDatabase?.({ budget }).then((activity) => {
+      if (activity.is === 'full')
+        throw new MendgateError('Unavailable', activity.message, 'The server has no free connection. Test it later.');
+      return `sessions: ${activity.sessions.length + activity.omittedSessions}${activity.note ? `. ${activity.note}` : ''}`;
+    }),
     listTools?.({ budget }).then((tools) => {
       const missing = toolNames.filter((name) => !tools.some((tool) => tool.name === name));
       if (missing.length === 0) return `tools: ${tools.length}`;

@@ -72,6 +72,8 @@ export interface EvidenceSource<Config extends { type: string } = { type: string
   getPeriodSeconds?(config: Config): number;
   /** Lists the tools that `callTool` accepts. */
   listToolNames?(config: Config): readonly string[];
+  /** Says which database `readDatabase` reads. */
+  getDatabase?(config: Config): EvidenceClient['database'];
   /** Runs for each call. Import the implementation here, because the server, CDK app and CLI load every definition. */
   open(config: Config, context: SourceContext): Promise<Partial<EvidenceReader>>;
   /** A cheap `queryMetrics` query for the connection test, if `read` and `searchLogs` may not reach the source. */

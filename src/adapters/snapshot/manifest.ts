@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { Instant } from '../../contracts/common/time.ts';
+import { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import { FailedRead } from '../../contracts/diagnosis/evidence.ts';
 import { Kind } from '../../contracts/kubernetes/core.ts';
 
@@ -63,6 +64,8 @@ export const SnapshotManifest = z.strictObject({
   asked: z.partialRecord(Kind, z.union([z.literal('*'), z.array(z.string())])),
   /** Requested logs that did not exist, as `<ns>/<pod>/<container>[.previous]`. */
   noLogs: z.array(z.string()),
+  /** What the sources of databases returned. */
+  databases: z.array(DatabaseRead).optional(),
   /** Requests that failed. */
   unreadable: z.array(FailedRead),
 });

@@ -1,11 +1,14 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, toInstant } from '../../contracts/common/time.ts';
 import { formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
+import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { citeFile, citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { formatObjectRef, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, ResourceType } from '../../core/platform/ports/cluster.ts';
+import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';
 import { expandArchives } from './archives.ts';
 import { createCoverage, parseCollectionErrors } from './coverage.ts';
 import { hasObjects } from './documents.ts';
@@ -88,6 +91,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
   const noLogs = new Set<string>();
   const timestamps = createTimestampTracker();
   let takenAt: Instant | undefined;
+  let evidenceSources: EvidenceClient[] | undefined;
   let total = 0;
 
   for (const file of files) {
@@ -167,6 +171,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
     try {
       const manifest = SnapshotManifest.parse(JSON.parse(decodeText(await file.read())));
       takenAt = manifest.at;
+      evidenceSources = manifest.databases?.map(toDatabaseSource);
       unreadable.push(...manifest.unreadable);
       for (const item of manifest.noLogs) noLogs.add(item);
       for (const [kind, scope] of Object.entries(manifest.asked) as [Kind, string[] | '*'][])
@@ -187,6 +192,7 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
       hasLocalLogs: true,
       missingLists: unlisted,
       ...(signals.hasSignals() && { signals }),
+      ...(evidenceSources && { evidenceSources }),
       async list(kind, namespace) {
         const scope = kinds[kind].namespaced ? namespace : undefined;
         if (!coverage.has(kind, scope))
@@ -244,6 +250,20 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
     throw notCollectedError(formatQuery({ verb: 'logs', namespace, pod, container, previous }));
   }
 }
+
+/** Returns a source that repeats a recorded read. */
+const toDatabaseSource = ({ result, ...database }: DatabaseRead): EvidenceClient => ({
+  name: database.engine,
+  type: database.engine,
+  database,
+  async readDatabase() {
+    if (result.is !== 'unknown') return result;
+    const { detail } = parseGapReason(result.reason);
+    const error = new MendgateError('Unavailable', detail, 'That was when the snapshot was taken.');
+    error.extra.evidenceSource = database.engine;
+    throw error;
+  },
+});
 
 function toResourceType({ apiVersion, kind, metadata }: KubeObject): ResourceType {
   const [version = '', group = ''] = apiVersion.split('/').reverse();

@@ -4,6 +4,7 @@ import pMap from 'p-map';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
+import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
@@ -70,6 +71,8 @@ interface SnapshotOptions {
   redactor: EvidenceRedactor;
   /** The recorded changes of these namespaces. */
   history?: RecordedHistory | undefined;
+  /** Not yet redacted. */
+  databases?: DatabaseRead[];
   onProgress?: (progress: SnapshotProgress) => void;
   /** Selects additional logs to include. Calls to `list` are served from memory. */
   selectLogs?: (cluster: Pick<Cluster, 'list' | 'get' | 'logs'>) => Promise<readonly LogRef[]>;
@@ -136,6 +139,7 @@ export async function writeSnapshot(
   const logCache = new Map<string, string | undefined>();
   const logs = await writeLogs();
   for (const signal of SignalType.options) await writeSignals(signal);
+  if (options.databases?.length) manifest.databases = redactor.json(options.databases);
   manifest.unreadable.sort((a, b) => (a.source < b.source ? -1 : 1));
   manifest.noLogs.sort();
   manifest.at = cluster.toClusterTime?.(options.at) ?? options.at;

@@ -6,6 +6,7 @@ import { Instant } from '../common/time.ts';
 import { Kind, KubeObject } from '../kubernetes/core.ts';
 import { ProbeEvidence } from '../probes/evidence.ts';
 import { Target } from '../remediation/plan.ts';
+import { DatabaseRead } from './databases.ts';
 import { FailedRead, LogStore } from './evidence.ts';
 import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts';
 import { UserRule } from './user-rules.ts';
@@ -95,6 +96,8 @@ export const ClusterStateRecord = z.strictObject({
       gaps: z.array(FailedRead),
     })
     .optional(),
+  /** The databases on the path of the alerts that have an evidence source. */
+  databases: z.array(DatabaseRead).optional(),
   /** The commits in the releases of the workloads that the incident is about. No rule reads them. */
   commits: z.array(CommitRange).optional(),
   /** The user's rules at the time of collection. */

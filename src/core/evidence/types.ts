@@ -1,5 +1,6 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead, LogStore } from '../../contracts/diagnosis/evidence.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
@@ -21,6 +22,8 @@ export interface ClusterState {
   readonly at: Instant;
   /** Set if the evidence is about an AWS resource. */
   readonly aws?: AwsEvidence | undefined;
+  /** The databases on the path of the alerts that have an evidence source. */
+  readonly databases?: readonly DatabaseRead[] | undefined;
   /**
    * The lists of pods, workloads and Services that failed for a reason that can pass, such as a timeout. The dependency graph
    * is incomplete without them, although no cause may say so.

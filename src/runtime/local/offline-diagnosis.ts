@@ -15,6 +15,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
 import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
+import { readDatabases } from '../../core/diagnosis/collect/databases.ts';
 import {
   assertAlertsLocated,
   collectForAlerts,
@@ -286,6 +287,10 @@ export async function takeSnapshot(
   return writeSnapshot(cluster, folder, {
     at,
     history,
+    databases: await readDatabases(
+      { cluster, settings },
+      ({ service }) => !service || (namespaces?.includes(service.namespace) ?? true),
+    ),
     // The key is discarded, so nobody can test guesses against the snapshot.
     redactor: createEvidenceRedactor(randomUUID()),
     selectLogs: (listed) =>

@@ -54,6 +54,13 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/core/routes/': [...ports, ...coreFeatures],
   'src/asl/': [],
   'src/adapters/*/': [...ports, 'src/adapters/shared/', 'src/adapters/aws/'],
+  // Database sources use the drivers of connections, but not their credentials.
+  'src/adapters/evidence/databases/': [
+    ...ports,
+    'src/adapters/shared/',
+    'src/adapters/evidence/',
+    ...['call', 'mysql', 'postgres', 'sql'].map((name) => `src/adapters/connectors/${name}.ts`),
+  ],
   'src/runtime/telemetry/': [contracts, 'src/core/', 'src/adapters/shared/'],
   'src/runtime/parser/': ['src/core/', 'src/adapters/parser/'],
   'src/runtime/bulkheads/': [contracts, 'src/core/', 'src/adapters/shared/'],

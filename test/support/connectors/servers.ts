@@ -1,6 +1,16 @@
 // Starts real servers on loopback ports. Each keeps its data in a temporary directory, which `stop` deletes.
 import { execFile, spawn } from 'node:child_process';
-import { chownSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chownSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -144,6 +154,7 @@ export async function startPostgres(): Promise<DatabaseServer> {
   const data = join(directory, 'data');
   const init = '--no-sync --no-locale -E UTF8 --auth-local=trust --auth-host=scram-sha-256'.split(' ');
   await run(program('initdb'), ['-D', data, '-U', account.username, ...init], { cwd: directory, ...owner });
+  appendFileSync(join(data, 'pg_hba.conf'), 'host all all 127.0.0.0/8 scram-sha-256\n');
   const certificate = await createCertificate(data, owner);
   const args = ['-D', data, '-h', host, '-p', `${port}`, '-k', directory, '--fsync=off', '--ssl=on'];
   const server = await launch(program('postgres'), args, {

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { databaseAddress, Port } from '../../../contracts/connectors/connection.ts';
+import type { DatabaseIdentity } from '../../../contracts/diagnosis/databases.ts';
 import { defineEvidenceSource } from '../source.ts';
 
 const options = {
@@ -23,9 +24,16 @@ const shared = {
     isRequired: true,
     addressOptions: ['host', 'port', 'tls', 'ca'],
   },
-  capabilities: () => [],
-  open: async () => ({}),
+  capabilities: () => ['readDatabase'] as const,
 } as const;
+
+function getDatabase(
+  config: z.infer<z.ZodObject<typeof options>> & { type: DatabaseIdentity['engine'] },
+): DatabaseIdentity {
+  const [namespace, name] = config.service?.split('/') ?? [];
+  const host = (config.clientHost ?? config.host).toLowerCase();
+  return { engine: config.type, host, ...(namespace && name && { service: { namespace, name } }) };
+}
 
 /** PostgreSQL 10 or later. */
 export const postgres = defineEvidenceSource({
@@ -39,6 +47,10 @@ export const postgres = defineEvidenceSource({
       .default('postgres')
       .describe('The database to connect to. Locked tables are named only in this one'),
   }),
+  getDatabase,
+  open: async (config, context) => ({
+    readDatabase: async () => (await import('./postgres.ts')).readPostgres(config, context),
+  }),
 });
 
 /** MySQL 8 or later, and MariaDB. */
@@ -49,5 +61,9 @@ export const mysql = defineEvidenceSource({
     type: z.literal('mysql'),
     ...options,
     port: Port.default(3306).describe('The port at `host`'),
+  }),
+  getDatabase,
+  open: async (config, context) => ({
+    readDatabase: async () => (await import('./mysql.ts')).readMysql(config, context),
   }),
 });

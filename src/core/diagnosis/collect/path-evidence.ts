@@ -9,6 +9,7 @@ import type { Cluster } from '../../platform/ports/cluster.ts';
 import { describeFailure, hasStarted } from '../changes/failures.ts';
 import { surveyEvidence } from '../survey.ts';
 import { locateAlerts, resolveScope, type Symptoms } from '../symptoms.ts';
+import { addDatabaseReads } from './databases.ts';
 import type { QueryContext } from './run-queries.ts';
 
 /** The workloads that the requests behind some alerts pass through. */
@@ -42,9 +43,9 @@ export function findRequestPath(record: ClusterStateRecord, symptoms: Symptoms):
 
 /** Adds the evidence about a path to a record. A read that fails is recorded as a gap. */
 export async function addPathEvidence(
-  _context: PathContext,
+  context: PathContext,
   record: ClusterStateRecord,
-  _path: RequestPath,
+  path: RequestPath,
 ): Promise<ClusterStateRecord> {
-  return record;
+  return addDatabaseReads(context, record, path);
 }

@@ -174,6 +174,7 @@ export function createClusterState(
   return {
     at: record.at,
     aws: record.aws,
+    databases: record.databases,
     listInterruptedReads: () =>
       record.reads.flatMap(({ query, result }) =>
         query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result.reason)

@@ -6,6 +6,7 @@ import { formatCommitRange } from '../../../contracts/changes/commits.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { toInstant } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
+import { formatDatabase } from '../../../contracts/diagnosis/databases.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
@@ -14,6 +15,7 @@ import type { Reasoning, SpentFix } from '../../../contracts/llm/reasoning.ts';
 import { getRecentTermination, isReady, listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 import { groupWarnings } from '../../evidence/cluster/pods/warnings.ts';
 import { longRunningKinds } from '../../evidence/cluster/workloads/kinds.ts';
+import { describeDatabase } from '../../evidence/databases/sessions.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
@@ -79,6 +81,7 @@ export async function collectInitialObservations(context: ToolContext, backgroun
     ...describeSignals(record),
     ...findings,
     ...inAws,
+    ...describeDatabases(cluster, scope),
     ...describeCluster(cluster, scope, focus),
     ...describeCommits(record, scope),
   ];
@@ -121,6 +124,12 @@ const describeAlerts = ({ alerts = [] }: Background): ToolResult[] =>
     ),
     1500,
   );
+
+const describeDatabases = (cluster: ClusterState, scope: ReadScope): ToolResult[] =>
+  (cluster.databases ?? [])
+    .filter(({ service }) => service === undefined || isInReadScope(scope, service.namespace))
+    .flatMap((read) => toOverview('cluster', `database ${formatDatabase(read)}`, describeDatabase(cluster, read), 2000))
+    .slice(0, 3);
 
 /** Anyone who can commit writes these lines, so they are only context. */
 const describeCommits = ({ commits = [] }: ClusterStateRecord, scope: ReadScope): ToolResult[] =>

@@ -4,6 +4,7 @@ import type { TimeRange } from '../../../contracts/aws/evidence.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import type { DatabaseActivity, DatabaseIdentity } from '../../../contracts/diagnosis/databases.ts';
 import type { EvidenceSourceType, StoredSource } from '../../../contracts/diagnosis/evidence-sources.ts';
 import type { SignalItem, SignalType } from '../../../contracts/diagnosis/signals.ts';
 import type { ToolSpec } from './llm.ts';
@@ -98,6 +99,8 @@ export interface EvidenceReader extends SignalSource {
   /** Returns the rule behind an alert, for `queryMetrics`. Undefined if this source cannot run it. */
   findAlertRule(query: { alert: Alert; budget: SignalBudget }): Promise<AlertRule | undefined>;
   searchLogs(query: LogSearch): Promise<LogSearchResult>;
+  /** Reads sessions, locks and limits over one connection. The literals in statements are already masked. */
+  readDatabase(query: { budget: SignalBudget }): Promise<DatabaseActivity>;
   /** Lists those of `toolNames` that the source has. */
   listTools(query: { budget: SignalBudget }): Promise<ToolSpec[]>;
   callTool(call: ToolCall): Promise<ToolResult>;
@@ -116,6 +119,8 @@ export interface EvidenceClient extends Partial<EvidenceReader> {
   periodSeconds?: number | undefined;
   /** The tools that may be called, whether or not the source has them. */
   toolNames?: readonly string[] | undefined;
+  /** The database that `readDatabase` reads. */
+  database?: DatabaseIdentity | undefined;
   /** Tries each method that needs no input, and returns what it read, such as `metrics: 12`. */
   test?(sample: { namespace: string; at: Instant; budget: SignalBudget }): Promise<string[]>;
 }

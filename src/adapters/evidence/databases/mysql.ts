@@ -1,0 +1,96 @@
+import * as z from 'zod';
+import type { ConnectionLimit } from '../../../contracts/diagnosis/databases.ts';
+import { createConnection, prepareSession } from '../../connectors/mysql.ts';
+import type { SourceContext } from '../source.ts';
+import { bounds, runRead, type ServerAddress, SessionRow, summarizeSessions, toMissingGrant } from './activity.ts';
+
+const serverQuery = `SELECT version() AS version, @@max_connections AS max, @@global.max_user_connections AS maxPerUser,
+  @@performance_schema AS hasPerformanceSchema`;
+const Server = z.object({
+  version: z.string(),
+  max: z.number(),
+  maxPerUser: z.number(),
+  hasPerformanceSchema: z.number(),
+});
+
+const rowLock = 'a row lock';
+
+/** InnoDB reports times in the server's own time zone. */
+const age = (column: string) => `timestampdiff(SECOND, ${column}, convert_tz(now(), @@time_zone, 'SYSTEM'))`;
+
+const sessionsQuery = `
+  SELECT id, regexp_replace(nullif(host, 'localhost'), '^::ffff:|:[0-9]+$', '') AS address, user, db AS \`database\`,
+    CASE WHEN command <> 'Sleep' THEN 'active' WHEN trx_id IS NULL THEN 'idle' ELSE 'idle in transaction' END AS state,
+    greatest(time, coalesce(${age('trx_started')}, 0)) AS seconds, time AS connectedSeconds,
+    coalesce(${age('trx_wait_started')}, time) AS waitSeconds, left(info, ${bounds.statementLength}) AS statement,
+    CASE WHEN trx_state = 'LOCK WAIT' THEN '${rowLock}'
+      WHEN state LIKE 'Waiting for % lock' THEN concat('a ', substring(state, 13)) END AS \`lock\`
+  FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
+  WHERE id <> connection_id() AND user <> 'system user' AND command NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID')
+  ORDER BY command = 'Sleep' AND trx_id IS NULL, time DESC LIMIT ${bounds.rows}`;
+
+const joinTransactions = (table: string, requested: string, blocking: string) => `
+  SELECT r.trx_mysql_thread_id AS waiter, b.trx_mysql_thread_id AS blocker FROM ${table}
+  JOIN information_schema.innodb_trx r ON r.trx_requested_lock_id = ${requested}
+  JOIN information_schema.innodb_trx b ON b.trx_id = ${blocking} AND b.trx_lock_structs > 0`;
+const rowWaitsQueries = {
+  mariadb: joinTransactions('information_schema.innodb_lock_waits', 'requested_lock_id', 'blocking_trx_id'),
+  mysql: joinTransactions(
+    'performance_schema.data_lock_waits',
+    'requesting_engine_lock_id',
+    'blocking_engine_transaction_id',
+  ),
+};
+
+const metadataWaitsQuery = `
+  SELECT r.processlist_id AS waiter, b.processlist_id AS blocker FROM performance_schema.metadata_locks p
+  JOIN performance_schema.metadata_locks g ON g.lock_status = 'GRANTED' AND g.object_type = p.object_type
+    AND g.object_schema <=> p.object_schema AND g.object_name <=> p.object_name
+  JOIN performance_schema.threads r ON r.thread_id = p.owner_thread_id
+  JOIN performance_schema.threads b ON b.thread_id = g.owner_thread_id
+  WHERE p.lock_status = 'PENDING'`;
+const Waits = z.array(z.object({ waiter: z.coerce.number(), blocker: z.coerce.number() }));
+
+const note =
+  'The holder of a table or metadata lock is only inferred. To have it named, turn on performance_schema, and grant SELECT on its tables metadata_locks and threads';
+
+const isDenied = (error: unknown) => /^ER_(TABLE|SPECIFIC_)ACCESS_DENIED/.test((error as { code?: string }).code ?? '');
+
+/** Reads the sessions, locks and connection limits of a MySQL or MariaDB server. */
+export const readMysql = (server: ServerAddress, context: SourceContext) =>
+  runRead(context, async (username, call) => {
+    const connection = createConnection({ ...server, username }, call);
+    await prepareSession(connection, call, bounds.statementSeconds);
+    const query = async (text: string) => (await connection.promise().query(text))[0];
+    const requireGrant = (grant: string) => (error: unknown) =>
+      Promise.reject(isDenied(error) ? toMissingGrant(grant, username) : error);
+    const [{ version, max, maxPerUser, hasPerformanceSchema }] = z.tuple([Server]).parse(await query(serverQuery));
+    // Without the grant, the process list would only leave out other users. This table is refused.
+    await query('SELECT count(*) FROM information_schema.innodb_trx').catch(requireGrant('PROCESS ON *.*'));
+    const rows = z.array(SessionRow).parse(await query(sessionsQuery));
+
+    // Lock tables are costly to read on a busy server. If no session waits, only the grant is checked.
+    const readWaits = async (text: string, isNeeded: boolean) =>
+      Waits.parse(await query(`${text} LIMIT ${isNeeded ? bounds.rows : 0}`));
+    const locks = rows.flatMap(({ lock }) => lock ?? []);
+    const rowWaits = await readWaits(
+      rowWaitsQueries[version.includes('MariaDB') ? 'mariadb' : 'mysql'],
+      locks.includes(rowLock),
+    ).catch(requireGrant('SELECT ON performance_schema.data_lock_waits'));
+    const hasOtherWaits = locks.some((lock) => lock !== rowLock);
+    const metadataWaits = hasPerformanceSchema
+      ? await readWaits(metadataWaitsQuery, hasOtherWaits).catch(() => undefined)
+      : undefined;
+    const waits = Map.groupBy([...rowWaits, ...(metadataWaits ?? [])], ({ waiter }) => waiter);
+    const sessions = rows.map((row) => ({
+      ...row,
+      blockedBy: waits.get(row.id)?.flatMap(({ blocker }) => (blocker === row.id ? [] : blocker)),
+    }));
+
+    const users = maxPerUser > 0 ? [...Map.groupBy(rows, ({ user }) => user)] : [];
+    const limits: ConnectionLimit[] = [
+      { max, used: rows.length + 1 },
+      ...users.flatMap(([user, { length }]) => (user ? { user, max: maxPerUser, used: length } : [])).slice(0, 50),
+    ];
+    return { ...summarizeSessions('mysql', sessions, limits), ...(metadataWaits === undefined && { note }) };
+  });

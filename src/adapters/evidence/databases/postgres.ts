@@ -1,0 +1,66 @@
+import * as z from 'zod';
+import { createClient } from '../../connectors/postgres.ts';
+import type { SourceContext } from '../source.ts';
+import { bounds, runRead, type ServerAddress, SessionRow, summarizeSessions, toMissingGrant } from './activity.ts';
+
+/** With this search path, no function or view that a user has created can replace a built-in one. */
+const begin = `BEGIN READ ONLY; SET LOCAL search_path = pg_catalog, pg_temp;
+  SET LOCAL statement_timeout = '${bounds.statementSeconds}s'; SET LOCAL lock_timeout = '${bounds.lockSeconds}s'`;
+
+const grantQuery = `SELECT 1 WHERE pg_has_role('pg_read_all_stats', 'USAGE')`;
+
+const limitsQuery = `
+  WITH clients AS (SELECT usename, datname FROM pg_stat_activity WHERE backend_type = 'client backend')
+  SELECT NULL AS user, NULL AS database, (SELECT count(*) FROM clients) AS used,
+    current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+      - coalesce(current_setting('reserved_connections', true)::int, 0) AS max
+  UNION ALL SELECT rolname::text, NULL, count(*), rolconnlimit FROM pg_roles JOIN clients ON usename = rolname
+    WHERE rolconnlimit > 0 AND NOT rolsuper AND rolname <> current_user GROUP BY 1, 4
+  UNION ALL SELECT NULL, datname::text, count(*), datconnlimit FROM pg_database JOIN clients USING (datname)
+    WHERE datconnlimit > 0 GROUP BY 2, 4
+  LIMIT 50`;
+
+/** Each call of `pg_blocking_pids` briefly locks the lock manager, so only the longest waits get one. */
+const maxTracedWaits = 50;
+
+/** The column `waitstart` exists from version 14. */
+const sessionsQuery = `
+  WITH waits AS (
+    SELECT DISTINCT ON (pid) pid, mode || ' on ' || CASE
+        WHEN locktype IN ('transactionid', 'tuple') THEN 'a row'
+        WHEN locktype = 'relation' AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+          THEN relation::regclass::text
+        ELSE locktype END AS lock,
+      (to_jsonb(l) ->> 'waitstart')::timestamptz AS wait_start
+    FROM pg_locks l WHERE NOT granted
+  ), traced AS (
+    SELECT pid, pg_blocking_pids(pid) AS blockers
+    FROM (SELECT pid FROM waits JOIN pg_stat_activity USING (pid) ORDER BY query_start LIMIT ${maxTracedWaits}) AS longest
+  )
+  SELECT pid AS id, host(client_addr) AS address, usename AS user, datname AS database, application_name AS application,
+    CASE WHEN state = 'idle' THEN state WHEN state LIKE 'idle in%' THEN 'idle in transaction' ELSE 'active' END AS state,
+    extract(epoch FROM now() - coalesce(xact_start, state_change)) AS seconds,
+    extract(epoch FROM now() - backend_start) AS "connectedSeconds",
+    extract(epoch FROM now() - coalesce(wait_start, query_start)) AS "waitSeconds",
+    left(query, ${bounds.statementLength}) AS statement, lock, blockers AS "blockedBy"
+  FROM pg_stat_activity LEFT JOIN waits USING (pid) LEFT JOIN traced USING (pid)
+  WHERE pid <> pg_backend_pid() AND backend_type IN ('client backend', 'autovacuum worker')
+  ORDER BY xact_start LIMIT ${bounds.rows}`;
+
+const name = z
+  .string()
+  .nullable()
+  .transform((value) => value ?? undefined);
+const Limits = z.array(z.object({ user: name, database: name, max: z.number(), used: z.number() }));
+
+/** Reads the sessions, locks and connection limits of a PostgreSQL server. */
+export const readPostgres = (server: ServerAddress, context: SourceContext) =>
+  runRead(context, async (username, call) => {
+    const client = createClient({ ...server, username }, call);
+    await client.connect();
+    await client.query(begin);
+    const query = async (text: string) => (await client.query(text)).rows;
+    if ((await query(grantQuery)).length === 0) throw toMissingGrant('pg_read_all_stats', username);
+    const limits = Limits.parse(await query(limitsQuery));
+    return summarizeSessions('postgres', z.array(SessionRow).parse(await query(sessionsQuery)), limits);
+  });

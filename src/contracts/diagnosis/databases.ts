@@ -1,0 +1,82 @@
+import * as z from 'zod';
+
+/** Which database a source reads. */
+export const DatabaseIdentity = z.strictObject({
+  engine: z.enum(['postgres', 'mysql']),
+  service: z.strictObject({ namespace: z.string(), name: z.string() }).optional(),
+  /** The host that clients are configured with, in lowercase. */
+  host: z.string(),
+});
+export type DatabaseIdentity = z.infer<typeof DatabaseIdentity>;
+
+const client = {
+  /** An IP address or, if the server resolves them, a host name. Absent for a local socket. */
+  address: z.string().optional(),
+  user: z.string().optional(),
+  database: z.string().optional(),
+};
+
+/** One connection to a database. */
+export const DatabaseSession = z.strictObject({
+  id: z.number(),
+  ...client,
+  application: z.string().optional(),
+  state: z.enum(['active', 'idle', 'idle in transaction']),
+  /** The age of its transaction or, without one, of its state. */
+  seconds: z.number(),
+  /** The current or last statement, with its literals masked. */
+  statement: z.string().optional(),
+  /** The lock that it waits for. `blockedBy` is empty if the server did not name the holder. */
+  wait: z.strictObject({ lock: z.string(), seconds: z.number(), blockedBy: z.array(z.number()) }).optional(),
+});
+export type DatabaseSession = z.infer<typeof DatabaseSession>;
+
+/** The connections of one user from one address to one database. */
+export const DatabaseClient = z.strictObject({
+  ...client,
+  connections: z.number(),
+  idle: z.number(),
+  /** Their median age. MySQL reports only the time since a connection's last change of state. */
+  seconds: z.number(),
+});
+export type DatabaseClient = z.infer<typeof DatabaseClient>;
+
+/** The connection limit of a user, of a database or else of the server. `used` includes Mendgate's own connection. */
+export const ConnectionLimit = z.strictObject({
+  user: client.user,
+  database: client.database,
+  max: z.number(),
+  used: z.number(),
+});
+export type ConnectionLimit = z.infer<typeof ConnectionLimit>;
+
+/** What a server was doing. It is `full` if it refused the read because it had no free connection. */
+export const DatabaseActivity = z.discriminatedUnion('is', [
+  z.strictObject({
+    is: z.literal('read'),
+    limits: z.array(ConnectionLimit),
+    /** Those with the most connections. */
+    clients: z.array(DatabaseClient),
+    /** Those that block others, then those that wait, then the oldest. */
+    sessions: z.array(DatabaseSession),
+    omittedSessions: z.number(),
+    /** What the server cannot show, and how to change that. */
+    note: z.string().optional(),
+  }),
+  z.strictObject({ is: z.literal('full'), message: z.string() }),
+]);
+export type DatabaseActivity = z.infer<typeof DatabaseActivity>;
+
+/** A database on the path of an incident, and what its source returned. */
+export const DatabaseRead = z.strictObject({
+  ...DatabaseIdentity.shape,
+  result: z.discriminatedUnion('is', [
+    ...DatabaseActivity.options,
+    z.strictObject({ is: z.literal('unknown'), reason: z.string() }),
+  ]),
+});
+export type DatabaseRead = z.infer<typeof DatabaseRead>;
+
+/** Names a database: `shop/postgres`, or its host. */
+export const formatDatabase = ({ service, host }: Omit<DatabaseIdentity, 'engine'>): string =>
+  service ? `${service.namespace}/${service.name}` : host;

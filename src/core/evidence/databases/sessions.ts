@@ -1,0 +1,93 @@
+// Says whose a database's sessions are, and describes them.
+import { formatDuration } from '../../../contracts/common/time.ts';
+import type {
+  ConnectionLimit,
+  DatabaseClient,
+  DatabaseRead,
+  DatabaseSession,
+} from '../../../contracts/diagnosis/databases.ts';
+import type { Kind, KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import { getPodOwner } from '../cluster/nodes/node-pods.ts';
+import { getTopLevelOwner } from '../cluster/scheduling/pending-demand.ts';
+import { isBuiltInKind } from '../cluster/workloads/kinds.ts';
+import { formatObjectRef } from '../finding.ts';
+import { memoizeByLists } from '../state/list-cache.ts';
+import { asRecord, parsePods } from '../state/parse.ts';
+import { type ClusterState, collectedNamespaces } from '../types.ts';
+
+/** A pod that has ended no longer owns its address, and one on the host network shares it. */
+const hasAddress = ({ spec, status }: Pod, address: string): boolean =>
+  status?.phase === 'Running' &&
+  asRecord(spec).hostNetwork !== true &&
+  // The reverse name of a pod behind a Service starts with its address.
+  (status.podIP === address || address.startsWith(`${status.podIP?.replaceAll('.', '-')}.`));
+
+/** Returns the top-level workload or the Job of the one pod with an address. */
+export const findClientWorkload = memoizeByLists((cluster, address: string | undefined): KubeObject | undefined => {
+  const pods = cluster.list('Pod', collectedNamespaces);
+  if (address === undefined || pods.is === 'unknown') return undefined;
+  const [pod, other] = parsePods(pods.objects).valid.filter((candidate) => hasAddress(candidate, address));
+  if (pod === undefined || other !== undefined) return undefined;
+  // Suspending a CronJob does not end a run.
+  const direct = getPodOwner(pod);
+  const { kind, ...owner } = direct.kind === 'Job' ? direct : getTopLevelOwner(cluster, pod);
+  const result = isBuiltInKind(kind) ? cluster.get({ kind: kind as Kind, ...owner }) : undefined;
+  return result?.is === 'found' ? result.object : undefined;
+});
+
+/** Names a client by its workload, or else by its address. */
+export function formatClient(cluster: ClusterState, { address }: Pick<DatabaseClient, 'address'>): string {
+  const workload = findClientWorkload(cluster, address);
+  return workload ? formatObjectRef(workload) : (address ?? 'a local client');
+}
+
+/** Formats a count with its noun, such as `1 session`. */
+export const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Describes a session, such as `session 7 of job/shop/report (user shop), active for 4 min: LOCK orders`. */
+export function describeSession(cluster: ClusterState, session: DatabaseSession): string {
+  const { id, user, application, state, seconds, statement, wait } = session;
+  const details = [user && `user ${user}`, application && `application ${application}`].filter(Boolean).join(', ');
+  const blockers = wait?.blockedBy.length ? ` behind session ${wait.blockedBy.slice(0, 3).join(', ')}` : '';
+  const doing = wait
+    ? `waiting ${formatDuration(wait.seconds)} for ${wait.lock}${blockers}`
+    : `${state} for ${formatDuration(seconds)}`;
+  return `session ${id} of ${formatClient(cluster, session)}${details && ` (${details})`}, ${doing}${statement ? `: ${statement}` : ''}`;
+}
+
+/** Describes the use of a limit, such as `26 of 27 connections of user shop are in use`. */
+export const describeLimit = ({ used, max, user, database }: ConnectionLimit): string =>
+  `${used} of ${max} connections${user ? ` of user ${user}` : database ? ` to ${database}` : ''} are in use`;
+
+/** Adds up the connections of each workload or unknown address, most first. `largest` is its largest client. */
+export const groupClients = (cluster: ClusterState, clients: readonly DatabaseClient[]) =>
+  [...Map.groupBy(clients, (client) => formatClient(cluster, client))]
+    .map(([name, group]) => {
+      const sum = (field: 'connections' | 'idle') => group.reduce((total, client) => total + client[field], 0);
+      const connections = sum('connections');
+      const largest = group.reduce((a, b) => (b.connections > a.connections ? b : a));
+      return {
+        connections,
+        largest,
+        text: `${name} holds ${formatCount(connections, 'connection')} (${sum('idle')} idle)`,
+      };
+    })
+    .sort((a, b) => b.connections - a.connections);
+
+/** Describes what was read from a database, most important first. Idle sessions that block nobody are only counted. */
+export function describeDatabase(cluster: ClusterState, { result }: DatabaseRead): string[] {
+  if (result.is === 'unknown') return [result.reason];
+  if (result.is === 'full') return [`It has no free connection: ${result.message}`];
+  const { limits, clients, sessions, note } = result;
+  const isWaiting = sessions.some(({ wait }) => wait);
+  return [
+    ...limits.slice(0, 3).map(describeLimit),
+    ...groupClients(cluster, clients)
+      .slice(0, 5)
+      .map(({ text }) => text),
+    ...(isWaiting ? (note ? [note] : []) : ['No session waits for a lock']),
+    ...sessions
+      .filter(({ state, statement }) => state !== 'idle' || statement)
+      .map((item) => describeSession(cluster, item)),
+  ];
+}

@@ -1,0 +1,134 @@
+import { connect, Socket } from 'node:net';
+import mysql from 'mysql2/promise';
+import pg from 'pg';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { createEvidenceClient } from '../../../src/adapters/evidence/client.ts';
+import { parseStoredConfig } from '../../../src/adapters/evidence/setup.ts';
+import { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
+import { addPathEvidence } from '../../../src/core/diagnosis/collect/path-evidence.ts';
+import { findContention } from '../../../src/core/evidence/databases/contention.ts';
+import { listDatabaseGaps } from '../../../src/core/evidence/databases/servers.ts';
+import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
+import { loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
+import { addresses, databaseClients, databasePath } from '../../support/builders/databases.ts';
+import { cluster } from '../../support/builders/network.ts';
+import { collectedAt } from '../../support/builders/objects.ts';
+import { startMariaDb, startPostgres } from '../../support/connectors/servers.ts';
+import { createFakeCluster } from '../../unit/core/diagnosis/scenarios/fake-cluster.ts';
+
+const [postgres, mariadb] = await Promise.all([startPostgres(), startMariaDb()]);
+afterAll(() => Promise.all([postgres.stop(), mariadb.stop()]));
+const servers = { postgres, mysql: mariadb };
+type Engine = keyof typeof servers;
+
+const password = 'cedar-lantern-52';
+const users = ['app', 'monitor', 'ungranted'];
+const tables = "CREATE TABLE orders (id int PRIMARY KEY, card text); INSERT INTO orders VALUES (1, 'a'), (2, 'b')";
+await postgres.sql(`${tables}; ${users.map((user) => `CREATE USER ${user} PASSWORD '${password}'`).join(';')};
+  GRANT ALL ON orders TO app; GRANT pg_read_all_stats TO monitor`);
+await mariadb.sql(`${tables}; ${users.map((user) => `CREATE USER ${user} IDENTIFIED BY '${password}'`).join(';')};
+  GRANT ALL ON shop.* TO app; GRANT PROCESS ON *.* TO monitor; SET GLOBAL max_connections = 40`);
+
+const { diagnosis: settings } = loadConfig(undefined);
+const patience = { timeout: 30_000, interval: 500 };
+
+function openSource(type: Engine, user = 'monitor') {
+  const { port, certificate: ca } = servers[type];
+  const options = { host: 'localhost', port, ca, service: 'shop/db', ...(type === 'postgres' && { database: 'shop' }) };
+  return createEvidenceClient(type, parseStoredConfig({ type, ...options }), {
+    readCredential: async () => `${user}:${password}`,
+  });
+}
+
+async function investigate(type: Engine, user?: string) {
+  const reader = { ...createFakeCluster({ fixtures: [] }), evidenceSources: [openSource(type, user)] };
+  const before = cluster(databaseClients);
+  const path = { cluster: createClusterState(before), workloads: databasePath };
+  const stored = JSON.stringify(await addPathEvidence({ cluster: reader, settings }, before, path));
+  expect(stored).not.toContain('4111-1111');
+  const state = createClusterState(ClusterStateRecord.parse(JSON.parse(stored)));
+  const found = findContention(state, databasePath).map(
+    ({ type, holder, evidence }) => `${type} of ${holder?.metadata.name}: ${evidence[0]?.message}`,
+  );
+  const gaps = listDatabaseGaps(state, databasePath).filter(({ source }) => source === 'database shop/db');
+  return [...found, ...gaps.map(({ reason }) => reason)].join('\n');
+}
+
+/** Connects from the address of a workload's pod, until the test ends. */
+async function openSession(type: Engine, workload: keyof typeof addresses) {
+  const { host, port, database } = servers[type];
+  const route = { host, port, localAddress: addresses[workload] };
+  const socket = type === 'mysql' ? connect(route) : new Socket();
+  const close = () => void socket.destroy();
+  onTestFinished(close);
+  const account = { user: 'app', password, database };
+  if (type === 'mysql') {
+    const connection = await mysql.createConnection({ ...account, stream: socket, multipleStatements: true });
+    connection.on('error', () => undefined);
+    return { close, run: (text: string) => connection.query(text).catch(() => undefined) };
+  }
+  const open = socket.connect.bind(socket);
+  socket.connect = () => open(route);
+  const client = new pg.Client({ ...account, stream: () => socket }).on('error', () => undefined);
+  await client.connect();
+  return { close, run: (text: string) => client.query(text).catch(() => undefined) };
+}
+
+describe.each([
+  {
+    type: 'postgres',
+    grant: 'GRANT pg_read_all_stats TO ungranted',
+    lock: 'BEGIN; LOCK orders',
+    wait: /AccessShareLock on public.orders in shop\/db, blocked/,
+  },
+  {
+    type: 'mysql',
+    grant: 'GRANT PROCESS ON *.* TO ungranted',
+    lock: 'LOCK TABLES orders WRITE',
+    wait: /table metadata lock in shop\/db, probably blocked/,
+  },
+] as const)('$type', ({ type, grant, lock, wait }) => {
+  test('finds nothing on a quiet server, and names a missing grant', async () => {
+    const sample = { namespace: 'shop', at: collectedAt, budget: { calls: 1, bytes: 1e6, seconds: 15 } };
+    expect(await openSource(type).test?.(sample)).toEqual([expect.stringMatching(/^sessions: 0/)]);
+    expect(await investigate(type)).toBe('');
+    await expect(openSource(type, 'ungranted').test?.(sample)).rejects.toMatchObject({ hint: `Run: ${grant}` });
+    expect(await investigate(type, 'ungranted')).toContain(grant);
+  });
+
+  test('follows a chain of row locks to its head', async () => {
+    const update = (id: number) => `UPDATE orders SET card = '4111-1111' WHERE id = ${id}`;
+    await (await openSession(type, 'report')).run(`BEGIN; ${update(1)}`);
+    const middle = await openSession(type, 'web');
+    await middle.run(`BEGIN; ${update(2)}`);
+    void middle.run(update(1));
+    void (await openSession(type, 'web')).run(update(2));
+    await expect
+      .poll(() => investigate(type), patience)
+      .toMatch(
+        /^lock of report: 2 sessions of deployment\/shop\/web have waited .* a row.* job\/shop\/report .* idle in transaction/,
+      );
+  });
+
+  test('finds the holder of a table lock', async () => {
+    await (await openSession(type, 'report')).run(lock);
+    void (await openSession(type, 'web')).run('SELECT * FROM orders');
+    await expect.poll(() => investigate(type), patience).toMatch(new RegExp(`^lock of report: .*${wait.source}`));
+  });
+
+  test('reports a refused connection, and the client that has the connections', async () => {
+    const first = await openSession(type, 'report');
+    async function fillAndInvestigate() {
+      while (await openSession(type, 'report').catch(() => undefined));
+      return investigate(type);
+    }
+    // The sessions of earlier tests may still be ending.
+    await expect
+      .poll(fillAndInvestigate, patience)
+      .toMatch(/^connections of undefined: shop\/db has no free connection/);
+    first.close();
+    await expect
+      .poll(() => investigate(type), patience)
+      .toMatch(/^connections of report: In shop\/db, (\d+) of \1 connections are in use, and job\/shop\/report holds/);
+  });
+});

@@ -1,0 +1,149 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { loadSnapshot } from '../../../../src/adapters/snapshot/reader.ts';
+import { writeSnapshot } from '../../../../src/adapters/snapshot/writer.ts';
+import { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { DatabaseRead, DatabaseSession } from '../../../../src/contracts/diagnosis/databases.ts';
+import { extractAlertContext } from '../../../../src/core/alerts/labels.ts';
+import { collectForAlerts } from '../../../../src/core/diagnosis/on-demand.ts';
+import { findContention } from '../../../../src/core/evidence/databases/contention.ts';
+import { listDatabaseGaps } from '../../../../src/core/evidence/databases/servers.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { collectInitialObservations } from '../../../../src/core/llm/investigation/context.ts';
+import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
+import { activity, addresses, databaseClients, databasePath } from '../../../support/builders/databases.ts';
+import { cluster } from '../../../support/builders/network.ts';
+import { collectedAt as at } from '../../../support/builders/objects.ts';
+import { openReads } from '../../../support/llm/reads-fixture.ts';
+import { createFakeCluster } from '../diagnosis/scenarios/fake-cluster.ts';
+
+type Client = keyof typeof addresses;
+const db = { engine: 'postgres', host: '10.0.0.1', service: { namespace: 'shop', name: 'db' } } as const;
+const toState = (...databases: DatabaseRead[]) => createClusterState({ ...cluster(databaseClients), databases });
+const find = (result: DatabaseRead['result']) => findContention(toState({ ...db, result }), databasePath);
+
+const session = (
+  id: number,
+  client: Client,
+  seconds: number,
+  rest: Partial<DatabaseSession> = {},
+): DatabaseSession => ({ id, address: addresses[client], state: 'active', seconds, ...rest });
+const waiter = (id: number, client: Client, seconds: number, ...blockedBy: number[]) =>
+  session(id, client, seconds, { wait: { lock: 'a row lock', seconds, blockedBy } });
+const chain = activity([
+  session(1, 'report', 240, { statement: 'LOCK orders' }),
+  waiter(2, 'web', 90, 1),
+  waiter(3, 'web', 8, 2),
+]);
+
+test('names the head of a lock queue, its waiters and when it began', () => {
+  const [contention] = find(chain);
+  expect(contention).toMatchObject({
+    type: 'lock',
+    database: { name: 'shop/db', workload: { metadata: { name: 'db' } } },
+    holder: { kind: 'Job' },
+    since: '2026-03-03T09:56:00.000Z',
+  });
+  expect(contention?.evidence[0]?.message).toMatchInlineSnapshot(
+    `"2 sessions of deployment/shop/web have waited up to 1 min 30 s for a row lock in shop/db, blocked by session 1 of job/shop/report, active for 4 min: LOCK orders"`,
+  );
+});
+
+const usage = (limit: object, counts: Partial<Record<Client, number>>) =>
+  activity([], {
+    limits: [{ max: 100, used: Object.values(counts).reduce((a, b) => a + b), ...limit }],
+    clients: Object.entries(counts).map(([name, connections]) => ({
+      address: addresses[name as Client],
+      user: 'a',
+      connections,
+      idle: 0,
+      seconds: 60,
+    })),
+  });
+const idle = { state: 'idle' } as const;
+
+test.each<[string, DatabaseRead['result'], string[]]>([
+  ['a short wait', activity([session(1, 'report', 2), waiter(2, 'web', 1, 1)]), []],
+  [
+    'a short wait for an old transaction',
+    activity([session(1, 'report', 60), waiter(2, 'web', 1, 1)]),
+    ['lock report'],
+  ],
+  ['a wait off the path', activity([session(1, 'web', 60), waiter(2, 'report', 50, 1)]), []],
+  ['a lock behind a pooler', activity([session(1, 'pooler', 60), waiter(2, 'pooler', 9, 1)]), ['lock unknown']],
+  ['a deadlock', activity([waiter(1, 'report', 9, 2), waiter(2, 'web', 9, 1)]), ['lock unknown']],
+  [
+    'one possible holder',
+    activity([session(1, 'report', 60, idle), session(2, 'web', 99, idle), waiter(3, 'web', 9)]),
+    ['lock report'],
+  ],
+  [
+    'two possible holders',
+    activity([session(1, 'report', 60), session(2, 'pooler', 99, idle), waiter(3, 'web', 9)]),
+    ['lock unknown'],
+  ],
+  ['a well used server', usage({}, { web: 85 }), []],
+  ['a client with most connections', usage({}, { report: 80, web: 19 }), ['connections report']],
+  ['evenly used connections', usage({}, { report: 40, web: 30, pooler: 30 }), ['connections unknown']],
+  ['the limit of a shared user', usage({ user: 'a', max: 10 }, { report: 9, web: 1 }), ['connections report']],
+  ["the limit of another application's user", usage({ user: 'a', max: 10 }, { report: 10 }), []],
+  ['a refused connection', { is: 'full', message: 'too many clients' }, ['connections unknown']],
+])('judges %s', (_, result, expected) => {
+  expect(find(result).map(({ type, holder }) => `${type} ${holder?.metadata.name ?? 'unknown'}`)).toEqual(expected);
+});
+
+test('lists failed sources and unread servers as gaps, but not a pooler', () => {
+  const list = (...reads: DatabaseRead[]) =>
+    listDatabaseGaps(toState(...reads), databasePath).map(({ reason }) => reason);
+  expect(list()).toEqual([
+    expect.stringMatching(/who blocks whom.*type mysql with host=old.rds.example.com/),
+    expect.stringContaining('type postgres with service=shop/db'),
+  ]);
+  const failed = { is: 'unknown', reason: 'source a failed: no answer.' } as const;
+  expect(list({ ...db, result: chain }, { engine: 'mysql', host: 'old.rds.example.com', result: failed })).toEqual([
+    expect.stringMatching(/^source a failed: no answer\. .*who blocks whom/),
+  ]);
+});
+
+test('a snapshot keeps its databases, and an alert shows a model only those on its path', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'mendgate-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const databases = [db, { engine: 'mysql', host: 'other.example.com' } as const].map((item) => ({
+    ...item,
+    result: chain,
+  }));
+  await writeSnapshot(createFakeCluster({ fixtures: databaseClients }), folder, {
+    at,
+    databases,
+    redactor: createEvidenceRedactor(),
+  });
+  const { diagnosis: settings } = loadConfig(undefined);
+  const labels = { namespace: 'shop', deployment: 'web' };
+  const alert = {
+    source: 'manual',
+    senderId: 'a',
+    status: 'firing',
+    title: 'a',
+    labels,
+    isResolved: false,
+    ...extractAlertContext(labels),
+  } as const;
+  const options = {
+    cluster: (await loadSnapshot(folder)).cluster,
+    source: 'test',
+    at,
+    scope: { namespace: 'shop' },
+    settings,
+  };
+  const clusterState = ClusterStateRecord.parse(await collectForAlerts(options, [alert]));
+  expect(clusterState.databases).toEqual([databases[0]]);
+
+  const { context } = await openReads({ cluster: options.cluster, at });
+  const overview = await collectInitialObservations({ ...context, subject: { ...context.subject, clusterState } }, {});
+  expect(overview.find(({ from }) => from === 'database shop/db')?.text).toContain(
+    'job/shop/report, active for 4 min: LOCK orders',
+  );
+});
