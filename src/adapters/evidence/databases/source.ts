@@ -47,7 +47,7 @@ export const postgres = defineEvidenceSource({
       .default('postgres')
       .describe('The database to connect to. Locked tables are named only in this one'),
   }),
-  getDatabase,
+  getDatabase: (config) => getDatabase(config),
   open: async (config, context) => ({
     readDatabase: async () => (await import('./postgres.ts')).readPostgres(config, context),
   }),
@@ -62,7 +62,7 @@ export const mysql = defineEvidenceSource({
     ...options,
     port: Port.default(3306).describe('The port at `host`'),
   }),
-  getDatabase,
+  getDatabase: (config) => getDatabase(config),
   open: async (config, context) => ({
     readDatabase: async () => (await import('./mysql.ts')).readMysql(config, context),
   }),

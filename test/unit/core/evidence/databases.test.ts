@@ -115,7 +115,8 @@ test('a snapshot keeps its databases, and an alert shows a model only those on i
     ...item,
     result: chain,
   }));
-  await writeSnapshot(createFakeCluster({ fixtures: databaseClients }), folder, {
+  const { cluster: empty } = await loadSnapshot(folder);
+  await writeSnapshot({ ...empty, ...createFakeCluster({ fixtures: databaseClients }) }, folder, {
     at,
     databases,
     redactor: createEvidenceRedactor(),
