@@ -1,6 +1,7 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { AddressCheck } from '../../contracts/diagnosis/address-check.ts';
+import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { FailedRead, LogStore } from '../../contracts/diagnosis/evidence.ts';
 import type { SignalItem, SignalType } from '../../contracts/diagnosis/signals.ts';
@@ -24,6 +25,8 @@ export interface ClusterState {
   readonly aws?: AwsEvidence | undefined;
   /** Set if configured addresses were checked. */
   readonly addressChecks?: readonly AddressCheck[] | undefined;
+  /** The databases on the path of the alerts that have an evidence source. */
+  readonly databases?: readonly DatabaseRead[] | undefined;
   /**
    * The lists of pods, workloads and Services that failed for a reason that can pass, such as a timeout. The dependency graph
    * is incomplete without them, although no cause may say so.

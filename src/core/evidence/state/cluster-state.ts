@@ -175,6 +175,7 @@ export function createClusterState(
     at: record.at,
     aws: record.aws,
     addressChecks: record.addressChecks,
+    databases: record.databases,
     listInterruptedReads: () =>
       record.reads.flatMap(({ query, result }) =>
         query.verb === 'list' && graphKinds.has(query.kind) && result.is === 'unknown' && isTransient(result.reason)
