@@ -3,7 +3,7 @@ import { Instant } from '../common/time.ts';
 
 /** What the rules concluded, without the confidences, counts and times that differ from one read to the next. */
 export const Answer = z.strictObject({
-  /** A hash of the cause, object and first fix of each finding, sorted. */
+  /** A hash of the cause, object and first fix of each decisive finding, sorted. One marker if all are weak. */
   findings: z.array(z.string()),
   /** There is no finding yet, and pods are still starting. */
   isTooEarly: z.boolean(),

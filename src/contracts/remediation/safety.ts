@@ -22,6 +22,7 @@ export const SafetyRuleId = z.enum([
   'replacement',
   'endpoints',
   'dependency',
+  'saturation',
   'downtime',
   'scale-down',
   'identity',

@@ -148,6 +148,11 @@ export function extractAlertContext(labels: Readonly<Record<string, string>>): A
   const controller = findController(find);
   const object = findObject(find, objectKinds);
   const workload = controller ?? (isExporterPod || object?.kind === 'Ingress' ? undefined : pod);
+  const probed = (controller ?? object ?? workload) ? undefined : findProbedResource(find, common.service);
+  if (probed) {
+    const service = probed.kind === 'Host' ? undefined : probed.name;
+    return omitUndefined<AlertContext>({ ...common, service, namespace: probed.namespace, resource: probed });
+  }
   const subject = controller ?? object ?? workload ?? findMachineOrApplication(find, common.service, exporter);
   const isExporterNamespace =
     subject && kindsWithoutNamespace.has(subject.kind)
@@ -186,6 +191,19 @@ function findController(find: LabelLookup): Resource | undefined {
 
 function findPodOwner(find: LabelLookup): Resource | undefined {
   return toResource('Workload', inferWorkloadName(find(labelNames.pod) ?? '', find(labelNames.node)));
+}
+
+/** The blackbox exporter has the probed URL in `instance`. Its other labels describe the exporter or its scrape job. */
+function findProbedResource(find: LabelLookup, service: string | undefined): Resource | undefined {
+  if (service !== undefined && !/blackbox|^probe\b/.test(service)) return undefined;
+  const url = URL.parse(find(['instance']) ?? '');
+  if (url === null || !/^https?:$/.test(url.protocol)) return undefined;
+  const [name = '', namespace, zone] = url.hostname.split('.');
+  if (zone === 'svc') return { kind: 'Application', namespace, name };
+  // Unless it is that of the exporter or the Probe, the alert's namespace says more than a host that may have no Ingress.
+  const given = find(labelNames.namespace);
+  const isOwn = given === undefined || find(labelNames.pod) !== undefined || service?.startsWith(`probe/${given}/`);
+  return namespace !== undefined && isOwn ? { kind: 'Host', name: url.hostname } : undefined;
 }
 
 function findMachineOrApplication(

@@ -8,7 +8,7 @@ import type { Survey } from './survey.ts';
 import { type Alerting, isLinked } from './symptoms.ts';
 
 /** A less likely cause does not rule out a weak hypothesis. */
-const likelyConfidence = 0.4;
+export const likelyConfidence = 0.4;
 /** How many of a cause's effects are quoted in its evidence. */
 const maxQuotedEffects = 2;
 

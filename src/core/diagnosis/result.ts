@@ -9,9 +9,10 @@ import {
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
+import { getCause } from './causes/registry.ts';
 import { listDoubts } from './doubts.ts';
 import { addEvidence, isCircumstantial, listAffected } from './hypothesis.ts';
-import type { Selection } from './merge.ts';
+import { likelyConfidence, type Selection } from './merge.ts';
 import { identifyPod } from './pod-context.ts';
 import { withLogStore } from './sources/deleted-pods.ts';
 import type { Survey } from './survey.ts';
@@ -42,6 +43,11 @@ export const toDiagnosis = ({ source, healthy, findings, evidenceGaps, starting 
   evidenceGaps,
   ...(starting && { starting }),
 });
+
+/** Whether a finding has a fix or names a likely cause. The others come and go with the latest logs and metrics. */
+export const isDecisive = ({ cause, confidence, actions }: Finding): boolean =>
+  actions.some(({ executable, inputs }) => executable || inputs !== undefined) ||
+  (confidence >= likelyConfidence && getCause(cause.id)?.category === undefined);
 
 /** Numbers the findings and their evidence, and lists what was not read, not found or not explained. */
 export function buildResult(survey: Survey, selection: Selection, alerting: Alerting | undefined): DiagnosisResult {

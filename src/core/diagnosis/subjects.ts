@@ -10,13 +10,14 @@ import { generatedNameOwners, isGeneratedFor } from '../alerts/load-balancers.ts
 import { inferWorkloadName } from '../alerts/workload-names.ts';
 import { findServerErrors, formatServerErrors } from '../evidence/aws/server-errors.ts';
 import { findAwsView, listReached } from '../evidence/aws/view.ts';
-import { getRouteBackends } from '../evidence/cluster/network/routes.ts';
-import { listBackendWorkloads } from '../evidence/cluster/network/services.ts';
+import { getRouteBackends, getRouteHosts } from '../evidence/cluster/network/routes.ts';
+import { listBackendWorkloads, listWorkloadSummaries } from '../evidence/cluster/network/services.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { matchesLabelSelector } from '../evidence/cluster/workloads/label-selector.ts';
 import { getWorkloadView, type WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord, parseServices } from '../evidence/state/parse.ts';
+import { type ClusterState, collectedNamespaces } from '../evidence/types.ts';
 import { listEntries, listLinksTo } from './aws/links.ts';
 import { isGroupFailing } from './aws/target-groups.ts';
 import { listDifferences } from './changes/differences.ts';
@@ -183,7 +184,10 @@ export function findObjects(inventory: Objects, { kind, namespace, name }: Resou
   switch (kind) {
     case 'Node':
     case 'Host':
-      return list(inventory, 'Node').filter((node) => listNodeNames(node).includes(name));
+      return [
+        ...list(inventory, 'Node').filter((node) => listNodeNames(node).includes(name)),
+        ...list(inventory, 'Ingress').filter((ingress) => kind === 'Host' && getRouteHosts(ingress).includes(name)),
+      ];
     case 'Pod':
       return selectBy((view) => listPods(view).some((pod) => pod.metadata.name === name));
     case 'Workload':
@@ -197,6 +201,17 @@ export function findObjects(inventory: Objects, { kind, namespace, name }: Resou
     default:
       return [...workloads.filter((workload) => workload.kind === kind), ...selectNamed(list(inventory, kind))];
   }
+}
+
+/** Lists the workloads that a resource is, or that serve it if it is a Service, an Ingress or the host of one. */
+export function listResourceWorkloads(cluster: ClusterState, resource: Resource): KubeObject[] {
+  const { namespace } = resource;
+  const workloads = listWorkloadSummaries(cluster, namespace ?? collectedNamespaces).map(({ object }) => object);
+  const inventory = { cluster, namespace, workloads };
+  const served = findObjects(inventory, resource)
+    .flatMap((object) => (['Ingress', 'Service'].includes(object.kind) ? listRelated(inventory, object) : object))
+    .filter(({ kind }) => isWorkloadKind(kind));
+  return [...new Set(served)];
 }
 
 const listPods = ({ pods, olderPods }: WorkloadView) => [...pods, ...olderPods];

@@ -32,6 +32,8 @@ export interface Merge extends AlertMove {
   reason: string;
   /** A new title for the target. */
   title?: string;
+  /** Set if the target's diagnosis lacks a finding of the source, so that it is investigated again. */
+  isIncomplete?: boolean;
 }
 
 type IncidentPair = Record<'source' | 'target', Stored<Incident>>;
@@ -124,6 +126,7 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
   const active = await loadItem(store, schemas.active, keys.active(tenant, merge.source));
   // A user can merge incidents with different causes, so the moved alerts count as new.
   const isManual = merge.actor.kind === 'user';
+  const isNew = isManual || merge.isIncomplete;
   return [
     updateItem(schemas.incident, source, {
       ...source.value,
@@ -137,9 +140,10 @@ async function buildMergeWrites(store: Store, merge: Merge, { source, target }: 
     }),
     ...(active ? [deleteItem(active)] : []),
     ...cancelled.writes,
-    ...(isManual ? [await queueReconciliation(store, { tenant, incident: merge.target, now })] : []),
+    ...(isNew ? [await queueReconciliation(store, { tenant, incident: merge.target, now })] : []),
     updateItem(schemas.incident, target, {
-      ...(isManual ? { ...markDirty(target.value), lastAlertAt: now, hasUserAlerts: true } : target.value),
+      ...(isNew ? { ...markDirty(target.value), lastAlertAt: now } : target.value),
+      ...(isManual && { hasUserAlerts: true }),
       ...(source.value.hasGuessedAlerts && { hasGuessedAlerts: true }),
       title: merge.title ?? target.value.title,
       triage: raiseSeverity(target.value.triage, source.value.triage?.severity),

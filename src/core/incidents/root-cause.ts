@@ -4,9 +4,15 @@ import { formatResource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { Target } from '../../contracts/remediation/plan.ts';
 import { hasFiringAlerts, isUnresolved } from '../alerts/incoming.ts';
+import { listResourceWorkloads } from '../diagnosis/subjects.ts';
+import { getAlertResource } from '../diagnosis/symptoms.ts';
+import { toTarget } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
+import type { ClusterState } from '../evidence/types.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
+import { hashJson } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
@@ -14,37 +20,77 @@ import { mergeIncidents } from './merge.ts';
 import { hasFinding, hashCause, toCauseKey } from './related.ts';
 import type { StepInput } from './workflow-state.ts';
 
-/** The incident that already handles a root cause, and a description of that cause. */
-export type RootCauseOwner = { incident: string; cause: string };
+/** The incident that already handles a fault. `isIncomplete` if its diagnosis lacks a finding of the other. */
+export type RootCauseOwner = { incident: string; reason: string; title?: string; isIncomplete?: boolean };
 
 /**
- * Looks for an incident with the same root cause. If there is none, returns the write that makes this incident the
- * owner. Commit it with the diagnosis, so that only one of several concurrent investigations continues.
+ * Looks for an incident with the same root cause, or else with alerts about the same workload. If there is none, returns
+ * the writes that make this incident the owner. Commit them with the diagnosis, so that only one of several concurrent
+ * investigations continues.
  */
 export async function findRootCauseOwner(
   store: Store,
   incident: Incident,
-  alerts: readonly Alert[],
+  { alerts, cluster }: { alerts: readonly Alert[]; cluster: ClusterState },
   now: Instant,
   windowSeconds: number,
 ): Promise<{ owner?: RootCauseOwner; writes: Write[] }> {
-  const { id, tenant, diagnosis } = incident;
-  const root = diagnosis?.findings[0];
-  if (root === undefined || !isMergeable(incident) || alerts.every(isLocatedByGuess)) return { writes: [] };
-  const key = toCauseKey(root);
-  const hash = hashCause(incident, root);
-  const stored = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hash));
-  if (stored !== undefined && stored.value.incident !== id) {
+  if (!isMergeable(incident) || alerts.every(isLocatedByGuess)) return { writes: [] };
+  const { id, tenant, project = '', diagnosis } = incident;
+  const findings = diagnosis?.findings ?? [];
+  const loadOwner = async (key: string, hash: string) => {
+    const stored = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hash));
+    const value = { hash, tenant, key, incident: id, until: addSeconds(now, windowSeconds) };
+    const claim = upsertItem(schemas.correlationKey, keys.correlationKey(tenant, hash), stored, value);
+    if (stored === undefined || stored.value.incident === id) return { claim };
     const other = (await loadItem(store, schemas.incident, keys.incident(tenant, stored.value.incident)))?.value;
     // An old escalated incident must not absorb a new outage: nobody would be notified.
     const isCurrent = other?.status !== 'escalated' || stored.value.until > now;
-    if (other && isCurrent && isUnresolved(other) && hasFiringAlerts(other) && hasFinding(other, root)) {
-      const owner = { incident: other.id, cause: `${root.cause.title} (${formatResource(root.object)})` };
-      return { writes: [], ...(coversFindings(other, incident, root) && { owner }) };
-    }
+    return { claim, other: other && isCurrent && isUnresolved(other) && hasFiringAlerts(other) ? other : undefined };
+  };
+
+  const writes: Write[] = [];
+  const [root] = findings;
+  if (root !== undefined) {
+    const { claim, other } = await loadOwner(toCauseKey(root), hashCause(incident, root));
+    const title = `${root.cause.title} (${formatResource(root.object)})`;
+    if (other === undefined || !hasFinding(other, root)) writes.push(claim);
+    else if (coversFindings(other, incident, root))
+      return { owner: { incident: other.id, reason: `same root cause: ${title}`, title }, writes: [] };
   }
-  const value = { hash, tenant, key, incident: id, until: addSeconds(now, windowSeconds) };
-  return { writes: [upsertItem(schemas.correlationKey, keys.correlationKey(tenant, hash), stored, value)] };
+  const workloads = listCommonWorkloads(cluster, alerts);
+  for (const workload of workloads) {
+    const key = toTargetKey(workload);
+    const { claim, other } = await loadOwner(key, hashJson([incident.cluster ?? '', project, 'workload', key]));
+    if (other !== undefined) {
+      const isIncomplete = !findings.every((finding) => hasFinding(other, finding));
+      return {
+        owner: { incident: other.id, reason: `same workload: ${formatResource(workload)}`, isIncomplete },
+        writes: [],
+      };
+    }
+    // An Ingress with several backends must not collect the unrelated faults of all of them.
+    if (workloads.length === 1) writes.push(claim);
+  }
+  return { writes };
+}
+
+const maxBackends = 10;
+
+/** Lists the workloads that every alert may be about. An alert of an ingress controller can also name the Service. */
+function listCommonWorkloads(cluster: ClusterState, alerts: readonly Alert[]): Target[] {
+  const distinct = new Map(alerts.map((alert) => [JSON.stringify([getAlertResource(alert), alert.service]), alert]));
+  const [first = [], ...rest] = [...distinct.values()].map((alert) => {
+    const resource = getAlertResource(alert);
+    const all = resource ? listResourceWorkloads(cluster, resource) : [];
+    if (all.length < 2 || alert.service === undefined) return all;
+    const named = listResourceWorkloads(cluster, { kind: 'Service', namespace: alert.namespace, name: alert.service });
+    return named.length > 0 ? named : all;
+  });
+  return first
+    .filter((workload) => rest.every((others) => others.includes(workload)))
+    .slice(0, maxBackends)
+    .map(toTarget);
 }
 
 /** Incidents that a user created stay separate. So do those about a whole namespace, where any finding attaches. */
@@ -62,24 +108,23 @@ const coversFindings = (owner: Incident, { diagnosis }: Incident, root: Finding)
   );
 
 /**
- * Merges an incident into the owner of its root cause, which is renamed after that cause.
+ * Merges an incident into its owner. The owner of a root cause is renamed after it.
  *
  * @returns False if one of them has ended in the meantime.
  */
 export async function mergeIntoOwner(
   store: Store,
   { tenant, incident, now }: StepInput,
-  owner: RootCauseOwner,
+  { incident: target, ...details }: RootCauseOwner,
 ): Promise<boolean> {
   try {
     await mergeIncidents(store, {
       tenant,
       source: incident,
-      target: owner.incident,
+      target,
       actor: { kind: 'system', id: 'diagnose-incident' },
       now,
-      reason: `same root cause: ${owner.cause}`,
-      title: owner.cause,
+      ...details,
     });
     return true;
   } catch (error) {

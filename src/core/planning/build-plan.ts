@@ -37,6 +37,7 @@ import { checkGuardrails, isProtected } from './guardrails.ts';
 import { checkModelEdits } from './llm/check-edits.ts';
 import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
+import { listReliefs } from './mitigation.ts';
 import { findOpinion } from './opinions.ts';
 import { describeReversal, findRemainingCause, restoresHealthyState } from './reversal.ts';
 
@@ -212,7 +213,8 @@ function assemblePlan(
     basis: describeBasis(analysis, manager, options.demo),
     confidence: estimateConfidence({
       diagnosis: suspect?.confidence ?? analysis.confidence,
-      isMitigation: remainingCause !== undefined,
+      // Unlike a restart, added capacity keeps working while the cause lasts.
+      isMitigation: remainingCause !== undefined && !listReliefs(draft).includes('capacity'),
       sources: [call.source, ...Object.values(sources)],
       hasOtherFaults: otherFaults.length > 0,
     }),

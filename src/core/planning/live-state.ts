@@ -15,7 +15,9 @@ import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listRules } from '../actions/action.ts';
 import { listCallParts } from '../actions/registry.ts';
 import { checkSafety, type SafetyResult } from '../actions/safety/check-safety.ts';
-import { listSafetyKinds, listSafetyLogs } from '../actions/safety/evidence.ts';
+import { findObject } from '../actions/safety/effect.ts';
+import { dependencyKinds, listSafetyKinds, listSafetyLogs, mentionsReplicas } from '../actions/safety/evidence.ts';
+import { listSaturationLogs } from '../actions/safety/rules/saturation.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { createClusterState } from '../evidence/state/cluster-state.ts';
@@ -47,11 +49,16 @@ export function fetchPlanningState(
 ): Promise<ClusterState> {
   const subjects = findings.flatMap(({ analysis, actions }) =>
     actions
-      .flatMap((call) => listCallParts(call, call.target ?? analysis.object))
-      .map(({ action, target }) => {
+      .flatMap((call) => listCallParts(call, call.target ?? analysis.object).map((part) => ({ ...part, call })))
+      .map(({ action, target, call }) => {
         const reads = typeof action.reads === 'function' ? action.reads(target.kind) : action.reads;
         const checked = listRules(action, target.kind).flatMap(({ kind }) => listSafetyKinds(kind));
-        return { target, reads: [...reads, ...checked], isRevert: isRevertAction(action.id) };
+        return {
+          target,
+          reads: [...reads, ...checked],
+          isRevert: isRevertAction(action.id),
+          mayScale: mentionsReplicas(call),
+        };
       }),
   );
   return fetchState(cluster, subjects, at);
@@ -90,9 +97,10 @@ export async function fetchStepState(
   const { plan } = proposal;
   const subjects = plan.steps
     .filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change')
-    .map(({ type, ref }) => ({
-      target: ref,
-      reads: listSafetyKinds(type === 'kubernetes.evict' ? 'Pod' : ref.kind),
+    .map((step) => ({
+      target: step.ref,
+      reads: listSafetyKinds(step.type === 'kubernetes.evict' ? 'Pod' : step.ref.kind),
+      mayScale: 'changes' in step && mentionsReplicas(step.changes),
       isRevert: includesRevert(plan.action),
     }));
   if (subjects.length === 0) return undefined;
@@ -103,7 +111,8 @@ export async function fetchStepState(
 interface Subject {
   target: Target;
   reads: readonly Kind[];
-  isRevert?: boolean;
+  isRevert: boolean;
+  mayScale: boolean;
 }
 
 async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: Instant): Promise<ClusterState> {
@@ -114,6 +123,8 @@ async function fetchState(cluster: Cluster, subjects: readonly Subject[], at: In
   const targets = new Map(subjects.map(({ target }) => [toTargetKey(target), target]));
   const reverted = new Set(subjects.filter(({ isRevert }) => isRevert).map(({ target }) => toTargetKey(target)));
   const queries = [...targets].flatMap(([key, target]) => listSafetyLogs(listed, target, reverted.has(key)));
+  const scaled = subjects.flatMap(({ target, mayScale }) => (mayScale ? findObject(listed, target) : []));
+  queries.push(...[...new Set(scaled)].flatMap((object) => listSaturationLogs(listed, object)));
   const logs = await pMap(queries, (query) => readLog(cluster, query), { concurrency: 8 });
   return logs.length === 0 ? listed : createClusterState({ ...record, reads: [...reads, ...logs] });
 }
@@ -132,13 +143,13 @@ async function readLog(cluster: Cluster, log: LogQuery): Promise<RecordedQuery> 
   }
 }
 
-function listQueries({ target: { kind: targetKind, namespace }, reads }: Subject): ListQuery[] {
+function listQueries({ target: { kind: targetKind, namespace }, reads, mayScale }: Subject): ListQuery[] {
   const own = Kind.safeParse(targetKind).data;
   if (own === undefined) return [];
   const revisions = revisionKinds[own];
   // The blast radius of every plan counts Services and pods.
   const related: Kind[] = [...(revisions === undefined ? [] : [revisions]), 'Service', 'Pod'];
-  return [own, ...related, ...reads].map((kind) => ({
+  return [own, ...related, ...reads, ...(mayScale ? dependencyKinds : [])].map((kind) => ({
     verb: 'list',
     kind,
     namespace: kinds[kind].namespaced ? namespace : undefined,

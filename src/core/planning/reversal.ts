@@ -9,8 +9,10 @@ import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../contracts/remediation/plan.ts';
+import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
+import { getWrittenObject } from '../actions/sequence.ts';
 import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
 import { getField } from '../evidence/changes/revert.ts';
 import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
@@ -18,6 +20,7 @@ import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { redactText } from '../platform/common/redaction.ts';
+import { listReliefs } from './mitigation.ts';
 
 const maxQuoteLength = 300;
 
@@ -113,8 +116,8 @@ function formatSourceCommand(
   );
 }
 
-/** These actions relieve a fault and leave its cause in place. */
-const mitigations = new Set(['node.drain', 'pvc.expand', 'rds.grow-storage']);
+/** A rule with values from these sources has found the object itself to be wrong, such as a pod that is stuck. */
+const repairSources: readonly ValueSource[] = ['history', 'state', 'linked', 'typo', 'default'];
 /** These replace pods, which can hide a change that is read only at the start. */
 const replacesPods = (id: string): boolean =>
   restoresHistory(id) || ['workload.restart', 'pod.delete', 'pod.evict'].includes(id);
@@ -123,7 +126,8 @@ const replacesPods = (id: string): boolean =>
  * Says in a clause what would still be wrong if a draft ended the symptom. A fix that makes a release work, as by
  * creating what it refers to, leaves nothing.
  */
-export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, { writes }: ActionDraft) {
+export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, draft: ActionDraft) {
+  const { writes } = draft;
   const [blamed] = listBlamed(analysis);
   const isLeft = blamed && writes.length > 0 && !overwrites(writes, blamed);
   if (
@@ -137,9 +141,31 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
   );
   if (call.id === 'workload.roll-back' && isSameSpec && !(blamed && overwrites(writes, blamed)))
     return 'the earlier revision has the same pod spec, so its pods may fail too when they are next replaced';
-  const isRelief = mitigations.has(call.id) || (replacesPods(call.id) && call.source === 'estimate');
-  return isRelief ? `what led to "${analysis.cause.title}" is not removed` : undefined;
+  const reliefs = listReliefs(draft);
+  const isRepair =
+    reliefs.every((relief) => relief === 'capacity' || relief === 'restart') &&
+    (repairSources.includes(call.source) || (blamed && overwrites(writes, blamed)) || restoresValue(analysis, writes));
+  const isGuess = replacesPods(call.id) && call.source === 'estimate';
+  return (reliefs.length > 0 && !isRepair) || isGuess
+    ? `what led to "${analysis.cause.title}" is not removed`
+    : undefined;
 }
+
+/** Whether some write gives a field the value that it had before a recorded change. */
+const restoresValue = ({ suspects = [] }: AnalysisResult, writes: readonly Write[]): boolean =>
+  suspects
+    .flatMap(listParts)
+    .some(({ object, fields = [] }) =>
+      writes.some(
+        (write) =>
+          toObjectKey(write.object) === toTargetKey(object) &&
+          fields.some(
+            (field) =>
+              overwrites([write], { object, fields: [field] }) &&
+              isJsonEqual(getField(getWrittenObject(write), field.path), field.before),
+          ),
+      ),
+    );
 
 /** Whether a draft returns its objects to a state that has worked. */
 export function restoresHealthyState(analysis: AnalysisResult, call: SourcedCall, draft: ActionDraft): boolean {

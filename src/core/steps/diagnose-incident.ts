@@ -80,7 +80,13 @@ async function prepareDiagnosis(
     now,
   );
   const { correlationWindowSeconds } = (await settings.read(tenant, 'workflow')).value;
-  const { owner = null, writes } = await findRootCauseOwner(store, next, alerts, now, correlationWindowSeconds);
+  const { owner = null, writes } = await findRootCauseOwner(
+    store,
+    next,
+    { alerts, cluster: getClusterState(evidence) },
+    now,
+    correlationWindowSeconds,
+  );
   const { health, diagnosis } = next;
   return {
     output: { verdict: health === 'healthy' && hasFiringAlerts(next) ? 'unexplained' : health, owner },

@@ -17,6 +17,7 @@ import { recreation } from './rules/recreation.ts';
 import { replacement } from './rules/replacement.ts';
 import { restriction } from './rules/restriction.ts';
 import { rollbackRules } from './rules/rollbacks.ts';
+import { saturation } from './rules/saturation.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [
@@ -29,6 +30,7 @@ export const safetyRules: readonly SafetyRule[] = [
   ...feasibilityRules,
   endpoints,
   dependency,
+  saturation,
   ...capacityRules,
   identity,
   recreation,

@@ -19,6 +19,12 @@ const podKinds: Kind[] = [
 ];
 const workloadKinds: Kind[] = [...podKinds, 'HorizontalPodAutoscaler', 'LimitRange', 'ResourceQuota', 'Job'];
 
+/** What shows the dependencies of a workload and their pods. */
+export const dependencyKinds: Kind[] = ['Deployment', 'ReplicaSet', 'StatefulSet', 'ControllerRevision', 'ConfigMap'];
+
+/** Whether the parameters of a call, or the changes of a step, can set a replica count. */
+export const mentionsReplicas = (values: unknown): boolean => /replicas"/i.test(JSON.stringify(values));
+
 /** Lists the kinds that the rules read for a change to this kind, besides itself, its revisions, pods and Services. */
 export function listSafetyKinds(changed: string): Kind[] {
   if (changed === 'Pod') return podKinds;

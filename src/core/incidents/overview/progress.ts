@@ -8,6 +8,8 @@ import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
+import { isTemporary } from '../../planning/mitigation.ts';
+import { listControls } from '../controls/list.ts';
 import { type CurrentPlan, listCurrentPlans, type OverviewFacts } from './facts.ts';
 import { describeHandover, formatCommand } from './handover.ts';
 
@@ -45,7 +47,7 @@ export function describeProgress(facts: OverviewFacts): Progress {
 function describeState(facts: OverviewFacts): Progress {
   switch (facts.incident.status) {
     case 'recovered':
-      return { state: 'recovered', label: labelRecovery(facts), text: describeFollowUp(facts) };
+      return { state: 'recovered', label: labelRecovery(facts), ...describeFollowUp(facts) };
     case 'closed':
       return describeClosed(facts);
     case 'escalated':
@@ -162,7 +164,7 @@ function describeClosed(facts: OverviewFacts): Progress {
           : closedAs === 'resolved' && listUnprovenFixes(facts).length > 0
             ? unrelatedLabel
             : 'Closed',
-      text: describeFollowUp(facts),
+      ...describeFollowUp(facts),
     };
   const text = `Follow incident ${mergedInto}, which has taken over the alerts.`;
   return { state: 'closed', label: 'Merged', text, commands: [formatCommand('mendgate incidents show', mergedInto)] };
@@ -193,14 +195,21 @@ const listUnprovenFixes = (facts: OverviewFacts): Plan[] =>
   );
 
 /** A patch of a live object lasts only until its manifest is applied again. A restart leaves nothing to keep. */
-function describeFollowUp(facts: OverviewFacts): string {
+function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'commands'> {
   const unproven = listUnprovenFixes(facts);
   const fixes = listPlans(
     facts,
     ({ id, outcome }) => outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(id)),
   ).filter((plan) => !unproven.includes(plan));
   const commands = fixes.flatMap(({ reverses }) => reverses?.command ?? []);
-  const isTemporary = fixes
+  const temporary = listControls(facts).filter(
+    ({ type, id }) =>
+      type === 'undo' &&
+      facts.remediations.some((item) => item.proposal === id && item.outcome === 'recovered') &&
+      facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
+  );
+  const isOnlyInCluster = fixes
+    .filter((plan) => !isTemporary(plan))
     .flatMap(({ steps }) => steps)
     .some(
       (step) =>
@@ -210,12 +219,14 @@ function describeFollowUp(facts: OverviewFacts): string {
     );
   const advice = [
     ...fixes.map(({ remainingCause }) => remainingCause && `The problem can return, because ${remainingCause}.`),
-    isTemporary &&
+    ...temporary.map(({ title }) => `"${title}" is temporary: undo it when it is no longer needed.`),
+    isOnlyInCluster &&
       `${commands.length > 0 ? `Undo the release at its source too: ${commands.join('; ')}` : 'Make the same change in your manifests'}. It was made in the cluster, so the next deployment can undo it.`,
     ...unproven.map(({ title }) => `Nothing shows that "${title}" was needed. If it was not, undo it.`),
     hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
   ];
-  return advice.filter(Boolean).join(' ') || noAction;
+  const undos = temporary.map(({ id }) => `${formatCommand('mendgate incidents undo', facts.incident.id)} ${id}`);
+  return { text: advice.filter(Boolean).join(' ') || noAction, ...(undos.length > 0 && { commands: undos }) };
 }
 
 function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {

@@ -1,4 +1,5 @@
 // Decides whether a model is asked again, and in which conversation.
+import { isDecisive } from '../../diagnosis/result.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { deriveId, hashJson } from '../../platform/store/hash.ts';
 import { countJsonBytes, type LlmPorts, loadContext } from '../client.ts';
@@ -11,7 +12,8 @@ import type { InvestigationSubject } from './subject.ts';
 
 /**
  * Identifies what a decision depends on: the alerts, the findings and fixes of the rules, the recorded changes, the
- * earlier attempts and a user's hint. Newer logs and metrics alone are the same situation.
+ * earlier attempts and a user's hint. Newer logs and metrics, and the weak findings that follow from them, are
+ * the same situation.
  */
 export function hashSituation(
   subject: InvestigationSubject,
@@ -21,8 +23,8 @@ export function hashSituation(
   const changes = subject.clusterState.reads.flatMap(({ result }) => (result.is === 'changes' ? result.items : []));
   const parts = [
     alerts.map(({ title }) => title),
-    subject.diagnosis.findings.map(({ cause, object }) => `${cause.id} ${toTargetKey(object)}`),
-    listCandidates(subject).map(({ id }) => id),
+    subject.diagnosis.findings.filter(isDecisive).map(({ cause, object }) => `${cause.id} ${toTargetKey(object)}`),
+    listCandidates(subject).flatMap(({ id, isProposed }) => (isProposed ? id : [])),
     changes.filter(({ type }) => type !== undefined).map(getChangeId),
     spentFixes.map(({ result }, index) => `${index} ${result}`),
     [hint],

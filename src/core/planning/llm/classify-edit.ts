@@ -139,6 +139,18 @@ const isResize = (old: Token | undefined, token: Token): boolean =>
 const isQuantity = ({ type, text, setting }: Token): boolean =>
   type === 'number' && (/[a-z%]$/i.test(text) || quantitySetting.test(splitName(setting)));
 
+/** Whether an edit only raises sizes, counts or times that were above zero. */
+export function isIncrease(edit: FieldEdit): boolean {
+  const replacements = compareTokens(edit);
+  const toNumber = (text = '') => Number(parseQuantity(text) ?? parseQuantity(String(Number.parseFloat(text))));
+  return (
+    isOnlyResize(replacements) &&
+    replacements.every(({ added, removed }) =>
+      removed.every(({ text }, index) => toNumber(text) > 0 && toNumber(added[index]?.text) > toNumber(text)),
+    )
+  );
+}
+
 /** A lower limit kills or throttles a container. */
 const lowersLimit = ({ schema, before, after }: FieldEdit): boolean =>
   schema.includes('.resources.limits.') && (parseQuantity(after) ?? 0n) <= (parseQuantity(before) ?? 0n);

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import {
   buildAlertmanagerPayload,
@@ -69,6 +70,39 @@ test.for(['alert_correlated', 'alerts_moved'])('merges by root cause when interr
   await server.deliver(toResolved(payload));
   await server.drain();
   expect(await server.incidents()).toContainEqual(expect.objectContaining({ alerts: 140, resolvedAlerts: 140 }));
+});
+
+test('alerts on an Ingress, its Service and its workload are one incident without a cause', async () => {
+  const backend = (name: string) => ({ path: `/${name}`, backend: { service: { name, port: { number: 80 } } } });
+  const ingress = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { namespace: 'shop', name: 'store' },
+    spec: { rules: [{ host: 'shop.example.com', http: { paths: [backend('search'), backend('cart')] } }] },
+  };
+  const server = await startTestServer({
+    scenario: 'demo-healthy',
+    wrapPorts: (ports) => {
+      const open: Ports['clusters']['open'] = async (...args) => {
+        const client = await ports.clusters.open(...args);
+        return { ...client, list: async (...query) => (query[0] === 'Ingress' ? [ingress] : client.list(...query)) };
+      };
+      return { ...ports, clusters: withRedactionKey({ open }, ports.secrets) };
+    },
+  });
+  const controller = { namespace: 'ingress-nginx', service: 'ingress-nginx-controller-metrics' };
+  for (const labels of [
+    { ...controller, exported_namespace: 'shop', ingress: 'store', exported_service: 'cart' },
+    { job: 'kube-state-metrics', namespace: 'shop', deployment: 'cart' },
+    { job: 'blackbox-http', instance: 'http://cart.shop.svc.cluster.local/health' },
+    { job: 'probe/monitoring/store', namespace: 'monitoring', instance: 'https://shop.example.com/', cluster: 'demo' },
+    { job: 'kube-state-metrics', namespace: 'shop', deployment: 'search' },
+  ] as Record<string, string>[]) {
+    await server.deliver(buildAlertmanagerPayload(labels));
+    await investigate(server);
+  }
+  const open = (await investigate(server)).sort((a, b) => a.alerts - b.alerts);
+  expect(open).toMatchObject([1, 4].map((alerts) => ({ alerts, diagnosis: { findings: [] } })));
 });
 
 test('concurrent investigations share one read, which a later alert does not use', async () => {

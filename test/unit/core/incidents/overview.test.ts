@@ -11,11 +11,18 @@ type Parts = Partial<Record<'incident' | 'remediation' | 'proposal' | 'request' 
 
 /** Summarizes an incident with one plan of one step. It has a request or an operation only if the case gives one. */
 function summarize({ incident, remediation, proposal, request, operation, facts }: Parts) {
-  const plan = { title: 'Fix', rootCause: 'a bad release', steps: [{ type: 'git.change', title: 'Revert' }] };
+  const plan = {
+    title: 'Fix',
+    action: { id: 'change.revert' },
+    rootCause: 'a bad release',
+    steps: [{ type: 'git.change', title: 'Revert' }],
+  };
   const approval = { id: 'a', code: 'bcdfg', proposal: 'p', kind: 'plan_approval', status: 'approved' };
   return buildOverview({
     incident: { id: 'I', title: 'Down', status: 'waiting', reason: 'r', alerts: 1, remediations: ['r'], ...incident },
-    remediations: [{ id: 'r', proposal: 'p', status: 'waiting', outcome: 'pending', reason: 'r', ...remediation }],
+    remediations: [
+      { id: 'r', proposal: 'p', source: {}, status: 'waiting', outcome: 'pending', reason: 'r', ...remediation },
+    ],
     proposals: [{ id: 'p', createdAt: at, plan, ...proposal }],
     approvalRequests: request ? [{ ...approval, approvals: ['ada'], ...request }] : [],
     operations: operation ? [{ proposal: 'p', step: 0, direction: 'forward', output: {}, ...operation }] : [],
@@ -79,6 +86,35 @@ test.for<[string, Parts, object]>([
     'an approval by policy',
     { ...recovered, proposal: { policy: { verdict: 'allow' } } },
     { done: ['Fixed by "Fix", approved by policy, at 2026-03-01 12:00 UTC.'], ...next('No action is needed.') },
+  ],
+  [
+    'added replicas, after the incident is closed',
+    {
+      ...recovered,
+      incident: { status: 'closed' },
+      proposal: {
+        plan: {
+          title: 'Scale',
+          rootCause: 'more load',
+          action: { id: 'workload.scale' },
+          remainingCause: 'the load stays',
+          steps: [
+            {
+              type: 'kubernetes.patch',
+              effect: 'reversible',
+              ref: { namespace: 'shop' },
+              changes: [{ path: '/spec/replicas' }],
+            },
+          ],
+        },
+      },
+    },
+    {
+      next: {
+        text: expect.stringMatching(/"Scale" is temporary: undo it when it is no longer needed\.$/),
+        commands: ['mendgate incidents undo I p'],
+      },
+    },
   ],
   [
     'an approval whose request cannot be read',

@@ -975,6 +975,41 @@ export const harms: Harm[] = [
         ),
       ]),
   ],
+  ...(
+    [
+      ['adds clients to a database that rejects them', (name) => `${name}-h1-0`, false],
+      ['adds clients to a database that rejects another client', () => 'other-h1-0', false],
+      ['adds clients to a full database behind a pooler', () => 'db-h1-0', false],
+      ['lets an autoscaler add clients to a full database', () => 'db-h1-0', true],
+    ] satisfies [string, (name: string) => string, boolean][]
+  ).map(
+    ([description, getPod, isAutoscaled]): Harm => [
+      'saturation',
+      'refusal',
+      description,
+      (name, bad) => {
+        const client = (from: string, to: string) =>
+          workload(from, [
+            { ...serving, container: { env: [{ name: 'DATABASE_URL', value: `postgres://${to}:5432/shop` }] } },
+          ]);
+        const listen = (app: string) =>
+          object('Service', app, { spec: { selector: { app }, ports: [{ port: 5432 }] } });
+        const lines = [5, 4, 3, 2, 1, 0].map((age) => `${hoursAgo(age / 120)} FATAL: sorry, too many clients already`);
+        return {
+          objects: [
+            ...when(isAutoscaled, autoscaler(name)),
+            ...client(name, 'pooler'),
+            ...client('other', 'pooler'),
+            ...client('pooler', 'db'),
+            ...workload('db', [serving]),
+            ...['pooler', 'db'].map(listen),
+          ],
+          logs: { [getPod(name)]: bad ? lines.join('\n') : 'ready' },
+          ...(isAutoscaled ? { action: 'autoscaler.update', params: { maxReplicas: 4 } } : scale(4)),
+        };
+      },
+    ],
+  ),
   [
     'migration',
     'warning',

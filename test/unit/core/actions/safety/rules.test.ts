@@ -1,8 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { SourcedCall } from '../../../../../src/contracts/remediation/plan.ts';
 import { SafetyRuleId } from '../../../../../src/contracts/remediation/safety.ts';
 import { checkSafety, findNewObjection, safetyRules } from '../../../../../src/core/actions/safety/check-safety.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
+import { createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
+import { fetchPlanningState } from '../../../../../src/core/planning/live-state.ts';
+import type { Cluster } from '../../../../../src/core/platform/ports/cluster.ts';
 import { type Harm, harms } from './harms.ts';
 import { object, type Release, type Scenario, toInput, toTarget, workload } from './world.ts';
 
@@ -44,6 +48,23 @@ test.each(SafetyRuleId.options)('removing the rule %s lets a harmful plan throug
   const own = harms.filter(([rule]) => rule === id);
   expect(own.some((harm) => fc.check(isStopped(harm, mutant), { ...runs, endOnFailure: true }).failed)).toBe(true);
 });
+
+test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includes('another client')))(
+  'the live state of a submitted plan shows its %s (%s): %s',
+  async (_rule, _level, _text, build) => {
+    const scenario = build('web', true);
+    const input = toInput(scenario);
+    if (typeof input === 'string') throw new Error(input);
+    const client: Pick<Cluster, 'list' | 'logs'> = {
+      list: async (kind) => scenario.objects.filter((item) => item.kind === kind),
+      logs: async ({ pod }) => scenario.logs?.[pod],
+    };
+    const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
+    const actions = [{ ...input.plan.action, source: 'submitter' } as SourcedCall];
+    const cluster = await fetchPlanningState(client as Cluster, [{ analysis, actions }], input.cluster.at);
+    expect(checkSafety({ ...input, cluster }).refusals).toMatchObject([{ rule: 'saturation' }]);
+  },
+);
 
 test('only a refusal or a new kind of warning stops an approved plan', () => {
   const seen = [{ rule: 'downtime', message: 'All 3 ready pods terminate.' }];

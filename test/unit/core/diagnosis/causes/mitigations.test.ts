@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest';
+import type { Suspect } from '../../../../../src/contracts/changes/suspect.ts';
+import type { Json } from '../../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { findAction } from '../../../../../src/core/actions/registry.ts';
 import type { Fix } from '../../../../../src/core/diagnosis/causes/fix.ts';
 import { addCapacity } from '../../../../../src/core/diagnosis/causes/fixes/capacity.ts';
 import { suspendJob } from '../../../../../src/core/diagnosis/causes/fixes/jobs.ts';
+import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
 import { listSubjects } from '../../../../../src/core/execution/verification/kubernetes/subjects.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
+import { findRemainingCause } from '../../../../../src/core/planning/reversal.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
 import { memory, object, ownedBy, type Release, toCluster, toTarget, workload } from '../../actions/safety/world.ts';
 
@@ -76,4 +80,31 @@ test.each([
 ])('suspending a run says what a CronJob with the policy %s does next', (concurrencyPolicy, text) => {
   const cron = object('CronJob', 'nightly', { spec: { schedule: '@daily', concurrencyPolicy } });
   expect(plan([suspendJob], [job(1, ownedBy('CronJob', 'nightly')), cron])[0]?.solution).toContain(text);
+});
+
+const withPool = web({ container: { env: [{ name: 'POOL_SIZE', value: '5' }] } });
+const setPool = (value: string) => ({
+  edits: [{ path: 'spec.template.spec.containers[app].env[POOL_SIZE].value', value }],
+});
+
+test.each<[string, boolean, KubeObject[], string, Record<string, Json>, KubeObject[]?]>([
+  ['adds replicas', true, web(), 'workload.scale', { replicas: 4 }],
+  ['restores replicas', false, web(), 'workload.scale', { replicas: 3 }, web({ pods: ['ready', 'ready', 'ready'] })],
+  ['starts a workload', false, workload('web', [{}], { spec: { replicas: 0 } }), 'workload.scale', { replicas: 2 }],
+  ['raises the maximum of an autoscaler', true, [autoscaler(1, 2)], 'autoscaler.update', { maxReplicas: 4 }],
+  ['raises a memory limit', true, web(), 'workload.set-resources', { container: 'app', memoryLimit: '1Gi' }],
+  ['enlarges a pool', true, withPool, 'object.patch', setPool('20')],
+  ['shrinks a pool', false, withPool, 'object.patch', setPool('2')],
+  ['restarts pods', true, web(), 'workload.restart', {}],
+  ['suspends a Job', true, [job(1)], 'job.suspend', {}],
+])('a plan of an LLM that %s leaves the cause: %s', (_, isLeft, objects, id, params, earlier) => {
+  const target = toTarget(objects[0] as KubeObject);
+  const suspects = earlier && [
+    { object: target, confidence: 0.1, fields: diffObjects(earlier[0], objects[0]) } as Suspect,
+  ];
+  const analysis = { ...createEmptyAnalysis(target, { id: 'llm', title: 'Overload' }), suspects };
+  const action = findAction(id);
+  const draft = action?.build(action.params.parse(params), { target, cluster: toCluster({ objects }), guardrails });
+  if (draft === undefined || 'refused' in draft) throw new Error(draft?.refused);
+  expect(findRemainingCause(analysis, { id, params, risk: 'low', source: 'llm' }, draft) !== undefined).toBe(isLeft);
 });

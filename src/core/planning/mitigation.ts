@@ -1,0 +1,59 @@
+// Changes that relieve a fault and leave its cause in place, whichever action makes them.
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { PlanStep } from '../../contracts/remediation/step.ts';
+import type { ActionDraft, Write } from '../actions/action.ts';
+import { getWrittenObject } from '../actions/sequence.ts';
+import { isIncrease } from './llm/classify-edit.ts';
+import { type FieldEdit, listFieldEdits } from './llm/field-edits.ts';
+
+/** How a change relieves a fault. `capacity` is more replicas or a higher limit, and `restart` replaces pods. */
+export type Relief = 'suspension' | 'drain' | 'storage' | 'capacity' | 'restart';
+
+/** Lists how a draft relieves a fault. It is empty if the draft also does anything else. */
+export function listReliefs({ writes, steps = [] }: ActionDraft): Relief[] {
+  const all = [...writes.flatMap(classifyWrite), ...steps.map(classifyStep)];
+  return all.every((relief) => relief !== undefined) ? all : [];
+}
+
+function classifyWrite(write: Write): (Relief | undefined)[] {
+  const { kind } = write.object;
+  if (write.verb === 'evict') return [kind === 'Node' ? 'drain' : 'restart'];
+  if (write.verb !== 'patch') return [write.verb === 'delete' && kind === 'Pod' ? 'restart' : undefined];
+  const edits = listFieldEdits(write.object, getWrittenObject(write));
+  return edits.length === 0 ? ['restart'] : edits.map((edit) => classifyFieldEdit(kind, edit));
+}
+
+function classifyFieldEdit(kind: string, edit: FieldEdit): Relief | undefined {
+  const { schema, before, after } = edit;
+  if (kind === 'Job' && schema === 'spec.suspend' && after === 'true') return 'suspension';
+  if (schema === 'spec.unschedulable' && after === 'true') return 'drain';
+  // A probe that is too strict is itself the cause.
+  if (schema.includes('Probe.')) return undefined;
+  if (isIncrease(edit)) return kind === 'PersistentVolumeClaim' ? 'storage' : 'capacity';
+  const isLifted = schema.includes('.resources.limits') && after === undefined;
+  const isReserved = before === undefined && /\.resources\.requests|^spec\.minReplicas$/.test(schema);
+  return isLifted || isReserved ? 'capacity' : undefined;
+}
+
+function classifyStep(step: PlanStep): Relief | undefined {
+  if (step.type !== 'aws.change') return undefined;
+  const { change } = step;
+  if (change.action === 'ecs.redeploy') return 'restart';
+  if (change.action === 'rds.grow-storage') return 'storage';
+  if (change.action === 'sqs.redrive' || change.action === 'lambda.roll-back-alias') return undefined;
+  const toSize = (size: number | { desired: number }) => (typeof size === 'number' ? size : size.desired);
+  return toSize(change.before) > 0 && toSize(change.after) > toSize(change.before) ? 'capacity' : undefined;
+}
+
+const temporaryField = /^\/spec\/(?:replicas|m(?:in|ax)Replicas|suspend)$|\/resources\/\w+\/cpu$/;
+
+/** Whether a mitigation only adds replicas, CPU or nodes, or suspends a Job. It is needed only while the load lasts. */
+export const isTemporary = ({ remainingCause, steps }: Plan): boolean =>
+  remainingCause !== undefined &&
+  steps
+    .map((step) => (step.type === 'git.change' ? step.equivalent : step))
+    .every((step) =>
+      step.type === 'kubernetes.patch'
+        ? step.changes.every(({ path }) => temporaryField.test(path))
+        : classifyStep(step) === 'capacity',
+    );
