@@ -24,6 +24,8 @@ export function computeBlastRadius(writes: readonly Write[], cluster: ClusterSta
   // A workload counts once, with the larger of its old and new size.
   const sizes = new Map<string, number>();
   for (const { key, replicas } of groups) sizes.set(key, Math.max(sizes.get(key) ?? 0, replicas));
+  // Its size includes the pods that the plan also deletes.
+  for (const { key, owner } of groups) if (key !== owner && sizes.get(owner)) sizes.delete(key);
   const services = [
     ...objects.filter(({ kind }) => kind === 'Service'),
     ...groups.flatMap((group) => listSelectingServices(cluster, group)),
