@@ -10,13 +10,14 @@ import { formatTimestamp } from './time.ts';
 
 /** Formats a diagnosis as a summary line, ranked findings and evidence gaps. */
 export function formatDiagnosis(diagnosis: OfflineDiagnosis, options: FormatOptions): string {
-  const { findings, evidenceGaps, starting = [] } = diagnosis;
+  const { findings, evidenceGaps, starting = [], missingSignals = [] } = diagnosis;
   const sections = [
     formatSummary(diagnosis, options),
     ...findings.map((finding) => formatFinding(finding, options)),
     starting.flatMap(({ message }) => wrap(`Still starting: ${sanitizeLine(message)}.`, options.width)),
     formatUnexplained(evidenceGaps, options),
     formatEvidenceGaps(evidenceGaps, options),
+    missingSignals.flatMap((line) => wrap(sanitizeLine(line), options.width)),
     formatUnrelated(diagnosis),
     diagnosis.investigation ? formatInvestigation(diagnosis.investigation, options) : [],
   ];

@@ -93,6 +93,8 @@ export const Diagnosis = z.strictObject({
   findings: z.array(Finding),
   evidenceGaps: z.array(EvidenceGap),
   starting: z.array(StartingWorkload).optional(),
+  /** For firing alerts without a known cause: the signals that no source had. No read failed, so they are not gaps. */
+  missingSignals: z.array(z.string()).optional(),
 });
 export type Diagnosis = z.infer<typeof Diagnosis>;
 nameSchema({ Diagnosis }, 'The findings and evidence gaps of a diagnosis.');

@@ -1,5 +1,7 @@
-// Why a diagnosis without a finding is still not "healthy". These are evidence gaps, so nothing is planned for them.
+// Why a diagnosis without a finding is still not "healthy". Nothing is planned for these doubts.
 
+import { likelySuspect } from '../../contracts/changes/suspect.ts';
+import { toMillis } from '../../contracts/common/time.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { isFailedRead, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
@@ -7,13 +9,18 @@ import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { buildLogQueries, isReady } from '../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
-import { getWorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
+import { getWorkloadView, type WorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { findDependencyPath } from '../evidence/graph/dependency-path.ts';
+import { getDegradation } from '../evidence/metrics/degradation.ts';
+import { getWorkloadMetrics } from '../evidence/metrics/lookup.ts';
+import type { Metric } from '../evidence/metrics/metric.ts';
 import { toGap } from '../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { listNewErrorGaps } from './attribution/observations.ts';
+import { isSymptom } from './causes/registry.ts';
+import { type Hypothesis, isCircumstantial } from './hypothesis.ts';
 import type { Selection } from './merge.ts';
 import type { Survey } from './survey.ts';
 import { type Alerting, isAlerting } from './symptoms.ts';
@@ -33,6 +40,43 @@ export function listDoubts(survey: Survey, { unrelated }: Selection, alerting: A
     ...listNewErrorGaps(cluster, suspects),
     ...unread.filter(({ source }) => !survey.evidenceGaps.some((gap) => gap.source === source)),
   ];
+}
+
+const maxMissingSignals = 3;
+/** A source can lag by a few scrapes. */
+const staleSeconds = 600;
+
+/** Says which metrics of the alerting workloads no source had, unless the alerts are explained without them. */
+export function listMissingSignals(
+  { cluster, workloads }: Survey,
+  { findings }: Selection,
+  alerting: Alerting,
+): string[] {
+  if (alerting.firing.length === 0 || findings.some((item) => !isCircumstantial(item) && !isUncertain(item))) return [];
+  const missing = workloads
+    .filter((workload) => isAlerting(toTarget(workload), alerting.subjects))
+    .flatMap((workload) => {
+      const result = getWorkloadView(cluster, workload);
+      return (result.is === 'found' && describeMissingMetrics(cluster, result.view)) || [];
+    });
+  return [...new Set(missing)].slice(0, maxMissingSignals);
+}
+
+const isUncertain = ({ analysis }: Hypothesis): boolean => isSymptom(analysis) || analysis.confidence < likelySuspect;
+
+function describeMissingMetrics(cluster: ClusterState, view: WorkloadView): string | undefined {
+  const source = cluster.signals('metrics', view.namespace);
+  const effect = 'so traffic, errors, latency and saturation were not checked.';
+  // A failed read is an evidence gap.
+  if (source.is === 'unknown' && isFailedRead(source.reason)) return undefined;
+  if (source.is !== 'found') return `No metrics source is connected, ${effect} Add an evidence source to the cluster.`;
+  const name = `${view.kind} ${view.name}`;
+  const isRecent = ({ current, samples }: Metric) =>
+    current !== undefined && toMillis(cluster.at) / 1000 - (samples.at(-1)?.[0] ?? Infinity) <= staleSeconds;
+  if (!getWorkloadMetrics(cluster, view).some(isRecent)) return `No source has recent metrics of ${name}, ${effect}`;
+  const { hasRequestMetrics, hasCpuMetrics } = getDegradation(cluster, view);
+  if (!hasRequestMetrics) return `No source has request metrics of ${name}, so errors and latency were not checked.`;
+  return hasCpuMetrics ? undefined : `No source has the CPU usage of ${name}, so saturation was not checked.`;
 }
 
 /** Gives one example of a workload whose logs all failed to be read. Usually they fail for the same reason. */

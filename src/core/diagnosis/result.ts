@@ -9,7 +9,7 @@ import {
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
-import { listDoubts } from './doubts.ts';
+import { listDoubts, listMissingSignals } from './doubts.ts';
 import { addEvidence, isCircumstantial, listAffected } from './hypothesis.ts';
 import type { Selection } from './merge.ts';
 import { identifyPod } from './pod-context.ts';
@@ -34,13 +34,21 @@ export interface DiagnosisResult extends Omit<Diagnosis, 'schema' | 'findings'>,
 }
 
 /** Returns the public form of a result. */
-export const toDiagnosis = ({ source, healthy, findings, evidenceGaps, starting }: DiagnosisResult): Diagnosis => ({
+export const toDiagnosis = ({
+  source,
+  healthy,
+  findings,
+  evidenceGaps,
+  starting,
+  missingSignals,
+}: DiagnosisResult): Diagnosis => ({
   schema: 'mendgate.diagnosis/1',
   source,
   healthy,
   findings: findings.map(({ analysis: _, ...finding }) => finding),
   evidenceGaps,
   ...(starting && { starting }),
+  ...(missingSignals && { missingSignals }),
 });
 
 /** Numbers the findings and their evidence, and lists what was not read, not found or not explained. */
@@ -69,6 +77,7 @@ export function buildResult(survey: Survey, selection: Selection, alerting: Aler
     .slice(0, maxStarting);
   const evidenceGaps = orderGaps(survey.evidenceGaps, gaps, alerting);
   const result = { findings, evidenceGaps, ...(starting.length > 0 && { starting }) };
+  const missingSignals = alerting ? listMissingSignals(survey, selection, alerting) : [];
   const examples = selection.unrelated
     .slice(0, maxUnrelatedExamples)
     .map(({ analysis: { object, cause } }) => ({ object, cause }));
@@ -76,6 +85,7 @@ export function buildResult(survey: Survey, selection: Selection, alerting: Aler
     source: record.source,
     healthy: isHealthyResult(result),
     ...result,
+    ...(missingSignals.length > 0 && { missingSignals }),
     unrelated: examples.length === 0 ? undefined : { count: selection.unrelated.length, examples },
     unlocated: unlocated.map(({ resource }) => resource),
   };

@@ -144,6 +144,7 @@ export function describeFindings({
     changes: changes ? describeChanges(changes, canQuote) : [],
     ruledOut,
     notChecked: [
+      ...(diagnosis?.missingSignals ?? []),
       ...gaps.slice(0, maxGaps).map((gap) => truncateText(describeGap(gap), 300)),
       ...(gaps.length > maxGaps ? [`${gaps.length - maxGaps} more evidence gaps.`] : []),
       ...(changes?.gaps.slice(0, maxGaps).map((gap) => `Changes may be missing: ${gap}`) ?? []),

@@ -46,6 +46,23 @@ test('a finding from metrics is not gone while a source fails, but is if one has
   expect(results).toEqual(['gone', 'unknown', 'gone']);
 });
 
+test('names the metrics that no source has of an alerting workload', () => {
+  const list = (record: ClusterStateRecord, isResolved = false) =>
+    diagnose(record, { alerts: [{ resource: object, isResolved }] }).missingSignals;
+  const withSeries = (names: string[], age = 0, workload = 'cart') => {
+    const values: [number, number][] = [[Date.parse(healthy.at) / 1000 - age, 0.1]];
+    const metrics = names.map((name) => ({ name, labels: { namespace: 'shop', workload }, values }));
+    return stateWithTelemetry(cart, { metrics });
+  };
+  const all = ['cpu_cores', 'request_latency_p90_milliseconds'];
+  expect(list(cluster(cart))).toEqual([expect.stringMatching(/^No metrics source is connected, so .*latency/)]);
+  expect(list(withSeries(all, 3600))).toEqual([expect.stringContaining('recent metrics of Deployment cart')]);
+  expect(list(withSeries(all, 0, 'other'))).toEqual([expect.stringContaining('recent metrics of Deployment cart')]);
+  expect(list(withSeries(['cpu_cores']))).toEqual([expect.stringContaining('request metrics')]);
+  expect(list(withSeries(all))).toBeUndefined();
+  expect(list(cluster(cart), true)).toBeUndefined();
+});
+
 const apps = [...appWithService('front'), ...appWithService('prices')];
 const alerts = [{ namespace: 'shop', workload: 'front' }];
 const fail = ({ query }: Pick<RecordedQuery, 'query'>, reason: string): RecordedQuery => ({

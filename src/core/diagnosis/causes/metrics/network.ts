@@ -6,7 +6,7 @@ import { createFinding, toTarget } from '../../../evidence/finding.ts';
 import { listCallees } from '../../../evidence/metrics/call-graph.ts';
 import { hasSlowEgress } from '../../../evidence/metrics/caller-impact.ts';
 import { formatMetricChange } from '../../../evidence/metrics/changes.ts';
-import { getDegradation } from '../../../evidence/metrics/degradation.ts';
+import { type Degradation, getDegradation } from '../../../evidence/metrics/degradation.ts';
 import {
   classifyDegradation,
   type DegradedWorkload,
@@ -58,6 +58,7 @@ export const networkDegraded = defineCause({
       facts: {},
       causedBy: cause === 'latency' ? [...relatedObjects, ...indirectCauses] : relatedObjects,
       recommendations: [
+        ...(mayBeBusy(degradation) ? [{ id: 'escalate', message: describeMissingCpu(view) } as const] : []),
         {
           id: 'workload.restart',
           message: `Restart the slow pods of ${view.name}. Their replacements get a new network interface and possibly a different node`,
@@ -76,15 +77,19 @@ export const networkDegraded = defineCause({
         const view = findSubjectView(context);
         // A StatefulSet stops each pod before replacing it, which turns slowness into an outage.
         if (view === undefined || view.kind === 'StatefulSet') return undefined;
-        // Traces alone do not rule out that the application is busy.
-        const { hasCpuMetrics, network } = getDegradation(context.cluster, view);
-        return hasCpuMetrics || network.length > 0
-          ? restartPods(context, 'New pods get a new network interface, and possibly another node.')
-          : undefined;
+        return mayBeBusy(getDegradation(context.cluster, view))
+          ? undefined
+          : restartPods(context, 'New pods get a new network interface, and possibly another node.');
       }),
     },
   ],
 });
+
+/** Latency alone does not rule out that the application is busy, and a restart would then take capacity away. */
+const mayBeBusy = ({ hasCpuMetrics, network }: Degradation): boolean => !hasCpuMetrics && network.length === 0;
+
+const describeMissingCpu = ({ name }: WorkloadView): string =>
+  `Check first whether ${name} is only busy. No source has a series of its CPU usage, so no restart is planned`;
 
 /** Measured packet loss is direct evidence. */
 function getNetworkConfidence({ degradation, degradedCalls }: DegradedWorkload): number {

@@ -492,3 +492,12 @@ test.each<[string, (object: KubeObject) => KubeObject[], string[]]>([
   expect(first?.cause.id).toBe('workload.cpu-throttled');
   expect(first?.analysis.recommendations?.map(({ id }) => id)).toEqual(expected);
 });
+
+test('says that a slow workload gets no restart because its CPU usage is missing', () => {
+  const advise = (cpu: MetricSeries[]) => {
+    const record = stateWithTelemetry(shop(), { metrics: [latencyIncrease('db'), ...cpu], calls: chain });
+    return diagnose(record, { namespace: 'shop' }).findings[0]?.analysis.recommendations?.[0]?.message;
+  };
+  expect(advise([])).toMatch(/CPU usage, so no restart is planned/);
+  expect(advise(steadyCpu)).toMatch(/^Restart/);
+});
