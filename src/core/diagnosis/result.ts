@@ -10,7 +10,8 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { getCause } from './causes/registry.ts';
-import { listDoubts } from './doubts.ts';
+import { failureStartsHere } from './causes/requests/registry.ts';
+import { listDoubts, listMissingSignals } from './doubts.ts';
 import { addEvidence, isCircumstantial, listAffected } from './hypothesis.ts';
 import { likelyConfidence, type Selection } from './merge.ts';
 import { identifyPod } from './pod-context.ts';
@@ -35,19 +36,27 @@ export interface DiagnosisResult extends Omit<Diagnosis, 'schema' | 'findings'>,
 }
 
 /** Returns the public form of a result. */
-export const toDiagnosis = ({ source, healthy, findings, evidenceGaps, starting }: DiagnosisResult): Diagnosis => ({
+export const toDiagnosis = ({
+  source,
+  healthy,
+  findings,
+  evidenceGaps,
+  starting,
+  missingSignals,
+}: DiagnosisResult): Diagnosis => ({
   schema: 'mendgate.diagnosis/1',
   source,
   healthy,
   findings: findings.map(({ analysis: _, ...finding }) => finding),
   evidenceGaps,
   ...(starting && { starting }),
+  ...(missingSignals && { missingSignals }),
 });
 
 /** Whether a finding has a fix or names a likely cause. The others come and go with the latest logs and metrics. */
 export const isDecisive = ({ cause, confidence, actions }: Finding): boolean =>
   actions.some(({ executable, inputs }) => executable || inputs !== undefined) ||
-  (confidence >= likelyConfidence && getCause(cause.id)?.category === undefined);
+  (confidence >= likelyConfidence && getCause(cause.id)?.category === undefined && cause.id !== failureStartsHere.id);
 
 /** Numbers the findings and their evidence, and lists what was not read, not found or not explained. */
 export function buildResult(survey: Survey, selection: Selection, alerting: Alerting | undefined): DiagnosisResult {
@@ -75,6 +84,7 @@ export function buildResult(survey: Survey, selection: Selection, alerting: Aler
     .slice(0, maxStarting);
   const evidenceGaps = orderGaps(survey.evidenceGaps, gaps, alerting);
   const result = { findings, evidenceGaps, ...(starting.length > 0 && { starting }) };
+  const missingSignals = alerting ? listMissingSignals(survey, selection, alerting) : [];
   const examples = selection.unrelated
     .slice(0, maxUnrelatedExamples)
     .map(({ analysis: { object, cause } }) => ({ object, cause }));
@@ -82,6 +92,7 @@ export function buildResult(survey: Survey, selection: Selection, alerting: Aler
     source: record.source,
     healthy: isHealthyResult(result),
     ...result,
+    ...(missingSignals.length > 0 && { missingSignals }),
     unrelated: examples.length === 0 ? undefined : { count: selection.unrelated.length, examples },
     unlocated: unlocated.map(({ resource }) => resource),
   };

@@ -7,8 +7,10 @@ import {
 import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { readContainerLogs } from '../../evidence/logs/container-log.ts';
 import { estimateOnset } from '../follow/onset.ts';
-import type { PathContext, RequestPath } from './path-evidence.ts';
-import { openQuerySession } from './run-queries.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import type { ObservedAlert } from '../symptoms.ts';
+import { openQuerySession, type QueryContext } from './run-queries.ts';
 
 /** How much of a log before the onset is read, and how much of that the last lines must hold to make it needless. */
 const baseline = { seconds: 180, enoughSeconds: 60, lines: 1000 };
@@ -21,9 +23,9 @@ const maxLogs = 12;
  * @returns The reads of the record.
  */
 export async function addEarlierLogs(
-  context: PathContext,
+  context: Pick<QueryContext, 'cluster' | 'settings'>,
   { at, reads }: ClusterStateRecord,
-  { cluster, workloads, firing }: RequestPath,
+  { cluster, workloads, firing }: { cluster: ClusterState; workloads: readonly KubeObject[]; firing: readonly ObservedAlert[] },
 ): Promise<RecordedQuery[]> {
   const views = workloads
     .map((workload) => getWorkloadView(cluster, workload))

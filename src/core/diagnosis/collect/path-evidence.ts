@@ -10,6 +10,7 @@ import { describeFailure, hasStarted } from '../changes/failures.ts';
 import { surveyEvidence } from '../survey.ts';
 import { locateAlerts, type ObservedAlert, resolveScope, type Symptoms } from '../symptoms.ts';
 import { addAddressChecks } from './check-addresses.ts';
+import { addDatabaseReads } from './databases.ts';
 import { addEarlierLogs } from './earlier-logs.ts';
 import type { QueryContext } from './run-queries.ts';
 
@@ -43,15 +44,17 @@ export function findRequestPath(record: ClusterStateRecord, symptoms: Symptoms):
   return workloads.length === 0 || workloads.some(isDown) ? undefined : { cluster, workloads, firing };
 }
 
-/** Adds the evidence about a path to a record. A read that fails is recorded as a gap. */
+/** Adds the evidence about a path to a record. A read that fails is recorded as a gap. Without any, it is the same record. */
 export async function addPathEvidence(
   context: PathContext,
   record: ClusterStateRecord,
   path: RequestPath,
 ): Promise<ClusterStateRecord> {
-  const [reads, checked] = await Promise.all([
+  const [reads, { addressChecks }, { databases }] = await Promise.all([
     addEarlierLogs(context, record, path),
     addAddressChecks(context, record, path),
+    addDatabaseReads(context, record, path),
   ]);
-  return { ...checked, reads };
+  const isSame = !addressChecks && !databases && reads.every((read, index) => read === record.reads[index]);
+  return isSame ? record : { ...record, reads, ...(addressChecks && { addressChecks }), ...(databases && { databases }) };
 }

@@ -15,8 +15,8 @@ import { type Hypothesis, isWeak, listAffected, listOtherTargets } from '../hypo
 import { absorb } from '../merge.ts';
 import type { Survey } from '../survey.ts';
 import type { Alerting } from '../symptoms.ts';
-import { type Component, observePath } from './components.ts';
-import { explainByNewClient } from './explanations/blocking-client.ts';
+import { type Component, isTroubled, observePath } from './components.ts';
+import { explainByContention, explainByNewClient } from './explanations/blocking-client.ts';
 import type { Explainer, Explanation } from './explanations/explanation.ts';
 import { explainByFailingDependency } from './explanations/failing-dependency.ts';
 import { explainOverload } from './explanations/overload.ts';
@@ -25,10 +25,11 @@ import { explainRefusedLogin } from './explanations/refused-login.ts';
 import { explainBySilence } from './explanations/silent-dependency.ts';
 import { followTrail, type Trail } from './trail.ts';
 
-/** The first that applies is taken: what an error states, then what started or rose at the onset, then what stopped. */
+/** The first that applies is taken: what an error or a database states, then what started or rose at the onset, then what stopped. */
 const explainers: readonly Explainer[] = [
   explainRefusedLogin,
   explainByFailingDependency,
+  explainByContention,
   explainByNewClient,
   explainOverload,
   explainBySilence,
@@ -87,7 +88,8 @@ function addTrail(
     .values()
     .map((explain) => explain(longest))
     .find(Boolean);
-  if (explained === undefined && longest.source.view.unready.length > 0) return hypotheses;
+  const { source } = longest;
+  if (explained === undefined && (!isTroubled(source) || source.view.unready.length > 0)) return hypotheses;
   const trail = { ...longest, relays };
   const found = toHypothesis(trail, explained ?? describeSource(longest));
   const { effects = [], rivals = [] } = Object.groupBy(

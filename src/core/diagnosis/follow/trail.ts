@@ -14,10 +14,10 @@ export interface Trail extends ObservedPath {
   hasImpact: boolean;
 }
 
-/** Follows the trouble on a path inwards for as long as it goes. Undefined if no workload shows any. */
+/** Follows the trouble on a path inwards for as long as it goes. Without any, it stays at the first workload. */
 export function followTrail(path: ObservedPath): Trail | undefined {
   const { cluster, components } = path;
-  const start = components.find(failsClients) ?? components.find(isTroubled);
+  const start = components.find(failsClients) ?? components.find(isTroubled) ?? components[0];
   if (start === undefined) return undefined;
   const visited = new Set([start]);
   let source = start;

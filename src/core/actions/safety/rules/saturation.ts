@@ -1,4 +1,5 @@
 // More clients for a dependency that cannot serve those that it has.
+import { findContention } from '../../../evidence/databases/contention.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { listBackendWorkloads, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -41,6 +42,9 @@ function listDataStores(cluster: ClusterState, workload: KubeObject): KubeObject
 /** Says in a clause what shows that a dependency of a workload is saturated, if anything does. */
 function findSaturation(cluster: ClusterState, workload: KubeObject): string | undefined {
   const stores = listDataStores(cluster, workload);
+  const [contention] = findContention(cluster, [workload, ...stores]);
+  if (contention !== undefined)
+    return `${contention.database.name} has ${contention.type === 'lock' ? 'clients that wait for a lock' : 'no free connections'}`;
   const hosts = getDependencyEdges(cluster, workload).map(({ address }) => address.host);
   for (const { object: client } of listWorkloadSummaries(cluster, collectedNamespaces)) {
     const found = findDependencyErrors(cluster, client, ['too-many-connections', 'rate-limited']);

@@ -6,6 +6,7 @@ import { listConfigReferences } from '../../../evidence/cluster/configuration/re
 import { listWorkloadSummaries, selectsWorkload } from '../../../evidence/cluster/network/services.ts';
 import { getStartTime } from '../../../evidence/cluster/pods/health.ts';
 import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { findContention } from '../../../evidence/databases/contention.ts';
 import type { Evidence, Recommendation } from '../../../evidence/finding.ts';
 import { findBackingDataStore, isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
@@ -15,6 +16,7 @@ import { fitsBusyServer, isWaiting } from '../callees.ts';
 import { type Component, listReachable } from '../components.ts';
 import type { Trail } from '../trail.ts';
 import { type Explainer, quoteFailure } from './explanation.ts';
+import { explainOverload } from './overload.ts';
 
 /** A client that started this long before the first error can still have caused it, because it must warm up. */
 const leadSeconds = 120;
@@ -22,6 +24,32 @@ const leadSeconds = 120;
 const clockSeconds = 3;
 /** With an onset that is less certain than this, a start may be a coincidence. */
 const certainSeconds = 300;
+
+/** Asks the databases on the path who holds their locks or connections. A client that just started is the next best guess. */
+export const explainByContention: Explainer = (trail) => {
+  const { cluster, components, error } = trail;
+  const workloads = components.map(({ object }) => object);
+  const [contention] = error && !fitsBusyServer(error) ? [] : findContention(cluster, workloads);
+  if (contention === undefined) return undefined;
+  const { type, database, holder, evidence } = contention;
+  const what = type === 'lock' ? `a lock in ${database.name}` : `the connections of ${database.name}`;
+  const guess = holder ? undefined : explainByNewClient(trail);
+  if (guess !== undefined)
+    return { ...guess, confidence: Math.max(guess.confidence, 0.8), evidence: guess.evidence.toSpliced(1, 0, ...evidence.slice(0, 1)) };
+  // A client on the path that takes every connection may only be busy with more requests.
+  if (type === 'connections' && holder && workloads.includes(holder) && explainOverload(trail)) return undefined;
+  return {
+    cause: clientBlocksDependency,
+    object: holder ?? database.workload ?? trail.source.object,
+    title: `${holder ? `${holder.kind} ${holder.metadata.name}` : 'An unknown client'} holds ${what}`,
+    confidence: holder ? 0.9 : 0.75,
+    evidence: [...evidence.slice(0, 1), ...quoteTrail(trail), ...evidence.slice(1)],
+    facts: { dependency: database.name },
+    recommendations: holder
+      ? recommendStop(holder, database.name)
+      : [{ id: 'escalate', message: `Find the client that holds ${what}, and ask its owner to end its sessions` }],
+  };
+};
 
 /** Finds a Job or another client that started as the failure began, and uses what the failing workloads wait for. */
 export const explainByNewClient: Explainer = (trail) => {
@@ -63,7 +91,7 @@ const quoteTrail = (trail: Trail): Evidence[] =>
 function recommendStop({ kind, metadata: { name } }: KubeObject, server: string): Recommendation[] {
   return kind === 'Job'
     ? [{ id: 'job.suspend', message: `Suspend Job ${name}, and ask its owner to run it with less load on ${server}` }]
-    : [{ id: 'escalate', message: `Ask the owner of ${name} to stop it or to reduce its load on ${server}` }];
+    : [{ id: 'escalate', message: `Ask the owner of ${name} to end its transactions or to reduce its load on ${server}` }];
 }
 
 /** Returns when a workload began to run, unless that was routine. A CronJob is represented by its active run. */

@@ -1,0 +1,248 @@
+import { describe, expect, test } from 'vitest';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
+import { addPathEvidence, findRequestPath } from '../../../../src/core/diagnosis/collect/path-evidence.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
+import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
+import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
+import { object } from '../../../support/builders/network.ts';
+import { ago, collectedAt, container, owner, pod, running, template } from '../../../support/builders/objects.ts';
+import { createFakeCluster } from './scenarios/fake-cluster.ts';
+import { type Fixture, isObject, serviceFixture, type WorkloadOptions, workloadFixtures } from './scenarios/fixtures.ts';
+
+const config = loadConfig(undefined);
+/** The failure began this many seconds ago, and its alert waited for a minute. */
+const onset = 120;
+
+/** A log entry that is repeated every `every` seconds, from `from` to `to` seconds ago. */
+interface Repeat {
+  text: string;
+  from: number;
+  to: number;
+  every: number;
+}
+const before = (text: string, every = 4, to = onset): Repeat => ({ text, from: to + 200, to, every });
+const after = (text: string, every = 4, from = onset): Repeat => ({ text, from, to: 0, every });
+const always = (text: string, every = 4): Repeat => ({ text, from: onset + 200, to: 0, every });
+
+interface App extends Omit<WorkloadOptions, 'logs'> {
+  port?: number;
+  log?: Repeat[];
+  secret?: string;
+  startedAgo?: number;
+}
+
+const secretVariable = (name: string) => ({ name: 'PASSWORD', valueFrom: { secretKeyRef: { name, key: 'password' } } });
+
+function toFixtures(name: string, { port, log: _, secret, startedAgo = 90_000, env = {}, ...options }: App): Fixture[] {
+  const variables = [...Object.entries(env).map(([key, value]) => ({ name: key, value })), ...(secret ? [secretVariable(secret)] : [])];
+  const spec = { env: variables, ports: [{ name: 'http', containerPort: port ?? 8080 }] };
+  const containerStatuses = [running('app', { state: { running: { startedAt: ago(startedAgo) } } })];
+  const fixtures = workloadFixtures(`shop/${name}`, { ...options, container: spec, age: startedAgo })
+    .filter(isObject)
+    .map((item) => (item.kind === 'Pod' ? { ...item, status: { ...(item.status as object), containerStatuses } } : item));
+  return [...fixtures, ...(port ? [serviceFixture(`shop/${name}`, port)] : [])];
+}
+
+/** Serves logs as the kubelet does: the last lines, or those of a period. */
+const serveLogs =
+  (apps: Record<string, App>): Cluster['logs'] =>
+  async ({ pod: name, lines, period }) =>
+    (apps[name.split('-')[0] ?? '']?.log ?? [])
+      .flatMap(({ text, from, to, every }) =>
+        Array.from({ length: Math.ceil((from - to) / every) }, (_, index) => ({ age: from - index * every, text })),
+      )
+      .filter(({ age }) => age <= (period?.sinceSeconds ?? age) && age > (period?.untilSeconds ?? 0))
+      .sort((a, b) => b.age - a.age)
+      .flatMap(({ age, text }) => text.split('\n').map((line) => `${addSeconds(collectedAt, -age).replace('Z', '000000Z')} ${line}\n`))
+      .slice(-lines)
+      .join('');
+
+/** Diagnoses an alert on the Service `front`. */
+async function investigate(apps: Record<string, App>, others: KubeObject[] = [], alertedAgo = onset - 60) {
+  const fixtures = [...Object.entries(apps).flatMap(([name, app]) => toFixtures(name, app)), ...others];
+  const options = { cluster: { ...createFakeCluster({ fixtures }), logs: serveLogs(apps) }, settings: config.diagnosis };
+  const resource = { kind: 'Service', namespace: 'shop', name: 'front' };
+  const alerts = [{ resource, severity: 'low' as const, startedAt: addSeconds(collectedAt, -alertedAgo) }];
+  const first = await collectClusterState({ ...options, source: 'test', at: collectedAt, scope: { namespace: 'shop' } });
+  const path = findRequestPath(first, { alerts });
+  const record = path ? await addPathEvidence(options, first, path) : first;
+  const { findings } = suggestFixes(diagnose(record, { alerts }), record, config.guardrails);
+  return {
+    title: findings[0]?.cause.title,
+    evidence: findings[0]?.evidence.slice(0, 3).map(({ message }) => message).join('\n'),
+    fixes: findings.flatMap(({ object: subject, actions }) =>
+      actions.flatMap(({ id, executable, target = subject }) => (executable ? `${id} ${target.name}` : [])),
+    ),
+  };
+}
+
+const access = (status: number, path = '/pay') => `10.0.0.1 - - "GET ${path} HTTP/1.1" ${status} 12`;
+const front = (env: Record<string, string>, ...log: Repeat[]): App => ({
+  port: 80,
+  env,
+  log: log.length > 0 ? log : [before(access(200)), after(access(500))],
+});
+const toOrders = { ORDERS_URL: 'http://orders:8080' };
+const javaTrace = (cause: string) =>
+  `ERROR o.a.c.DispatcherServlet : request processing failed\njava.lang.IllegalStateException: failed\n\tat shop.Orders.pay(Orders.java:41)\nCaused by: ${cause}\n\tat shop.Client.send(Client.java:9)\n\t... 12 more`
+    .replace(/^/, '2026-03-03 10:00:00 ');
+const orders = (env: Record<string, string>, error: string, more: App = {}): App => ({
+  port: 8080,
+  env,
+  log: [before('INFO order stored'), after(error)],
+  ...more,
+});
+const toDatabase = { DATABASE_URL: 'postgres://db:5432/shop' };
+const database: App = { port: 5432 };
+
+describe('what the errors say', () => {
+  test('the exception of the innermost workload is quoted, and not the access line of the alerting one', async () => {
+    const error = javaTrace('java.lang.ArithmeticException: Rounding necessary');
+    expect(await investigate({ front: front(toOrders), orders: orders(toDatabase, error), db: database })).toEqual({
+      title: 'The failure starts in orders',
+      evidence: expect.stringContaining('ArithmeticException: Rounding necessary'),
+      fixes: [],
+    });
+  });
+
+  test('an error that began before the log window is still shown', async () => {
+    const app = { port: 8080, log: [after('level=error msg="ledger is sealed"', 0.5, 1500)] };
+    const result = await investigate({ front: front(toOrders, after(access(500), 0.5, 1500)), orders: app }, [], 600);
+    expect(result.evidence).toContain('ledger is sealed');
+  });
+
+  test('an error that was always there is no cause', async () => {
+    const noisy = { ...database, log: [always('ERROR:  duplicate key value violates unique constraint "carts_pkey"')] };
+    const result = await investigate({ front: front(toOrders), orders: orders(toDatabase, 'ERROR out of coupons'), db: noisy });
+    expect(result.title).toBe('The failure starts in orders');
+  });
+
+  test.for([
+    ['a status', javaTrace('shop.HttpException: server returned 503'), 'External dependency api.psp.example is failing'],
+    ['a timeout', javaTrace('java.net.SocketTimeoutException: Read timed out'), 'External dependency api.psp.example does not answer in time'],
+    ['a certificate', 'ERROR pay: x509: certificate has expired', 'The TLS certificate of api.psp.example is refused: expired'],
+  ] as const)('%s without a host is laid on the only address that fits, and nothing is planned', async ([, error, title]) => {
+    const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
+    expect(await investigate({ front: front(toOrders), orders: app, db: database })).toMatchObject({ title, fixes: [] });
+  });
+
+  test('no address is named if two fit', async () => {
+    const env = { GATEWAY: 'https://api.psp.example', MAILER: 'https://api.mail.example' };
+    const app = orders(env, javaTrace('java.net.SocketTimeoutException: Read timed out'));
+    expect((await investigate({ front: front(toOrders), orders: app })).title).toBe('The failure starts in orders');
+  });
+
+  test('the expired certificate of a pooler is named, although its address shows no TLS', async () => {
+    const app = orders({ DB_HOST: 'pooler' }, 'ERROR search: x509: certificate has expired or is not yet valid');
+    const result = await investigate({ front: front(toOrders), orders: app, pooler: { port: 6432 } });
+    expect(result.title).toBe('The TLS certificate of pooler is refused: expired');
+  });
+});
+
+describe('a refused password', () => {
+  const refusal = 'ERROR redis: WRONGPASS invalid username-password pair';
+  const run = (client: App, server: App) =>
+    investigate({
+      front: front(toOrders),
+      orders: orders({ CACHE: 'redis://cache:6379' }, refusal, { secret: 'cache-auth', ...client }),
+      cache: { port: 6379, secret: 'cache-auth', ...server },
+    });
+
+  test('the client is restarted if only the server has read the Secret since', async () => {
+    expect(await run({}, { startedAgo: onset })).toMatchObject({
+      title: 'cache refuses the password that orders read from Secret cache-auth',
+      fixes: ['workload.restart orders'],
+    });
+  });
+
+  test('the server is restarted if only the client has', async () => {
+    expect((await run({ startedAgo: onset, log: [after(refusal)] }, {})).fixes).toEqual(['workload.restart cache']);
+  });
+
+  test('nothing is restarted if both have', async () => {
+    expect((await run({ startedAgo: onset, log: [after(refusal)] }, { startedAgo: onset })).fixes).toEqual([]);
+  });
+
+  test('the client is found if only the server logs it', async () => {
+    const log = [after("[Warning] Access denied for user 'shop'@'10.1.0.12' (using password: YES)")];
+    const result = await investigate({ front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' }, db: { port: 3306, log } });
+    expect(result).toMatchObject({ evidence: expect.stringContaining('Access denied'), fixes: ['workload.restart front'] });
+  });
+});
+
+describe('a Job that has just started', () => {
+  function job(startedAgo: number, env: Record<string, string> = toDatabase): KubeObject[] {
+    const containers = [container({ env: Object.entries(env).map(([name, value]) => ({ name, value })), ports: [] })];
+    const spec = { template: template('backfill', containers, { restartPolicy: 'Never' }) };
+    const { uid } = owner('Job', 'backfill') as { uid: string };
+    const metadata = { creationTimestamp: ago(startedAgo) };
+    const statuses = [running('app', { state: { running: { startedAt: ago(startedAgo) } } })];
+    return [
+      object('Job', 'backfill', { metadata: { ...metadata, uid }, spec, status: { active: 1 } }),
+      pod('backfill-x7k2p', { owner: owner('Job', 'backfill'), containers, statuses, ready: true, metadata }),
+    ];
+  }
+  const run = (objects: KubeObject[], error = 'ERROR pq: canceling statement due to lock timeout') =>
+    investigate({ front: front(toOrders), orders: orders(toDatabase, error), db: database }, objects);
+
+  test('is suspended if it uses the database that requests wait for', async () => {
+    expect(await run(job(onset + 5))).toMatchObject({
+      title: 'Job backfill is probably holding up db',
+      fixes: ['job.suspend backfill'],
+    });
+  });
+
+  test.for([
+    ['started long before', () => run(job(5000))],
+    ['started afterwards', () => run(job(30))],
+    ['uses something else', () => run(job(onset + 5, {}))],
+    ['cannot cause the error', () => run(job(onset + 5), 'ERROR pq: relation "carts" does not exist')],
+  ] as const)('is left alone if it %s, and the database is not restarted', async ([, start]) => {
+    expect((await start()).fixes).toEqual([]);
+  });
+});
+
+describe('demand and capacity', () => {
+  const timeout = 'ERROR Get "http://orders:8080/pay": context deadline exceeded';
+  const busy = [before(access(200)), after(access(200), 2), after(access(504), 0.5), after(timeout, 0.5)];
+  const working: App = { port: 8080, env: toDatabase, log: [always('INFO order stored')] };
+
+  test('more requests get more replicas, although the last lines of the log are all from after the onset', async () => {
+    const log = busy.map((item) => (item.to === 0 ? item : { ...item, from: 2400 }));
+    expect(await investigate({ front: front(toOrders, ...log), orders: working, db: database })).toEqual({
+      title: 'orders gets more requests than it can serve',
+      evidence: expect.stringMatching(/requests rose to 1\d\d a minute, 15 before/),
+      fixes: ['workload.scale orders'],
+    });
+  });
+
+  test('retries against a silent server are no demand', async () => {
+    const log = [before(access(200)), after(access(504), 1.4), after(timeout, 1.4)];
+    const result = await investigate({ front: front(toOrders, ...log), orders: { port: 8080, log: [before('INFO order stored')] } });
+    expect(result.fixes).toEqual(['workload.restart orders']);
+  });
+
+  const toQueue = { BROKER: 'amqp://broker:5672' };
+  const producer = front(toQueue, before('INFO GET /render 200'), after('ERROR GET /render 500: no result after 30 s'));
+  const run = (...log: Repeat[]) => investigate({ front: producer, broker: { port: 5672 }, renderer: { env: toQueue, log } });
+
+  test('a consumer that works harder and falls behind gets more replicas', async () => {
+    expect((await run(before('INFO rendered page'), after('INFO rendered page', 1))).fixes).toEqual(['workload.scale renderer']);
+  });
+
+  test('a consumer that has stopped is restarted', async () => {
+    expect((await run(before('INFO rendered page'))).fixes).toEqual(['workload.restart renderer']);
+  });
+
+  test('a consumer that works as usual is left alone', async () => {
+    expect(await run(always('INFO rendered page'))).toMatchObject({ title: 'The failure starts in front', fixes: [] });
+  });
+});
+
+test('an alert with no errors behind it has no finding', async () => {
+  const result = await investigate({ front: front(toOrders, always(access(200))), orders: { port: 8080 } });
+  expect(result.title).toBeUndefined();
+});
