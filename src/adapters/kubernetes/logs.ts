@@ -61,7 +61,9 @@ const isLogFileMissing = (text: string): boolean => /^unable to retrieve contain
 /** Returns the complete lines that were written before a time. */
 function takeUntil(text: string, untilMillis: number, keepTimestamps = false): string {
   return [...text.matchAll(/^(\S{20,40}) (.*\n)/gm)]
-    .flatMap(([whole, timestamp = '', line]) => (Date.parse(timestamp) < untilMillis ? (keepTimestamps ? whole : line) : []))
+    .flatMap(([whole, timestamp = '', line]) =>
+      Date.parse(timestamp) < untilMillis ? (keepTimestamps ? whole : line) : [],
+    )
     .join('');
 }
 

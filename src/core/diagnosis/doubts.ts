@@ -67,7 +67,10 @@ export function listMissingSignals(
   return [...new Set([...missing, ...databases])].slice(0, maxMissingSignals);
 }
 
-const isUncertain = ({ analysis }: Hypothesis): boolean => isSymptom(analysis) || analysis.confidence < likelySuspect || getCause(analysis.analyzer)?.yieldsToOtherCauses === 'always';
+const isUncertain = ({ analysis }: Hypothesis): boolean =>
+  isSymptom(analysis) ||
+  analysis.confidence < likelySuspect ||
+  getCause(analysis.analyzer)?.yieldsToOtherCauses === 'always';
 
 function describeMissingMetrics(cluster: ClusterState, view: WorkloadView): string | undefined {
   const source = cluster.signals('metrics', view.namespace);

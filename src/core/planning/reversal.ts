@@ -8,12 +8,13 @@ import type { Resource } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { SourcedCall } from '../../contracts/remediation/plan.ts';
+import { getOrigin, type SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
 import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
+import { needsSymptom } from '../diagnosis/causes/registry.ts';
 import { getField } from '../evidence/changes/revert.ts';
 import { findResourceManager } from '../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
@@ -145,8 +146,11 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
   const isRepair =
     reliefs.every((relief) => relief === 'capacity' || relief === 'restart') &&
     (repairSources.includes(call.source) || (blamed && overwrites(writes, blamed)) || restoresValue(analysis, writes));
+  // A rule that states a limit to be too low removes that cause by raising it. More load is still there afterwards.
+  const isRaisedLimit =
+    getOrigin(analysis) === 'rules' && !needsSymptom(analysis) && reliefs.every((relief) => relief === 'capacity');
   const isGuess = replacesPods(call.id) && call.source === 'estimate';
-  return (reliefs.length > 0 && !isRepair) || isGuess
+  return (reliefs.length > 0 && !isRepair && !isRaisedLimit) || isGuess
     ? `what led to "${analysis.cause.title}" is not removed`
     : undefined;
 }

@@ -43,7 +43,7 @@ function openSource(type: Engine, user = 'monitor') {
 async function investigate(type: Engine, user?: string) {
   const reader = { ...createFakeCluster({ fixtures: [] }), evidenceSources: [openSource(type, user)] };
   const before = cluster(databaseClients);
-  const path = { cluster: createClusterState(before), workloads: databasePath };
+  const path = { cluster: createClusterState(before), firing: [], workloads: databasePath };
   const stored = JSON.stringify(await addPathEvidence({ cluster: reader, settings }, before, path));
   expect(stored).not.toContain('4111-1111');
   const state = createClusterState(ClusterStateRecord.parse(JSON.parse(stored)));

@@ -1,5 +1,5 @@
-import type { Container, Pod } from '../../../contracts/kubernetes/core.ts';
-import { getRepository, parseImage } from '../../../contracts/kubernetes/image.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { listContainers } from '../../evidence/cluster/pods/pod-state.ts';
 
 /** Returns the numbers that an image's tag starts with, such as 16 and 2 for `postgres:16.2-alpine`. */
@@ -15,19 +15,6 @@ export function isDowngrade(before: string | undefined, after: string | undefine
   const next = getVersion(after);
   const differences = getVersion(before).map((part, index) => (next[index] ?? part) - part);
   return (differences.slice(0, depth).find((difference) => difference !== 0) ?? 0) < 0;
-}
-
-const databases =
-  /(?:^|[/-])(?:postgres(?:ql)?|postgis|timescaledb|pgvector|mysql|mariadb|percona|mongo(?:db)?|mssql\/server|cassandra|scylla|cockroach(?:db)?|couchdb|clickhouse|elasticsearch|opensearch|influxdb|neo4j|etcd|zookeeper|kafka|rabbitmq|minio)(?:-(?:server|ha|repmgr|galera|community-server|\d{1,3}))?$/;
-const caches = /(?:^|\/)(?:redis|valkey|keydb)(?:-(?:stack|stack-server|cluster))?$/;
-
-/** Says whether a container runs a well-known server that keeps data on disk. A `cache` may be meant to lose it. */
-export function getStoreType({ image, command }: Container): 'database' | 'cache' | undefined {
-  // The same images are used for their clients.
-  if (/\b(?:psql|pg_dump|pg_isready|mysqldump|mongosh|redis-cli|sleep)\b/.test(command?.join(' ') ?? ''))
-    return undefined;
-  if (databases.test(getRepository(image))) return 'database';
-  return caches.test(getRepository(image)) ? 'cache' : undefined;
 }
 
 /** Whether one of the pods has started a container with this image. */

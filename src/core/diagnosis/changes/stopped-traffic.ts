@@ -8,6 +8,7 @@ import type { Evidence } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
 import { getActivity } from '../../evidence/logs/container-log.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { parseServices } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { listDifferences } from './differences.ts';
@@ -60,6 +61,6 @@ function findSilence(cluster: ClusterState, view: WorkloadView) {
   if (activities.some(({ is }) => is === 'working')) return undefined;
   return activities
     .filter((activity) => activity.is === 'silent')
-    .sort((a, b) => a.since.localeCompare(b.since))
+    .sort((a, b) => compareStrings(a.since, b.since))
     .at(-1);
 }

@@ -4,11 +4,11 @@ import {
   formatQuery,
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { readContainerLogs } from '../../evidence/logs/container-log.ts';
-import { estimateOnset } from '../follow/onset.ts';
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { ClusterState } from '../../evidence/types.ts';
+import { estimateOnset } from '../follow/onset.ts';
 import type { ObservedAlert } from '../symptoms.ts';
 import { openQuerySession, type QueryContext } from './run-queries.ts';
 
@@ -25,7 +25,11 @@ const maxLogs = 12;
 export async function addEarlierLogs(
   context: Pick<QueryContext, 'cluster' | 'settings'>,
   { at, reads }: ClusterStateRecord,
-  { cluster, workloads, firing }: { cluster: ClusterState; workloads: readonly KubeObject[]; firing: readonly ObservedAlert[] },
+  {
+    cluster,
+    workloads,
+    firing,
+  }: { cluster: ClusterState; workloads: readonly KubeObject[]; firing: readonly ObservedAlert[] },
 ): Promise<RecordedQuery[]> {
   const views = workloads
     .map((workload) => getWorkloadView(cluster, workload))

@@ -56,5 +56,7 @@ export async function addPathEvidence(
     addDatabaseReads(context, record, path),
   ]);
   const isSame = !addressChecks && !databases && reads.every((read, index) => read === record.reads[index]);
-  return isSame ? record : { ...record, reads, ...(addressChecks && { addressChecks }), ...(databases && { databases }) };
+  return isSame
+    ? record
+    : { ...record, reads, ...(addressChecks && { addressChecks }), ...(databases && { databases }) };
 }

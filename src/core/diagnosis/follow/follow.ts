@@ -84,10 +84,10 @@ function addTrail(
   longest: Trail,
   relays: readonly Component[],
 ): readonly Hypothesis[] {
-  const explained = explainers
-    .values()
-    .map((explain) => explain(longest))
-    .find(Boolean);
+  const explained = explainers.reduce<Explanation | undefined>(
+    (found, explain) => found ?? explain(longest),
+    undefined,
+  );
   const { source } = longest;
   if (explained === undefined && (!isTroubled(source) || source.view.unready.length > 0)) return hypotheses;
   const trail = { ...longest, relays };

@@ -2,6 +2,7 @@ import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { findNovelLogs } from '../../evidence/logs/novelty.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
+import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { findLastHealthyTime, getSpacing } from '../alert-query/series.ts';
 import type { ObservedAlert } from '../symptoms.ts';
@@ -17,7 +18,9 @@ export function estimateOnset(
   views: readonly WorkloadView[],
   firing: readonly ObservedAlert[],
 ): Onset {
-  const [alerted] = firing.flatMap((alert) => dateAlert(alert) ?? []).sort((a, b) => a.latest.localeCompare(b.latest));
+  const [alerted] = firing
+    .flatMap((alert) => dateAlert(alert) ?? [])
+    .sort((a, b) => compareStrings(a.latest, b.latest));
   const { earliest, latest } = alerted ?? goBack(cluster.at, maxAlertDelaySeconds);
   const [since] = views
     .flatMap((view) => findNovelLogs(cluster, view))

@@ -1,5 +1,5 @@
-import type { KubeObject, PodTemplate, Service } from '../../../contracts/kubernetes/core.ts';
-import { parseImage } from '../../../contracts/kubernetes/image.ts';
+import type { Container, KubeObject, PodTemplate, Service } from '../../../contracts/kubernetes/core.ts';
+import { getRepository, parseImage } from '../../../contracts/kubernetes/image.ts';
 import { listBackendWorkloads, listSelectedWorkloads } from '../cluster/network/services.ts';
 import type { LogSignal } from '../logs/signal.ts';
 import { memoizeByLists } from '../state/list-cache.ts';
@@ -192,4 +192,17 @@ export function sampleDataStoreClients(cluster: ClusterState, workloads: readonl
   }
   const mostUsed = [...byStore.values()].sort((a, b) => b.length - a.length);
   return [...new Set(mostUsed.flatMap((clients) => clients.slice(0, clientsPerDataStore)))];
+}
+
+const databases =
+  /(?:^|[/-])(?:postgres(?:ql)?|postgis|timescaledb|pgvector|mysql|mariadb|percona|mongo(?:db)?|mssql\/server|cassandra|scylla|cockroach(?:db)?|couchdb|clickhouse|elasticsearch|opensearch|influxdb|neo4j|etcd|zookeeper|kafka|rabbitmq|minio)(?:-(?:server|ha|repmgr|galera|community-server|\d{1,3}))?$/;
+const caches = /(?:^|\/)(?:redis|valkey|keydb)(?:-(?:stack|stack-server|cluster))?$/;
+
+/** Says whether a container runs a well-known server that keeps data on disk. A `cache` may be meant to lose it. */
+export function getStoreType({ image, command }: Container): 'database' | 'cache' | undefined {
+  // The same images are used for their clients.
+  if (/\b(?:psql|pg_dump|pg_isready|mysqldump|mongosh|redis-cli|sleep)\b/.test(command?.join(' ') ?? ''))
+    return undefined;
+  if (databases.test(getRepository(image))) return 'database';
+  return caches.test(getRepository(image)) ? 'cache' : undefined;
 }

@@ -1,4 +1,4 @@
-import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { ContainerLog, LogLine, Period } from './container-log.ts';
 
 /** When a failure began: after `earliest` and by `latest`. */
@@ -55,6 +55,6 @@ export function compareRates(
 const measure = (periods: readonly Period[], bounds: Partial<Period>): number =>
   periods.reduce((sum, period) => {
     const { from = period.from, to = period.to } = bounds;
-    const seconds = secondsBetween(from > period.from ? from : period.from, to < period.to ? to : period.to);
-    return sum + Math.max(0, seconds);
+    const millis = Math.min(toMillis(to), toMillis(period.to)) - Math.max(toMillis(from), toMillis(period.from));
+    return sum + Math.max(0, millis / 1000);
   }, 0);

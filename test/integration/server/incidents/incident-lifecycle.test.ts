@@ -47,7 +47,7 @@ test('withdraws the approval request when the alert resolves, and plans again wh
   await server.reach('recovered');
   expect(server.announced()).toEqual(['Recovered']);
   expect(server.mailbox.at(-1)?.text).toMatch(
-    /\nDone: Mitigated by ".*", approved by ada, at .* UTC\.\n\nNext: .*deployment can undo it/,
+    /\nDone: Fixed by ".*", approved by ada, at .* UTC\.\n\nNext: .*deployment can undo it/,
   );
   expect(server.appliedCount()).toBe(1);
 });

@@ -39,7 +39,7 @@ test('follows a fix from its approval to the recovery', async () => {
   await server.reach('recovered');
   expect(await server.readOverview(id)).toMatchObject({
     state: 'recovered',
-    done: [expect.stringMatching(/^Mitigated by ".*", approved by ada, at .* UTC\.$/)],
+    done: [expect.stringMatching(/^Fixed by ".*", approved by ada, at .* UTC\.$/)],
     next: { text: expect.stringContaining('the next deployment can undo it') },
   });
 });

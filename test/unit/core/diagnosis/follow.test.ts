@@ -10,7 +10,13 @@ import { loadConfig } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { object } from '../../../support/builders/network.ts';
 import { ago, collectedAt, container, owner, pod, running, template } from '../../../support/builders/objects.ts';
 import { createFakeCluster } from './scenarios/fake-cluster.ts';
-import { type Fixture, isObject, serviceFixture, type WorkloadOptions, workloadFixtures } from './scenarios/fixtures.ts';
+import {
+  type Fixture,
+  isObject,
+  serviceFixture,
+  type WorkloadOptions,
+  workloadFixtures,
+} from './scenarios/fixtures.ts';
 
 const config = loadConfig(undefined);
 /** The failure began this many seconds ago, and its alert waited for a minute. */
@@ -23,8 +29,8 @@ interface Repeat {
   to: number;
   every: number;
 }
-const before = (text: string, every = 4, to = onset): Repeat => ({ text, from: to + 200, to, every });
-const after = (text: string, every = 4, from = onset): Repeat => ({ text, from, to: 0, every });
+const earlier = (text: string, every = 4, to = onset): Repeat => ({ text, from: to + 200, to, every });
+const lately = (text: string, every = 4, from = onset): Repeat => ({ text, from, to: 0, every });
 const always = (text: string, every = 4): Repeat => ({ text, from: onset + 200, to: 0, every });
 
 interface App extends Omit<WorkloadOptions, 'logs'> {
@@ -37,12 +43,17 @@ interface App extends Omit<WorkloadOptions, 'logs'> {
 const secretVariable = (name: string) => ({ name: 'PASSWORD', valueFrom: { secretKeyRef: { name, key: 'password' } } });
 
 function toFixtures(name: string, { port, log: _, secret, startedAgo = 90_000, env = {}, ...options }: App): Fixture[] {
-  const variables = [...Object.entries(env).map(([key, value]) => ({ name: key, value })), ...(secret ? [secretVariable(secret)] : [])];
+  const variables = [
+    ...Object.entries(env).map(([key, value]) => ({ name: key, value })),
+    ...(secret ? [secretVariable(secret)] : []),
+  ];
   const spec = { env: variables, ports: [{ name: 'http', containerPort: port ?? 8080 }] };
   const containerStatuses = [running('app', { state: { running: { startedAt: ago(startedAgo) } } })];
   const fixtures = workloadFixtures(`shop/${name}`, { ...options, container: spec, age: startedAgo })
     .filter(isObject)
-    .map((item) => (item.kind === 'Pod' ? { ...item, status: { ...(item.status as object), containerStatuses } } : item));
+    .map((item) =>
+      item.kind === 'Pod' ? { ...item, status: { ...(item.status as object), containerStatuses } } : item,
+    );
   return [...fixtures, ...(port ? [serviceFixture(`shop/${name}`, port)] : [])];
 }
 
@@ -56,23 +67,36 @@ const serveLogs =
       )
       .filter(({ age }) => age <= (period?.sinceSeconds ?? age) && age > (period?.untilSeconds ?? 0))
       .sort((a, b) => b.age - a.age)
-      .flatMap(({ age, text }) => text.split('\n').map((line) => `${addSeconds(collectedAt, -age).replace('Z', '000000Z')} ${line}\n`))
+      .flatMap(({ age, text }) =>
+        text.split('\n').map((line) => `${addSeconds(collectedAt, -age).replace('Z', '000000Z')} ${line}\n`),
+      )
       .slice(-lines)
       .join('');
 
 /** Diagnoses an alert on the Service `front`. */
 async function investigate(apps: Record<string, App>, others: KubeObject[] = [], alertedAgo = onset - 60) {
   const fixtures = [...Object.entries(apps).flatMap(([name, app]) => toFixtures(name, app)), ...others];
-  const options = { cluster: { ...createFakeCluster({ fixtures }), logs: serveLogs(apps) }, settings: config.diagnosis };
+  const options = {
+    cluster: { ...createFakeCluster({ fixtures }), logs: serveLogs(apps) },
+    settings: config.diagnosis,
+  };
   const resource = { kind: 'Service', namespace: 'shop', name: 'front' };
   const alerts = [{ resource, severity: 'low' as const, startedAt: addSeconds(collectedAt, -alertedAgo) }];
-  const first = await collectClusterState({ ...options, source: 'test', at: collectedAt, scope: { namespace: 'shop' } });
+  const first = await collectClusterState({
+    ...options,
+    source: 'test',
+    at: collectedAt,
+    scope: { namespace: 'shop' },
+  });
   const path = findRequestPath(first, { alerts });
   const record = path ? await addPathEvidence(options, first, path) : first;
   const { findings } = suggestFixes(diagnose(record, { alerts }), record, config.guardrails);
   return {
     title: findings[0]?.cause.title,
-    evidence: findings[0]?.evidence.slice(0, 3).map(({ message }) => message).join('\n'),
+    evidence: findings[0]?.evidence
+      .slice(0, 3)
+      .map(({ message }) => message)
+      .join('\n'),
     fixes: findings.flatMap(({ object: subject, actions }) =>
       actions.flatMap(({ id, executable, target = subject }) => (executable ? `${id} ${target.name}` : [])),
     ),
@@ -83,16 +107,18 @@ const access = (status: number, path = '/pay') => `10.0.0.1 - - "GET ${path} HTT
 const front = (env: Record<string, string>, ...log: Repeat[]): App => ({
   port: 80,
   env,
-  log: log.length > 0 ? log : [before(access(200)), after(access(500))],
+  log: log.length > 0 ? log : [earlier(access(200)), lately(access(500))],
 });
 const toOrders = { ORDERS_URL: 'http://orders:8080' };
 const javaTrace = (cause: string) =>
-  `ERROR o.a.c.DispatcherServlet : request processing failed\njava.lang.IllegalStateException: failed\n\tat shop.Orders.pay(Orders.java:41)\nCaused by: ${cause}\n\tat shop.Client.send(Client.java:9)\n\t... 12 more`
-    .replace(/^/, '2026-03-03 10:00:00 ');
+  `ERROR o.a.c.DispatcherServlet : request processing failed\njava.lang.IllegalStateException: failed\n\tat shop.Orders.pay(Orders.java:41)\nCaused by: ${cause}\n\tat shop.Client.send(Client.java:9)\n\t... 12 more`.replace(
+    /^/,
+    '2026-03-03 10:00:00 ',
+  );
 const orders = (env: Record<string, string>, error: string, more: App = {}): App => ({
   port: 8080,
   env,
-  log: [before('INFO order stored'), after(error)],
+  log: [earlier('INFO order stored'), lately(error)],
   ...more,
 });
 const toDatabase = { DATABASE_URL: 'postgres://db:5432/shop' };
@@ -109,25 +135,47 @@ describe('what the errors say', () => {
   });
 
   test('an error that began before the log window is still shown', async () => {
-    const app = { port: 8080, log: [after('level=error msg="ledger is sealed"', 0.5, 1500)] };
-    const result = await investigate({ front: front(toOrders, after(access(500), 0.5, 1500)), orders: app }, [], 600);
+    const app = { port: 8080, log: [lately('level=error msg="ledger is sealed"', 0.5, 1500)] };
+    const result = await investigate({ front: front(toOrders, lately(access(500), 0.5, 1500)), orders: app }, [], 600);
     expect(result.evidence).toContain('ledger is sealed');
   });
 
   test('an error that was always there is no cause', async () => {
     const noisy = { ...database, log: [always('ERROR:  duplicate key value violates unique constraint "carts_pkey"')] };
-    const result = await investigate({ front: front(toOrders), orders: orders(toDatabase, 'ERROR out of coupons'), db: noisy });
+    const result = await investigate({
+      front: front(toOrders),
+      orders: orders(toDatabase, 'ERROR out of coupons'),
+      db: noisy,
+    });
     expect(result.title).toBe('The failure starts in orders');
   });
 
   test.for([
-    ['a status', javaTrace('shop.HttpException: server returned 503'), 'External dependency api.psp.example is failing'],
-    ['a timeout', javaTrace('java.net.SocketTimeoutException: Read timed out'), 'External dependency api.psp.example does not answer in time'],
-    ['a certificate', 'ERROR pay: x509: certificate has expired', 'The TLS certificate of api.psp.example is refused: expired'],
-  ] as const)('%s without a host is laid on the only address that fits, and nothing is planned', async ([, error, title]) => {
-    const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
-    expect(await investigate({ front: front(toOrders), orders: app, db: database })).toMatchObject({ title, fixes: [] });
-  });
+    [
+      'a status',
+      javaTrace('shop.HttpException: server returned 503'),
+      'External dependency api.psp.example is failing',
+    ],
+    [
+      'a timeout',
+      javaTrace('java.net.SocketTimeoutException: Read timed out'),
+      'External dependency api.psp.example does not answer in time',
+    ],
+    [
+      'a certificate',
+      'ERROR pay: x509: certificate has expired',
+      'The TLS certificate of api.psp.example is refused: expired',
+    ],
+  ] as const)(
+    '%s without a host is laid on the only address that fits, and nothing is planned',
+    async ([, error, title]) => {
+      const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
+      expect(await investigate({ front: front(toOrders), orders: app, db: database })).toMatchObject({
+        title,
+        fixes: [],
+      });
+    },
+  );
 
   test('no address is named if two fit', async () => {
     const env = { GATEWAY: 'https://api.psp.example', MAILER: 'https://api.mail.example' };
@@ -159,17 +207,23 @@ describe('a refused password', () => {
   });
 
   test('the server is restarted if only the client has', async () => {
-    expect((await run({ startedAgo: onset, log: [after(refusal)] }, {})).fixes).toEqual(['workload.restart cache']);
+    expect((await run({ startedAgo: onset, log: [lately(refusal)] }, {})).fixes).toEqual(['workload.restart cache']);
   });
 
   test('nothing is restarted if both have', async () => {
-    expect((await run({ startedAgo: onset, log: [after(refusal)] }, { startedAgo: onset })).fixes).toEqual([]);
+    expect((await run({ startedAgo: onset, log: [lately(refusal)] }, { startedAgo: onset })).fixes).toEqual([]);
   });
 
   test('the client is found if only the server logs it', async () => {
-    const log = [after("[Warning] Access denied for user 'shop'@'10.1.0.12' (using password: YES)")];
-    const result = await investigate({ front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' }, db: { port: 3306, log } });
-    expect(result).toMatchObject({ evidence: expect.stringContaining('Access denied'), fixes: ['workload.restart front'] });
+    const log = [lately("[Warning] Access denied for user 'shop'@'10.1.0.12' (using password: YES)")];
+    const result = await investigate({
+      front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' },
+      db: { port: 3306, log },
+    });
+    expect(result).toMatchObject({
+      evidence: expect.stringContaining('Access denied'),
+      fixes: ['workload.restart front'],
+    });
   });
 });
 
@@ -207,7 +261,7 @@ describe('a Job that has just started', () => {
 
 describe('demand and capacity', () => {
   const timeout = 'ERROR Get "http://orders:8080/pay": context deadline exceeded';
-  const busy = [before(access(200)), after(access(200), 2), after(access(504), 0.5), after(timeout, 0.5)];
+  const busy = [earlier(access(200)), lately(access(200), 2), lately(access(504), 0.5), lately(timeout, 0.5)];
   const working: App = { port: 8080, env: toDatabase, log: [always('INFO order stored')] };
 
   test('more requests get more replicas, although the last lines of the log are all from after the onset', async () => {
@@ -220,21 +274,31 @@ describe('demand and capacity', () => {
   });
 
   test('retries against a silent server are no demand', async () => {
-    const log = [before(access(200)), after(access(504), 1.4), after(timeout, 1.4)];
-    const result = await investigate({ front: front(toOrders, ...log), orders: { port: 8080, log: [before('INFO order stored')] } });
+    const log = [earlier(access(200)), lately(access(504), 1.4), lately(timeout, 1.4)];
+    const result = await investigate({
+      front: front(toOrders, ...log),
+      orders: { port: 8080, log: [earlier('INFO order stored')] },
+    });
     expect(result.fixes).toEqual(['workload.restart orders']);
   });
 
   const toQueue = { BROKER: 'amqp://broker:5672' };
-  const producer = front(toQueue, before('INFO GET /render 200'), after('ERROR GET /render 500: no result after 30 s'));
-  const run = (...log: Repeat[]) => investigate({ front: producer, broker: { port: 5672 }, renderer: { env: toQueue, log } });
+  const producer = front(
+    toQueue,
+    earlier('INFO GET /render 200'),
+    lately('ERROR GET /render 500: no result after 30 s'),
+  );
+  const run = (...log: Repeat[]) =>
+    investigate({ front: producer, broker: { port: 5672 }, renderer: { env: toQueue, log } });
 
   test('a consumer that works harder and falls behind gets more replicas', async () => {
-    expect((await run(before('INFO rendered page'), after('INFO rendered page', 1))).fixes).toEqual(['workload.scale renderer']);
+    expect((await run(earlier('INFO rendered page'), lately('INFO rendered page', 1))).fixes).toEqual([
+      'workload.scale renderer',
+    ]);
   });
 
   test('a consumer that has stopped is restarted', async () => {
-    expect((await run(before('INFO rendered page'))).fixes).toEqual(['workload.restart renderer']);
+    expect((await run(earlier('INFO rendered page'))).fixes).toEqual(['workload.restart renderer']);
   });
 
   test('a consumer that works as usual is left alone', async () => {

@@ -3,10 +3,10 @@ import { type Deployment, LabelSelector } from '../../../../contracts/kubernetes
 import { findOtherOwner, listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
+import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { listItems } from '../../workloads/workload.ts';
 import { listRecreatedWorkloads, type PlanEffect } from '../effect.ts';
-import { getStoreType } from '../images.ts';
 import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
 import { listMissing } from './replacement.ts';
 

@@ -1,10 +1,11 @@
 // More clients for a dependency that cannot serve those that it has.
-import { findContention } from '../../../evidence/databases/contention.ts';
+
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { listBackendWorkloads, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { buildLogQueries } from '../../../evidence/cluster/pods/pod-state.ts';
 import { readAutoscaler } from '../../../evidence/cluster/scaling/autoscalers.ts';
 import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { findContention } from '../../../evidence/databases/contention.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { detectEdgeProducts, findBackingDataStore, isDataStoreAddress } from '../../../evidence/graph/data-stores.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';

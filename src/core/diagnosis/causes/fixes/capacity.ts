@@ -1,7 +1,6 @@
 // More replicas for a workload whose demand exceeds its capacity.
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { listKnown } from '../../../actions/edit.ts';
-import { getStoreType } from '../../../actions/safety/images.ts';
 import { listItems } from '../../../actions/workloads/workload.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
 import { listAutoscalers } from '../../../evidence/cluster/scaling/autoscalers.ts';
@@ -9,7 +8,7 @@ import { getPodConstraints } from '../../../evidence/cluster/scheduling/constrai
 import { filterNodes } from '../../../evidence/cluster/scheduling/filters.ts';
 import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
-import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
+import { getStoreType, isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { Fix } from '../fix.ts';
 import { toSibling } from './objects.ts';

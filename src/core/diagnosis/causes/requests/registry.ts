@@ -1,7 +1,6 @@
 // The causes that are found by following a failure along its request path. See `diagnosis/follow`.
 
 import * as z from 'zod';
-import { Target } from '../../../../contracts/remediation/plan.ts';
 import { type Cause, type CauseDefinition, defineCause, type FactSchemas } from '../cause.ts';
 import { addCapacity } from '../fixes/capacity.ts';
 import { suspendJob } from '../fixes/jobs.ts';
@@ -36,7 +35,11 @@ export const credentialsOutdated = defineFollowedCause({
   title: 'A server refuses the password from a Secret',
   explains: ['workload.authentication-failed', 'database.rejects-clients'],
   canComeFromRelease: () => true,
-  facts: { dependency, secret: z.string(), outdated: z.array(Target) },
+  facts: {
+    dependency,
+    secret: z.string(),
+    outdated: z.array(z.object({ kind: z.string(), namespace: z.string(), name: z.string() })),
+  },
   recommendations: ['secret.rotate'],
   fixes: [
     {

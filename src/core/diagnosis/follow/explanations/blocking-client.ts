@@ -10,6 +10,7 @@ import { findContention } from '../../../evidence/databases/contention.ts';
 import type { Evidence, Recommendation } from '../../../evidence/finding.ts';
 import { findBackingDataStore, isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
+import { compareStrings } from '../../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { clientBlocksDependency } from '../../causes/requests/registry.ts';
 import { fitsBusyServer, isWaiting } from '../callees.ts';
@@ -35,7 +36,11 @@ export const explainByContention: Explainer = (trail) => {
   const what = type === 'lock' ? `a lock in ${database.name}` : `the connections of ${database.name}`;
   const guess = holder ? undefined : explainByNewClient(trail);
   if (guess !== undefined)
-    return { ...guess, confidence: Math.max(guess.confidence, 0.8), evidence: guess.evidence.toSpliced(1, 0, ...evidence.slice(0, 1)) };
+    return {
+      ...guess,
+      confidence: Math.max(guess.confidence, 0.8),
+      evidence: guess.evidence.toSpliced(1, 0, ...evidence.slice(0, 1)),
+    };
   // A client on the path that takes every connection may only be busy with more requests.
   if (type === 'connections' && holder && workloads.includes(holder) && explainOverload(trail)) return undefined;
   return {
@@ -62,7 +67,7 @@ export const explainByNewClient: Explainer = (trail) => {
     .flatMap(({ object }) => findStart(cluster, object) ?? [])
     .filter(({ at }) => at >= addSeconds(onset.earliest, -leadSeconds) && at <= addSeconds(onset.latest, clockSeconds))
     .flatMap((start) => findUse(cluster, start.view, shared).map((use) => ({ ...start, ...use })))
-    .sort((a, b) => b.at.localeCompare(a.at));
+    .sort((a, b) => compareStrings(b.at, a.at));
   if (client === undefined) return undefined;
   const { object, at, server, link } = client;
   const isDated = secondsBetween(onset.earliest, onset.latest) <= certainSeconds;
@@ -91,7 +96,12 @@ const quoteTrail = (trail: Trail): Evidence[] =>
 function recommendStop({ kind, metadata: { name } }: KubeObject, server: string): Recommendation[] {
   return kind === 'Job'
     ? [{ id: 'job.suspend', message: `Suspend Job ${name}, and ask its owner to run it with less load on ${server}` }]
-    : [{ id: 'escalate', message: `Ask the owner of ${name} to end its transactions or to reduce its load on ${server}` }];
+    : [
+        {
+          id: 'escalate',
+          message: `Ask the owner of ${name} to end its transactions or to reduce its load on ${server}`,
+        },
+      ];
 }
 
 /** Returns when a workload began to run, unless that was routine. A CronJob is represented by its active run. */

@@ -3,6 +3,7 @@ import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import { getStartTime, hasLostReadiness } from '../../../evidence/cluster/pods/health.ts';
 import type { Evidence } from '../../../evidence/finding.ts';
 import { getActivity } from '../../../evidence/logs/container-log.ts';
+import { compareStrings } from '../../../evidence/state/cluster-state.ts';
 import { notAnswering } from '../../causes/requests/registry.ts';
 import { findCallee } from '../callees.ts';
 import { type Component, type CurrentError, isTroubled } from '../components.ts';
@@ -23,7 +24,7 @@ export const explainBySilence: Explainer = (trail) => {
   for (const consumer of callee ? [] : source.consumers) {
     const activities = consumer.view.pods.map((pod) => getActivity(cluster, consumer.view, pod));
     const stops = activities.flatMap((activity) => (activity.is === 'silent' ? activity : []));
-    const [last] = stops.sort((a, b) => b.since.localeCompare(a.since));
+    const [last] = stops.sort((a, b) => compareStrings(b.since, a.since));
     if (last === undefined || stops.length < activities.length) continue;
     if (Math.max(secondsBetween(last.since, onset.earliest), secondsBetween(onset.latest, last.since)) > maxGapSeconds)
       continue;
