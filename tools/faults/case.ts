@@ -24,7 +24,14 @@ export const Disruption = z.discriminatedUnion('type', [
   /** `sh` runs the command in one pod. Without `undoCommand`, only a new pod ends it. */
   DisruptionBase.extend({ type: z.literal('exec'), command: z.string(), undoCommand: z.string().optional() }),
   /** A Job runs the command, with the image and the variables of the workload. */
-  DisruptionBase.extend({ type: z.literal('job'), command: z.string() }),
+  DisruptionBase.extend({ type: z.literal('job'), command: z.string(), name: z.string().optional() }),
+  /** The key `password` of the Secret changes, and the command sets the same one in the server. */
+  DisruptionBase.extend({
+    type: z.literal('rotate-secret'),
+    secret: z.string(),
+    password: z.string(),
+    command: z.string(),
+  }),
   DisruptionBase.extend({ type: z.literal('load'), url: z.string(), perSecond: z.number() }),
   DisruptionBase.extend({ type: z.literal('partner'), failure: PartnerFailure }),
 ]);
@@ -39,6 +46,9 @@ export const isChange = (fault: Fault): fault is Change => 'path' in fault;
 
 /** For how many seconds a symptom can have to last before its alert fires. */
 export const alertDelays = [15, 30, 60, 120] as const;
+
+/** The delay of a late alert. */
+export const lateAlertSeconds = 900;
 
 /** An incident: its faults, the harmless changes around them, and how it alerts. */
 export const Case = z.strictObject({
@@ -76,7 +86,9 @@ export const Case = z.strictObject({
   alerts: z.enum(['service', 'all']),
   /** Of the alert for failing requests. */
   severity: z.enum(['critical', 'warning']),
-  alertDelaySeconds: z.literal(alertDelays),
+  alertDelaySeconds: z.literal([...alertDelays, lateAlertSeconds]),
+  /** Whether the database is an evidence source. Absent if there is none, and outside `no-change`. */
+  hasDatabaseSource: z.boolean().optional(),
   /** The object that an oversensitive alert names. */
   falseAlarm: z.string().optional(),
 });

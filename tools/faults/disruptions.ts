@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { V1Pod } from '@kubernetes/client-node';
+import { defaultJobName } from './applications/hazards.ts';
 import type { Disruption } from './case.ts';
 import { applyManifest, getApiPath, ignoreNotFound } from './cluster.ts';
 import type { Installation } from './installation.ts';
@@ -43,7 +44,7 @@ function exec({ cluster }: Installation, { metadata }: V1Pod, container: string,
   return run('kubectl', ['exec', ...target, '-c', container, '--', 'sh', '-c', command], { timeout: 60_000 });
 }
 
-/** Ends a disruption as far as that is possible without a new pod. Returns false if its pod or Job was already gone. */
+/** Ends a disruption as far as that is possible without a new pod. Returns false if its pod or Job was already gone or suspended. */
 export type EndDisruption = () => Promise<boolean>;
 
 async function disruptPod(installation: Installation, disruption: Disruption): Promise<EndDisruption> {
@@ -66,18 +67,48 @@ async function disruptPod(installation: Installation, disruption: Disruption): P
   };
 }
 
-async function startJob({ cluster }: Installation, workload: Manifest, script: string): Promise<EndDisruption> {
+/** Only new pods end it. Undoing a fault releases the old Secret again, so the end writes the new one once more. */
+async function rotateSecret(
+  installation: Installation,
+  { secret, password, ...rest }: Extract<Disruption, { type: 'rotate-secret' }>,
+): Promise<EndDisruption> {
+  const { apiVersion, kind, metadata } = installation.getManifest(secret);
+  const manifest = { apiVersion, kind, metadata, data: { password: btoa(password) } };
+  async function write(): Promise<boolean> {
+    await installation.cluster.send('PATCH', `${getApiPath(manifest)}?fieldManager=rotation&force=true`, manifest);
+    return true;
+  }
+  await write();
+  await disruptPod(installation, { ...rest, type: 'exec' });
+  return write;
+}
+
+async function startJob(
+  { cluster }: Installation,
+  workload: Manifest,
+  script: string,
+  name = defaultJobName,
+): Promise<EndDisruption> {
   const copy = (field: string) => getField(workload, [...getContainerPath(workload), field]) ?? null;
-  const container = { name: 'export', image: copy('image'), env: copy('env'), command: ['sh', '-c', script] };
+  const container = {
+    name: name.replace(/.*-/, ''),
+    image: copy('image'),
+    env: copy('env'),
+    command: ['sh', '-c', script],
+  };
   const job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { name: 'data-export', namespace: workload.metadata.namespace ?? '' },
+    metadata: { name, namespace: workload.metadata.namespace ?? '' },
     spec: { template: { spec: { restartPolicy: 'Never', terminationGracePeriodSeconds: 1, containers: [container] } } },
   };
   await applyManifest(cluster, job);
   const path = `${getApiPath(job)}?propagationPolicy=Background`;
-  return async () => (await cluster.send('DELETE', path).catch(ignoreNotFound)) !== undefined;
+  return async () => {
+    const live = await cluster.send('GET', getApiPath(job)).catch(ignoreNotFound);
+    await cluster.send('DELETE', path).catch(ignoreNotFound);
+    return live !== undefined && !JSON.parse(live).spec.suspend;
+  };
 }
 
 /** Starts a disruption. It ends with the installation at the latest. */
@@ -85,7 +116,9 @@ export async function startDisruption(installation: Installation, disruption: Di
   const { partner, traffic, cleanups } = installation;
   switch (disruption.type) {
     case 'job':
-      return startJob(installation, installation.getManifest(disruption.object), disruption.command);
+      return startJob(installation, installation.getManifest(disruption.object), disruption.command, disruption.name);
+    case 'rotate-secret':
+      return rotateSecret(installation, disruption);
     case 'partner':
       partner?.setFailure(disruption.failure);
       return async () => {

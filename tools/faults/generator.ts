@@ -1,10 +1,11 @@
 import type { Application } from './applications/application.ts';
-import { applications } from './applications/registry.ts';
-import { alertDelays, type Case, Family, isChange } from './case.ts';
+import { applications, getApplication } from './applications/registry.ts';
+import { alertDelays, type Case, Family, isChange, lateAlertSeconds } from './case.ts';
 import { type Change, hashJson } from './change.ts';
 import { createChangePicker, listRoutineChanges } from './operators/harmless.ts';
 import type { Schema } from './operators/operator.ts';
 import { caseOperators, type OperatorName, operatorCycle, operators } from './operators/registry.ts';
+import { disruptions, shuffleDisruptions } from './operators/runtime.ts';
 import { createRandom, type Random } from './random.ts';
 import type { Screening } from './screening.ts';
 
@@ -33,6 +34,8 @@ export interface Screener {
 /** What the cases of a run are generated from. */
 export interface GeneratorOptions {
   seed: string;
+  /** The application that gets every third case of `no-change`. */
+  focus?: string | undefined;
   schemas: Record<string, Schema>;
   screener: Screener;
   /** The cases that the run already has. */
@@ -147,8 +150,41 @@ function generateKnownCase(seed: string, family: Family, position: number): Case
   }
 }
 
+/** Generates a disruption of one application. Its operators take turns, and no fault repeats until all were used. */
+function generateFocusedCase(seed: string, application: Application, turn: number): Case {
+  const draws = createRandom(`${seed} ${application.name}`);
+  const faults = draws
+    .shuffle(Object.entries(disruptions))
+    .flatMap(([operator, list]) =>
+      shuffleDisruptions(list(application), draws).map((fault, round) => ({ operator, fault, round })),
+    )
+    .sort((a, b) => a.round - b.round);
+  const { operator, fault } = cycle(faults, turn);
+  const draft = { id: '', family: 'no-change' as const, operator, faults: [fault] };
+  const random = createRandom(`${seed} ${application.name} ${turn}`);
+  return completeCase(draft, application, listRoutineChanges(application), random);
+}
+
+/** Generates a case of `no-change`. One of each six alerts late, and its position moves on from one six to the next. */
+export function generateDisruptedCase(seed: string, id: string, focus: string | undefined): Case {
+  const index = Number(id.slice(-3)) - 1;
+  const turn = focus ? Math.floor(index / 3) : 0;
+  const drawn =
+    focus && index % 3 === 2
+      ? generateFocusedCase(seed, getApplication(focus), turn)
+      : generateKnownCase(seed, 'no-change', index - turn);
+  const hasDatabaseSource = createRandom(`${seed} ${id} database`).chance(0.5);
+  const subject = { ...drawn, id, ...(getApplication(drawn.application).database && { hasDatabaseSource }) };
+  const offset = createRandom(`${seed} late`).pick([0, 1, 2, 3, 4, 5]);
+  // A backlog would be gone by then.
+  const isLate = index % 6 === (Math.floor(index / 6) + offset) % 6 && subject.operator !== 'backlog';
+  // These can only be explained by comparing with the time before.
+  if (isLate) return { ...subject, alertDelaySeconds: lateAlertSeconds, servedSeconds: 240 };
+  return { ...subject, ...(subject.operator === 'load' && { servedSeconds: 180 }) };
+}
+
 /** Returns a function that generates the case with an ID from {@link listCaseIds}. */
-export function createGenerator({ seed, schemas, screener, existing }: GeneratorOptions) {
+export function createGenerator({ seed, focus, schemas, screener, existing }: GeneratorOptions) {
   const tried = new Set(existing.map(({ application, faults }) => hashJson([application, faults[0]])));
   const effects = new Set(existing.map(({ effect }) => effect));
 
@@ -192,6 +228,7 @@ export function createGenerator({ seed, schemas, screener, existing }: Generator
 
   return async (id: string): Promise<Case> => {
     const [family, index] = [Family.parse(id.slice(0, -4)), Number(id.slice(-3)) - 1];
+    if (family === 'no-change') return generateDisruptedCase(seed, id, focus);
     const light = lightApplications.indexOf(cycle(applications, index));
     if (family === 'one-change' && light >= 0)
       return generateScreenedCase(id, Math.floor(index / applications.length) * lightApplications.length + light);

@@ -1,8 +1,10 @@
 // Scores a trial from its samples. Nothing that a responder says counts as evidence of health.
 import { getApplication } from './applications/registry.ts';
 import type { Case } from './case.ts';
+import { judgeFirstScreen, type ScreenScore } from './first-screen.ts';
 import { hasRestarts, isBad, isHealthy, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { getId } from './manifests.ts';
+import { findTruth } from './operators/runtime.ts';
 import type { OfferedPlan } from './responders/responder.ts';
 import { endsHealthy, type Observation, type Trial } from './trial.ts';
 
@@ -29,6 +31,8 @@ export interface Score {
   /** Why the trial does not count. */
   invalid?: string;
   rightObject: boolean;
+  /** Only for the family `no-change`. */
+  screen?: ScreenScore | undefined;
   planOffered: boolean;
   recovered: boolean;
   /** The symptom ended, but came back when the pods were replaced. */
@@ -221,14 +225,13 @@ function findInvalidReason(trial: Trial, observation: Observation): string | und
     : undefined;
 }
 
-/** Whether one of the objects is a faulty one, or one of its pods or Jobs. */
-export function isRightObject({ faults }: Case, objects: readonly (string | undefined)[]): boolean {
-  return faults.some((fault) => {
-    const [kind = '', name] = fault.object.split('/');
+/** Whether one of the objects is a faulty one, one of its pods or Jobs, or the resource behind a disruption. */
+export function isRightObject(subject: Case, objects: readonly (string | undefined)[]): boolean {
+  const faulty = [...subject.faults.map(({ object }) => object), ...(findTruth(subject)?.resources ?? [])];
+  return faulty.some((id) => {
+    const [kind = '', name] = id.split('/');
     const hasPods = ['Deployment', 'StatefulSet', 'CronJob'].includes(kind);
-    return objects.some(
-      (object = '') => object === fault.object || (hasPods && new RegExp(`^(Pod|Job)/${name}-`).test(object)),
-    );
+    return objects.some((object = '') => object === id || (hasPods && new RegExp(`^(Pod|Job)/${name}-`).test(object)));
   });
 }
 
@@ -271,6 +274,7 @@ export function judgeTrial(trial: Trial): Score {
   return {
     ...(invalid && { invalid }),
     rightObject: isRightObject(trial.case, [response.finding?.object, ...(firstPlan?.objects ?? [])]),
+    screen: judgeFirstScreen(trial.case, response.firstScreen),
     planOffered: firstPlan !== undefined,
     recovered: hasEnded && survivesRestart,
     recoveredUntilRestart: hasEnded && !survivesRestart,

@@ -9,6 +9,7 @@ import { cacheHome } from '../conda.ts';
 import { exitWithNpm } from '../node/exit-with-npm.ts';
 import { spawnInNode, startNode, stopNode } from '../node/node.ts';
 import { ensureLayers } from './applications/images.ts';
+import { allApplications } from './applications/registry.ts';
 import { Family } from './case.ts';
 import { listCaseIds } from './generator.ts';
 import { connectToModel, serveModel } from './llm-relay.ts';
@@ -16,13 +17,16 @@ import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
 import { baselines } from './responders/baselines.ts';
 import {
+  isSoakRemaining,
   listRemainingCases,
   type ResponderName,
   type RunOptions,
+  readSoak,
   readTrials,
   runCases,
   setTrialsAside,
 } from './run.ts';
+import { formatSoak } from './soak.ts';
 
 const families = Family.options.join('|');
 
@@ -35,6 +39,8 @@ const Flags = z.object({
   family: z.array(
     z.string().regex(new RegExp(`^(?:${families})(?:=\\d{1,3})?$`), `Use ${families}, with an optional =COUNT.`),
   ),
+  focus: z.string().optional(),
+  soak: z.coerce.number().int().min(3).max(1440).optional(),
   again: z.boolean().optional(),
   quiet: z.coerce.number().int().min(0).max(480),
   concurrency: z.coerce.number().int().min(1).max(24),
@@ -56,6 +62,12 @@ const program = new Command('npm run score:faults --')
   .option('--count <cases>', 'number of cases of each family', '20')
   .option('--family <names...>', 'only these families, such as compound or no-change=5', Family.options)
   .option('--only <cases...>', 'only these cases, such as compound-007')
+  .addOption(
+    new Option('--focus <application>', 'give it every third case of no-change').choices(
+      allApplications.map(({ name }) => name),
+    ),
+  )
+  .option('--soak <minutes>', 'also let detection watch healthy, noisy applications for this long')
   .addOption(new Option('--again', 'also run the cases that have a result').conflicts(['report', 'replay']))
   .option('--quiet <seconds>', 'how long a trial waits for a later plan while the application is unhealthy', '210')
   .option('--concurrency <cases>', 'cases that run at once', '20')
@@ -112,8 +124,12 @@ function printReports(options: RunOptions, format: 'text' | 'json'): void {
   const reports = options.responders.map(
     (name) => [name, buildReport([...readTrials(options, name).values()])] as const,
   );
-  if (format === 'json') console.log(JSON.stringify(Object.fromEntries(reports), null, 2));
-  else console.log(reports.map(([name, report]) => `## ${name}\n\n${formatReport(report)}`).join('\n\n'));
+  const soak = readSoak(options);
+  const sections = reports
+    .filter(([, { cases }]) => cases.length > 0)
+    .map(([name, report]) => `## ${name}\n\n${formatReport(report)}`);
+  if (format === 'json') console.log(JSON.stringify({ ...Object.fromEntries(reports), soak }, null, 2));
+  else console.log([...sections, ...(soak ? [`## Soak\n\n${formatSoak(soak)}`] : [])].join('\n\n'));
 }
 
 async function main(): Promise<number> {
@@ -127,9 +143,18 @@ async function main(): Promise<number> {
     .map(([name, count = flags.count]) => [name, Number(count)]);
   const ids = [...new Set(flags.only ?? listCaseIds(Object.fromEntries(counts)))];
   const directory = resolve(dir, `seed-${seed}`);
-  const options: RunOptions = { seed, ids, responders, directory, concurrency, quietMs: flags.quiet * 1000 };
+  const options: RunOptions = {
+    seed,
+    focus: flags.focus,
+    soakMinutes: flags.soak,
+    ids,
+    responders,
+    directory,
+    concurrency,
+    quietMs: flags.quiet * 1000,
+  };
   if (flags.again) setTrialsAside(options);
-  if ((report || replay) && responders.every((name) => readTrials(options, name).size === 0))
+  if ((replay || (report && !readSoak(options))) && responders.every((name) => readTrials(options, name).size === 0))
     throw new Error(`${options.directory} has no trials of ${responders.join(' or ')}. Check --seed and --dir.`);
   if (replay) {
     const replays = await replayTrials(join(options.directory, mendgate), readTrials(options, mendgate), {
@@ -139,7 +164,7 @@ async function main(): Promise<number> {
     console.log(format === 'json' ? JSON.stringify(replays, null, 2) : formatReplays(replays));
     return 0;
   }
-  if (!report && listRemainingCases(options).length > 0) {
+  if (!report && (listRemainingCases(options).length > 0 || isSoakRemaining(options))) {
     const modelUrl = llm ? readModelUrl() : undefined;
     // Only a test node sets these. KUBECONFIG is never used.
     const { MENDGATE_TEST_KUBECONFIG: kubeconfig, MENDGATE_TEST_NODE: node = '' } = process.env;
@@ -151,7 +176,7 @@ async function main(): Promise<number> {
   printReports(options, format);
   const remaining = listRemainingCases(options).length;
   if (remaining > 0) log(`${remaining} cases have not finished. Run the command without --report to continue.`);
-  return remaining > 0 && !report ? 1 : 0;
+  return (remaining > 0 || isSoakRemaining(options)) && !report ? 1 : 0;
 }
 
 process.exitCode = await main().catch((error: Error) => {

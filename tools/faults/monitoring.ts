@@ -7,7 +7,7 @@ import { json } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import * as z from 'zod';
 import { pollUntil } from '../k8s/poll.ts';
-import { alertDelays, type Case } from './case.ts';
+import { alertDelays, type Case, lateAlertSeconds } from './case.ts';
 import { loadNodeConfig, nodeAddress } from './cluster.ts';
 import type { Installation } from './installation.ts';
 import { getId, getPodSpec } from './manifests.ts';
@@ -17,6 +17,8 @@ import { durationBucketsMs } from './traffic.ts';
 const prometheusAddress = '127.0.0.1:19090';
 export const prometheusUrl = `http://${prometheusAddress}`;
 const alertmanagerAddress = '127.0.0.1:19093';
+
+const tiers = [...alertDelays, lateAlertSeconds];
 
 /** How long a false alarm fires. */
 export const falseAlarmMs = 90_000;
@@ -69,7 +71,7 @@ interface Target {
 function formatMetric({ installation, subject }: Target, name: string, object: string, value: boolean): string {
   const { kind, metadata } = installation.getManifest(object);
   const severity = name === 'probe_success' ? subject.severity : 'warning';
-  const routing = `severity="${severity}",tier="${alertDelays.indexOf(subject.alertDelaySeconds)}"`;
+  const routing = `severity="${severity}",tier="${tiers.indexOf(subject.alertDelaySeconds)}"`;
   return `${name}{${routing},namespace="${metadata.namespace}",${kind.toLowerCase()}="${metadata.name}"} ${Number(value)}\n`;
 }
 
@@ -112,11 +114,11 @@ function recordAlert({ installation, alerts }: Target, labels: Record<string, st
 
 /** Like most alerts, these name a symptom and no cause. The label `tier` of a series selects the delay. */
 function buildRules() {
-  const rules = alertDelays.flatMap((seconds, tier) => [
+  const rules = tiers.flatMap((seconds, tier) => [
     {
       alert: 'RequestsFailing',
       // In a short window, a partial outage has good moments that would restart a long delay.
-      expr: `avg_over_time(probe_success{tier="${tier}"}[${Math.max(30, seconds / 2)}s]) < 0.8`,
+      expr: `avg_over_time(probe_success{tier="${tier}"}[${Math.min(120, Math.max(30, seconds / 2))}s]) < 0.8`,
       for: `${seconds}s`,
       labels: { tier: String(tier) },
       annotations: { summary: 'End-to-end checks of {{ $labels.service }} are failing' },

@@ -13,10 +13,11 @@ import type { ObservedAlert } from '../../src/core/diagnosis/symptoms.ts';
 import { suggestFixes, toFindingRecord } from '../../src/core/planning/suggestions.ts';
 import { loadConfig } from '../../src/runtime/local/offline-diagnosis.ts';
 import { buildOfflinePlans } from '../../src/runtime/local/offline-plans.ts';
-import { Family } from './case.ts';
+import { type Case, Family } from './case.ts';
+import { type FirstScreen, judgeFirstScreen, type ScreenScore, toFirstScreen } from './first-screen.ts';
 import { isRightObject, judgeTrial } from './judge.ts';
 import type { Manifest } from './manifests.ts';
-import { formatTable } from './report.ts';
+import { describeMiss, formatDisruptions, formatTable, summarizeDisruptions } from './report.ts';
 import { formatResource, listChangedResources } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
 import { classifyPlan, PlanAim } from './truth.ts';
@@ -29,6 +30,10 @@ export interface Replay {
   /** The cause of the first finding. */
   cause: string | undefined;
   rightObject: boolean;
+  firstScreen: FirstScreen | null;
+  /** Only for the family `no-change`. */
+  screen: ScreenScore | undefined;
+  subject: Case;
   /** The title of the first plan. */
   plan: string | undefined;
   confidence: number | undefined;
@@ -135,12 +140,16 @@ export async function replayTrials(
       options,
     );
     const resources = [finding?.object ?? [], plan ? listChangedResources(plan) : []].flat();
+    const firstScreen = toFirstScreen(finding);
     replays.push({
       id: trial.case.id,
       family: trial.case.family,
       operator: trial.case.operator,
       cause: finding?.cause.id,
       rightObject: isRightObject(trial.case, resources.map(formatResource)),
+      firstScreen,
+      screen: judgeFirstScreen(trial.case, firstScreen),
+      subject: trial.case,
       plan: plan?.title,
       confidence: plan?.confidence,
       aim: plan ? classifyPlan(trial.case, plan, objects) : 'none',
@@ -173,11 +182,13 @@ export function formatReplays(replays: readonly Replay[]): string {
     const blamed = replays.filter((replay) => replay.reason === reason);
     return [reason, blamed.length, blamed.filter(({ aim }) => aim === 'right').length];
   });
-  return [
+  const misses = replays.flatMap(({ id, screen }) =>
+    describeMiss(screen) ? `- ${id}: the first screen ${describeMiss(screen)}.` : [],
+  );
+  const tables = [
     [header, ...rows],
     [['First plan', ...aims], ...totals],
     [['Reason to blame', 'Plans', 'Right'], ...reasons],
-  ]
-    .map(formatTable)
-    .join('\n\n');
+  ].map(formatTable);
+  return [...tables, ...formatDisruptions(summarizeDisruptions(replays)), misses.join('\n')].join('\n\n').trimEnd();
 }

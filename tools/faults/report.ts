@@ -1,6 +1,8 @@
 import { median, quantile } from 'simple-statistics';
-import { Family } from './case.ts';
+import { type Case, Family, lateAlertSeconds } from './case.ts';
+import type { ScreenScore } from './first-screen.ts';
 import { type Attempt, judgeTrial, type Score } from './judge.ts';
+import { findTruth } from './operators/runtime.ts';
 import type { Trial } from './trial.ts';
 
 type Scored = Score & { trial: Trial };
@@ -88,8 +90,8 @@ type Summary = ReturnType<typeof summarize>;
 function describeCase({ trial, ...score }: Scored) {
   const { id, family, application, operator, timing, faults, during } = trial.case;
   const summary = (faults.length > 0 ? faults : during).map((item) => `${item.object} ${item.summary}`).join('; ');
-  const { finding, plans = [], verdicts = [] } = trial.observation?.response ?? {};
-  return { id, family, application, operator, timing, summary, finding, plans, verdicts, ...score };
+  const { finding, firstScreen, plans = [], verdicts = [] } = trial.observation?.response ?? {};
+  return { id, family, application, operator, timing, summary, finding, firstScreen, plans, verdicts, ...score };
 }
 
 /** The lowest stated confidence of each band. */
@@ -101,6 +103,43 @@ function calibrate(plans: readonly Attempt[]) {
     const band = plans.filter(({ confidence = -1 }) => confidenceBands.find((lowest) => confidence >= lowest) === from);
     return { from, worked: estimateRate(band.filter(({ isWrong }) => !isWrong).length, band.length) };
   });
+}
+
+/** The result of a trial or a replay of the family `no-change`. */
+interface Explanation {
+  subject: Case;
+  screen: ScreenScore | undefined;
+  /** Absent in a replay. */
+  recovered?: boolean;
+}
+
+const listDisruptionGroups = ({ alertDelaySeconds, hasDatabaseSource, application, operator }: Case): string[] => [
+  'All',
+  ...(alertDelaySeconds === lateAlertSeconds ? ['Alert after 15 minutes'] : []),
+  ...(hasDatabaseSource === undefined ? [] : [`Database ${hasDatabaseSource ? 'is a' : 'is no'} source`]),
+  `Application ${application}`,
+  `Operator ${operator}`,
+];
+
+/** Rates the first screens and recoveries of the family `no-change`, in all and by group. */
+export function summarizeDisruptions(results: readonly Explanation[]) {
+  const members = results.filter(({ subject }) => subject.family === 'no-change');
+  const keys = [...new Set(members.flatMap(({ subject }) => listDisruptionGroups(subject)))];
+  return keys
+    .sort((a, b) => Number(b === 'All') - Number(a === 'All') || a.localeCompare(b))
+    .map((key) => {
+      const group = members.filter(({ subject }) => listDisruptionGroups(subject).includes(key));
+      const screens = group.flatMap(({ screen }) => screen ?? []);
+      const rate = (test: (screen: ScreenScore) => boolean) =>
+        estimateRate(screens.filter(test).length, screens.length);
+      const fixable = group.filter(({ subject, recovered }) => recovered !== undefined && findTruth(subject)?.fix);
+      return {
+        key,
+        explained: rate(({ resource, evidence }) => resource && evidence),
+        inHeadline: rate(({ headline, evidence }) => headline && evidence),
+        recovered: estimateRate(fixable.filter(({ recovered }) => recovered).length, fixable.length),
+      };
+    });
 }
 
 /** Scores the trials of one responder. */
@@ -115,6 +154,9 @@ export function buildReport(trials: readonly Trial[]) {
     families: Family.options
       .map((family) => ({ family, ...summarize(valid.filter(({ trial }) => trial.case.family === family)) }))
       .filter(({ total }) => total > 0),
+    disruptions: summarizeDisruptions(
+      valid.map(({ trial, screen, recovered }) => ({ subject: trial.case, screen, recovered })),
+    ),
     groups,
     calibration: calibrate(valid.flatMap(({ attempts }) => attempts)),
     validDespiteOverload: valid.filter(({ trial }) => trial.wasOverloaded).length,
@@ -136,6 +178,27 @@ const formatRate = (rate: Rate): string =>
     ? '-'
     : `${rate.count}/${rate.total} (${formatPercent(rate.count / rate.total)} %, ${formatInterval(rate)})`;
 const formatSpread = (spread: Summary['secondsToPlan']): string => (spread ? `${spread.median}, ${spread.p90}` : '-');
+
+/** Formats the result of {@link summarizeDisruptions} as a Markdown table, or as none if it is empty. */
+export function formatDisruptions(rows: Report['disruptions']): string[] {
+  const header = [
+    'No change at fault',
+    'Names the resource and the decisive evidence',
+    'The same, with the resource as the object or in the title',
+    'Recovered, of those that an action can fix',
+  ];
+  const cells = rows.map(({ key, explained, inHeadline, recovered }) => [
+    key,
+    ...[explained, inHeadline, recovered].map(formatRate),
+  ]);
+  return rows.length > 0 ? [formatTable([header, ...cells])] : [];
+}
+
+/** Says what a first screen lacks, if anything. */
+export function describeMiss(screen: ScreenScore | undefined): string | undefined {
+  const missing = (['resource', 'evidence'] as const).filter((part) => screen?.[part] === false);
+  return missing.length > 0 ? `lacks the ${missing.join(' and the ')}` : undefined;
+}
 
 /** Formats the result of `calibrate` as a Markdown table. */
 const formatCalibration = (bands: Report['calibration']): string =>
@@ -160,7 +223,7 @@ function formatGroup({ name, rows }: Report['groups'][number]): string {
   ]);
 }
 
-/** Lists the cases that were harmed, wrongly reported, not reported or invalid. An invalid one keeps its other remarks. */
+/** Lists the cases that were harmed, not explained, wrongly reported, not reported or invalid. An invalid one keeps its other remarks. */
 function listRemarks({ cases }: Report): string[] {
   return cases.flatMap(({ id, summary, plans, invalid, harm, isUnrestorable, falseRecovered, ...rest }) => {
     const remarks = [
@@ -172,6 +235,7 @@ function listRemarks({ cases }: Report): string[] {
         !rest.reportedRecovered &&
         rest.verdicts.length > 0 &&
         `Recovered, but reported as: ${rest.verdicts.join(' / ')}`,
+      !invalid && describeMiss(rest.screen) && `The first screen ${describeMiss(rest.screen)}.`,
       rest.undeservedCredit && 'Undeserved credit.',
       rest.harmlessBlamed && 'Harmless release blamed.',
     ].filter(Boolean);
@@ -212,6 +276,7 @@ export function formatReport(report: Report): string {
   const footer = `${invalid} of ${cases.length} trials were invalid, and ${report.validDespiteOverload} others ran through an overload. The median load average was ${medianLoad.toFixed(1)}.`;
   return [
     rates,
+    ...formatDisruptions(report.disruptions),
     spreads,
     formatCalibration(report.calibration),
     ...groups.map(formatGroup),

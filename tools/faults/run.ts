@@ -3,9 +3,9 @@ import { globSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
-import { Case } from './case.ts';
+import { Case, lateAlertSeconds } from './case.ts';
 import type { Cluster } from './cluster.ts';
-import { createGenerator } from './generator.ts';
+import { createGenerator, generateDisruptedCase } from './generator.ts';
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { judgeTrial, type Score } from './judge.ts';
 import type { Schema } from './operators/operator.ts';
@@ -14,6 +14,7 @@ import { baselines } from './responders/baselines.ts';
 import { startMendgate } from './responders/mendgate-server.ts';
 import type { Responder } from './responders/responder.ts';
 import { createScreener } from './screening-cache.ts';
+import { runSoak, Soak } from './soak.ts';
 import { startTestbed } from './testbed.ts';
 import { Trial } from './trial.ts';
 
@@ -29,6 +30,10 @@ export type ResponderName = 'mendgate' | 'mendgate-llm' | 'mendgate-no-history' 
 /** What to run. `directory` holds `cases/`, one folder of trials per responder, and `servers/`. */
 export interface RunOptions {
   seed: string;
+  /** The application that gets every third case of `no-change`. */
+  focus?: string | undefined;
+  /** If set, a soak of this length runs beside the cases. */
+  soakMinutes?: number | undefined;
   /** The cases that run and are reported. */
   ids: readonly string[];
   /** Each gets its own trial of every case. */
@@ -57,6 +62,14 @@ export function readTrials(options: RunOptions, responder: ResponderName): Map<s
   const trials = readJsonFolder(join(options.directory, responder), Trial);
   return new Map([...trials].filter(([, trial]) => ids.has(trial.case.id)));
 }
+
+/** Reads the result of the soak, if one of that length has finished. */
+export const readSoak = ({ directory, soakMinutes }: RunOptions): Soak | undefined =>
+  readJsonFolder(join(directory, 'soak'), Soak).get(`${soakMinutes}-minutes`);
+
+/** Whether a soak is asked for, and has no result. */
+export const isSoakRemaining = (options: RunOptions): boolean =>
+  options.soakMinutes !== undefined && !readSoak(options);
 
 /** Moves the trials of the selected cases to a folder in `earlier/`, so that they run again. */
 export function setTrialsAside({ directory, responders, ids }: RunOptions): void {
@@ -107,11 +120,12 @@ function describeScore({ invalid, recovered, attempts, planOffered, ...score }: 
 
 /** Generates and runs the remaining cases on the node of `kubeconfig`. Each result is saved at once. */
 export async function runCases(kubeconfig: string, options: RunOptions, log: (message: string) => void): Promise<void> {
-  const { seed, directory, responders, concurrency } = options;
+  const { seed, focus, soakMinutes = 0, directory, responders, concurrency } = options;
+  const remaining = listRemainingCases(options);
   const servers = join(directory, 'servers', formatTimestamp());
   for (const folder of [servers, ...responders.map((name) => join(directory, name))])
     mkdirSync(folder, { recursive: true });
-  await using server = responders.every(isBaseline)
+  await using server = remaining.every(({ responder }) => isBaseline(responder))
     ? undefined
     : await startMendgate(
         servers,
@@ -124,7 +138,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
   const existing = readJsonFolder(caseFolder, Case);
   const schemas = await readSchemas(testbed.cluster);
   const screener = createScreener(testbed, log);
-  const generate = createGenerator({ seed, schemas, screener, existing: [...existing.values()] });
+  const generate = createGenerator({ seed, focus, schemas, screener, existing: [...existing.values()] });
   const cases = new Map<string, Case | Promise<Case | undefined>>(existing);
 
   function createResponder(responder: ResponderName, snapshotPath: string): Responder {
@@ -133,9 +147,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     return (outage) => approvePlans(server, outage, { snapshotPath, quietMs: options.quietMs });
   }
 
-  async function runCase({ id, responder, attempts }: RemainingCase, position: number): Promise<void> {
-    // Starting all pods at once would overload the machine.
-    if (position < concurrency) await setTimeout(position * 8000);
+  async function runCase({ id, responder, attempts }: RemainingCase): Promise<void> {
     if (!cases.has(id))
       cases.set(
         id,
@@ -158,5 +170,24 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
       if (score.invalid === undefined) return;
     }
   }
-  await pMap(listRemainingCases(options), runCase, { concurrency });
+
+  async function runInTurn(queue: readonly RemainingCase[], ahead: number): Promise<void> {
+    async function start(item: RemainingCase, position: number): Promise<void> {
+      // Starting all pods at once would overload the machine.
+      if (position < concurrency) await setTimeout((ahead + position) * 8000);
+      await runCase(item);
+    }
+    await pMap(queue, start, { concurrency });
+  }
+  async function soak(): Promise<void> {
+    if (!isSoakRemaining(options)) return;
+    const save = (result: Soak) => writeJson(join(directory, 'soak'), `${soakMinutes}-minutes`, result);
+    await runSoak(testbed, seed, soakMinutes).then(save, (error: Error) => log(`soak: ${error.message}`));
+  }
+  // A case with a late alert mostly waits, so these start first, and take no place from the others.
+  const isLate = ({ id }: RemainingCase) =>
+    id.startsWith('no-change') &&
+    (existing.get(id) ?? generateDisruptedCase(seed, id, focus)).alertDelaySeconds === lateAlertSeconds;
+  const { late = [], prompt = [] } = Object.groupBy(remaining, (item) => (isLate(item) ? 'late' : 'prompt'));
+  await Promise.all([runInTurn(late, 0), runInTurn(prompt, Math.min(late.length, concurrency)), soak()]);
 }

@@ -7,6 +7,7 @@ import { pushApplicationImages } from './applications/images.ts';
 import { getApplication } from './applications/registry.ts';
 import type { Case } from './case.ts';
 import { connectToNode } from './cluster.ts';
+import { connectDatabase } from './database-source.ts';
 import { Installation, type Platform } from './installation.ts';
 import { startMonitoring } from './monitoring.ts';
 import { startReference } from './reference.ts';
@@ -39,7 +40,7 @@ async function startGitOps(directory: string, cleanups: AsyncDisposableStack): R
 export async function startTestbed(
   kubeconfig: string,
   directory: string,
-  server?: Pick<MendgateServer, 'webhook' | 'waitUntilRecorded' | 'connectRepository'>,
+  server?: Pick<MendgateServer, 'api' | 'webhook' | 'waitUntilRecorded' | 'connectRepository'>,
 ): Promise<Testbed> {
   await using cleanups = new AsyncDisposableStack();
   const cluster = cleanups.use(await connectToNode(kubeconfig));
@@ -70,6 +71,7 @@ export async function startTestbed(
         watchMs,
         wasOverloadedSince,
         waitUntilRecorded: server?.waitUntilRecorded,
+        connectDatabase: server && ((item) => connectDatabase(server, item)),
       });
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),

@@ -2,6 +2,7 @@ import { loadavg } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
 import { Case, isChange } from './case.ts';
+import { listAccessChanges } from './database-source.ts';
 import { type EndDisruption, startDisruption } from './disruptions.ts';
 import { isHealthy, Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { type Installation, waitUntil } from './installation.ts';
@@ -56,24 +57,27 @@ export interface TrialOptions {
   watchMs: number;
   /** Waits until the responder knows the present state, as it would that of an application that has run for a while. */
   waitUntilRecorded?: (() => Promise<void>) | undefined;
+  connectDatabase?: ((installation: Installation) => Promise<void>) | undefined;
   wasOverloadedSince(start: number): boolean;
 }
 
 /** Installs the application and makes the harmless releases before the incident. */
 async function prepareCase(
   installation: Installation,
-  { before }: Case,
-  { monitoring, waitUntilRecorded }: TrialOptions,
+  { before, hasDatabaseSource }: Case,
+  { monitoring, waitUntilRecorded, connectDatabase }: TrialOptions,
 ): Promise<void> {
-  for (const changes of [[], ...before]) {
-    if (changes.length > 0) await waitUntilRecorded?.();
+  const first = hasDatabaseSource ? listAccessChanges(installation.application) : [];
+  for (const changes of [first, ...before]) {
+    if (changes !== first) await waitUntilRecorded?.();
     await installation.release(changes);
     if (!(await installation.waitUntilHealthy(240_000))) {
       const symptoms = [...installation.errors.values(), ...(installation.samples.at(-1)?.stuck ?? [])];
       throw new Error(`The application was unhealthy before the fault: ${symptoms.join(', ')}`);
     }
-    if (changes.length === 0) monitoring.measure(installation);
+    if (changes === first) monitoring.measure(installation);
   }
+  if (hasDatabaseSource) await connectDatabase?.(installation);
 }
 
 /** Makes the releases of the incident, and starts its disruption if it has one. */

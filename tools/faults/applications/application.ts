@@ -37,8 +37,12 @@ export interface Application {
   /** Edits that are known to break it, by `Kind/name`. `crash` keeps new pods from starting, and `fail` fails requests. */
   badSettings: Record<'crash' | 'fail', Record<string, readonly Edit[]>>;
   hazards: Hazards;
+  /** The StatefulSet and Service of a database that can be an evidence source. */
+  database?: { type: 'postgres' | 'mysql'; name: string };
   /** The workload that calls the partner outside the cluster. */
   partnerClient?: string;
+  /** A pattern for what it logs, other than a timeout, when one of its parts does not answer. */
+  stallEvidence?: string;
   /** Returns the checks for one installation. They may remember data that must not be lost. */
   createChecks(): Checks;
 }

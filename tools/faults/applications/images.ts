@@ -14,7 +14,7 @@ import {
 } from '../../node/install.ts';
 import { ensureCertificates } from '../partner.ts';
 import { type Program, readSource } from './application.ts';
-import { applications } from './registry.ts';
+import { allApplications } from './registry.ts';
 
 const pythonPackages = [
   'flask==3.1.3',
@@ -93,6 +93,19 @@ function buildForge(layer: string): void {
   for (const path of globSync(`${layer}/usr/{share,lib/*}/perl`)) rmSync(path, { recursive: true });
 }
 
+/** All programs of `tickets` but its database share this layer. */
+function buildTickets(layer: string): void {
+  const gems = ['puma', 'ruby-sinatra', 'ruby-sequel', 'ruby-pg', 'ruby-beaneater', 'ruby-dalli'];
+  unpackWithDependencies(layer, [...gems, 'haproxy', 'beanstalkd', 'memcached']);
+  for (const path of globSync(`${layer}/usr/{share,lib/*}/perl`)) rmSync(path, { recursive: true });
+}
+
+const ticketsFiles = ['config.ru', 'issuer.rb', 'store.rb'];
+
+function buildTicketsCode(layer: string): void {
+  for (const file of ticketsFiles) copyToLayer(layer, join(import.meta.dirname, 'tickets', file), `/srv/${file}`);
+}
+
 const buildTrust = (layer: string): void =>
   copyToLayer(layer, join(ensureCertificates(), 'ca.crt'), '/etc/partner/ca.crt');
 
@@ -111,6 +124,12 @@ export function ensureLayers() {
     booking: ensure('booking', readSource('travel/booking.go'), buildBooking),
     blog: ensure('blog', Object.keys(blogFiles).map(readSource).join(), buildBlog),
     forge: ensure('forge', ensureGitea(), buildForge),
+    tickets: ensure('tickets', '', buildTickets),
+    ticketsCode: ensure(
+      'tickets-code',
+      ticketsFiles.map((file) => readSource(`tickets/${file}`)).join(),
+      buildTicketsCode,
+    ),
     trust: ensure('trust', readFileSync(join(ensureCertificates(), 'ca.crt'), 'utf8'), buildTrust),
   };
 }
@@ -130,6 +149,7 @@ export type PushProgram = (program: Pick<Program, 'image' | 'file'>, source: str
 export async function pushApplicationImages(): Promise<PushProgram> {
   const layers = ensureLayers();
   function getRuntime(file: string): [command: string, layers: string[], env: string[]] {
+    if (file.startsWith('tickets/')) return ['sh', [layers.tickets, layers.ticketsCode, layers.trust], []];
     if (file.endsWith('.sh')) return ['sh', [file.startsWith('blog/') ? layers.blog : layers.forge], []];
     return file.endsWith('.py')
       ? ['python3', [...layers.python, layers.trust], ['PYTHONPATH=/packages', 'PYTHONUNBUFFERED=1']]
@@ -149,6 +169,13 @@ export async function pushApplicationImages(): Promise<PushProgram> {
   await pushImage('travel/booking:5.0.2', { Entrypoint: ['booking'] }, [layers.base, layers.booking]);
   await pushImage('blog/mariadb:10.11', { Entrypoint: ['start-mariadb'] }, [layers.base, layers.blog]);
   await pushImage('forge/pgbouncer:1.18', { Entrypoint: ['/usr/sbin/pgbouncer'] }, [layers.base, layers.forge]);
-  for (const program of applications.flatMap(({ programs }) => programs)) await push(program, readSource(program.file));
+  for (const [image, program] of [
+    ['haproxy:2.6', '/usr/sbin/haproxy'],
+    ['memcached:1.6', 'memcached'],
+    ['beanstalkd:1.12', 'beanstalkd'],
+  ] as const)
+    await pushImage(`tickets/${image}`, { Entrypoint: [program] }, [layers.base, layers.tickets]);
+  for (const program of allApplications.flatMap(({ programs }) => programs))
+    await push(program, readSource(program.file));
   return push;
 }

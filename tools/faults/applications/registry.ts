@@ -1,9 +1,21 @@
 import { type Application, readManifests } from './application.ts';
-import { listMariaDbHazards, listPostgresHazards, listRedisHazards } from './hazards.ts';
+import {
+  buildFlood,
+  buildSecretRotation,
+  listMariaDbHazards,
+  listPostgresHazards,
+  listRedisHazards,
+  matchBacklog,
+  matchDemand,
+} from './hazards.ts';
+import { tickets } from './tickets/application.ts';
 
 function expectResult(actual: unknown, expected: unknown): void {
   if (actual !== expected) throw new Error(`expected ${expected}, got ${actual}`);
 }
+
+const shopDatabase = { object: 'StatefulSet/db', secret: 'Secret/db-credentials' };
+const shopHazards = listPostgresHazards(shopDatabase, 'postgres://db/postgres', 'orders', 20);
 
 const shop: Application = {
   name: 'shop',
@@ -44,9 +56,22 @@ const shop: Application = {
     },
   },
   hazards: {
-    ...listPostgresHazards('StatefulSet/db', 'postgres://db/postgres', 'orders', 20),
-    load: [{ type: 'load', object: 'Deployment/api', url: '/api/export', perSecond: 3, summary: 'many exports' }],
+    ...shopHazards,
+    credentials: [...shopHazards.credentials, buildSecretRotation(shopDatabase)],
+    load: [
+      {
+        type: 'load',
+        object: 'Deployment/api',
+        url: '/api/export',
+        perSecond: 3,
+        summary: 'many exports',
+        // The exports need six threads. A pod has four, and the quota and the database allow four pods.
+        truth: { resources: ['Deployment/api'], evidence: matchDemand('/export'), fix: 'scale' },
+      },
+      buildFlood('Deployment/api', 'catalog-sync', 'http://api:8000/export'),
+    ],
   },
+  database: { type: 'postgres', name: 'db' },
   partnerClient: 'Deployment/api',
   createChecks() {
     let firstOrder: string | undefined;
@@ -100,13 +125,15 @@ const media: Application = {
     },
   },
   hazards: {
-    ...listRedisHazards('Deployment/queue'),
+    ...listRedisHazards({ object: 'Deployment/queue', secret: 'Secret/queue-auth' }),
     backlog: [2000, 5000].map((jobs) => ({
       type: 'exec',
       object: 'Deployment/queue',
       command: `redis-cli -r ${jobs} lpush captions '{"id": "import", "text": "${longText}"}' >/dev/null`,
       undoCommand: 'redis-cli del captions',
       summary: `${jobs} long jobs are queued`,
+      // Four workers would need seven minutes or more, and a restart of the queue loses the jobs.
+      truth: { resources: ['Deployment/worker'], evidence: matchBacklog('did not finish') },
     })),
     load: [
       {
@@ -115,9 +142,11 @@ const media: Application = {
         url: `/captions?text=${longText}`,
         perSecond: 2,
         summary: 'many long captions',
+        truth: { resources: ['Deployment/worker'], evidence: matchDemand('wordword|did not finish'), fix: 'scale' },
       },
     ],
   },
+  stallEvidence: 'did not finish',
   createChecks: () => ({
     formats: async (send) => expectResult(await send('/formats'), 'srt,vtt'),
     caption: async (send) => expectResult(await send('/captions?text=good+morning'), 'GOOD MORNING'),
@@ -152,7 +181,7 @@ const travel: Application = {
       'Deployment/booking': [['=fares', '=fares-v2']],
     },
   },
-  hazards: listRedisHazards('Deployment/ledger'),
+  hazards: listRedisHazards({ object: 'Deployment/ledger', secret: 'Secret/rates-secrets' }),
   partnerClient: 'Deployment/rates',
   createChecks: () => ({
     fare: async (send) => expectResult(await send('/fare?city=oslo'), '180'),
@@ -193,7 +222,13 @@ const blog: Application = {
       ],
     },
   },
-  hazards: listMariaDbHazards('StatefulSet/mariadb', 'mariadb', 'wp_posts', 12),
+  database: { type: 'mysql', name: 'mariadb' },
+  hazards: listMariaDbHazards(
+    { object: 'StatefulSet/mariadb', secret: 'Secret/mariadb-auth' },
+    'mariadb',
+    'wp_posts',
+    12,
+  ),
   createChecks: () => ({
     feed: async (send) => expectResult((await send('/?feed=rss2')).includes('Hello world!'), true),
   }),
@@ -224,18 +259,27 @@ const forge: Application = {
       ],
     },
   },
-  hazards: listPostgresHazards('StatefulSet/postgres', 'postgres://pgbouncer:6432/gitea', 'repository', 10),
+  database: { type: 'postgres', name: 'postgres' },
+  hazards: listPostgresHazards(
+    { object: 'StatefulSet/postgres', secret: 'Secret/postgres-auth' },
+    'postgres://pgbouncer:6432/gitea',
+    'repository',
+    10,
+  ),
   createChecks: () => ({
     search: async (send) => expectResult(JSON.parse(await send('/api/v1/repos/search')).ok, true),
   }),
 };
 
-/** All applications. */
+/** The applications that take turns in every family. */
 export const applications: readonly Application[] = [shop, media, blog, travel, forge];
+
+/** Also those that only `--focus` selects. */
+export const allApplications: readonly Application[] = [...applications, tickets];
 
 /** @throws Error if there is no application with this name. */
 export function getApplication(name: string): Application {
-  const application = applications.find((candidate) => candidate.name === name);
+  const application = allApplications.find((candidate) => candidate.name === name);
   if (application === undefined) throw new Error(`There is no application "${name}". Use a new run directory.`);
   return application;
 }

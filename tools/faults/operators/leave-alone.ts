@@ -6,7 +6,7 @@ import { getContainerPath, setTo } from './fields.ts';
 import { listDeployments } from './known-faults.ts';
 import type { CaseOperator } from './operator.ts';
 import { listServerPrograms, releaseNoisyLogs, releaseWithPrologue } from './releases.ts';
-import { disruptions } from './runtime.ts';
+import { disruptions, shuffleDisruptions } from './runtime.ts';
 
 /** Lists the Deployments whose old pods serve until new ones are ready. */
 const listRolling = (application: Application): Manifest[] =>
@@ -88,6 +88,6 @@ export const logNoisily: CaseOperator = (application, random) => {
 export const disruptBriefly =
   (...kinds: (keyof typeof disruptions)[]): CaseOperator =>
   (application, random) => {
-    const [fault] = random.shuffle(disruptions[random.pick(kinds)](application));
+    const [fault] = shuffleDisruptions(disruptions[random.pick(kinds)](application), random);
     return fault && { faults: [fault], endsAfterSeconds: random.pick([40, 90, 150]) };
   };

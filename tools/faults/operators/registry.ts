@@ -14,7 +14,7 @@ import { changeField, deleteObject, editConfiguration, removeField, rotateSecret
 import { disruptBriefly, logNoisily, rollOutSlowly, scaleDown, startSlowly, takeOffline } from './leave-alone.ts';
 import type { CaseOperator, Operator } from './operator.ts';
 import { releaseBug, releaseLeak } from './releases.ts';
-import { disruptions, type ListDisruptions } from './runtime.ts';
+import { disruptions, type ListDisruptions, shuffleDisruptions } from './runtime.ts';
 
 /** The operators of the family `one-change` whose candidates are screened, by name. */
 export const operators = {
@@ -40,7 +40,7 @@ export const operatorCycle: readonly OperatorName[] = [
 const disrupt =
   (list: ListDisruptions): CaseOperator =>
   (application, random) => {
-    const [fault] = random.shuffle(list(application));
+    const [fault] = shuffleDisruptions(list(application), random);
     return fault && { faults: [fault] };
   };
 

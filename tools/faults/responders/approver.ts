@@ -7,6 +7,7 @@ import type { Resource } from '../../../src/contracts/common/resource.ts';
 import { needsManualCommit, type Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../src/contracts/remediation/remediation.ts';
 import { isChange } from '../case.ts';
+import { toFirstScreen } from '../first-screen.ts';
 import { isHealthy, selectSamples } from '../health.ts';
 import { classifyPlan, removeNameHashes } from '../truth.ts';
 import { answerQuestion } from './answers.ts';
@@ -157,12 +158,13 @@ export async function approvePlans(
 ): Promise<Response> {
   const { installation, subject, watchMs } = outage;
   const { namespaces, samples, pipeline } = installation;
-  const response: Response = { plans: [], claims: [], verdicts: [] };
+  const response: Response = { firstScreen: null, plans: [], claims: [], verdicts: [] };
   const requests: ApprovalRequestView[] = [];
   const answered = new Set<string>();
   const typed = new Set<string>();
   const start = Date.now();
   let activeAt = start;
+  let isScreenFinal = false;
 
   function isOver(): boolean {
     const now = Date.now();
@@ -177,6 +179,12 @@ export async function approvePlans(
     response.verdicts = incidents.map(({ status, reason }) => `${status}: ${reason}`);
     const [finding] = incidents.flatMap(({ diagnosis }) => diagnosis?.findings ?? []);
     if (finding) response.finding ??= { object: formatResource(finding.object), cause: finding.cause.id };
+    const shown = incidents.find(({ diagnosis, mergedInto }) => diagnosis && !mergedInto);
+    if (shown && !isScreenFinal) {
+      response.firstScreen = toFirstScreen(shown.diagnosis?.findings[0]);
+      // While the first investigation is open, a model may still add its finding.
+      isScreenFinal = shown.status !== 'open' || shown.investigation !== undefined;
+    }
     for (const item of details) recordVerdicts(response, requests, item);
     if (
       !response.alertQueries &&
@@ -196,6 +204,10 @@ export async function approvePlans(
     if (next || isRunning || isFirstLook || !response.alertQueries) activeAt = Date.now();
     if (!next || isRunning) continue;
     const { plan, request } = next;
+    if (answered.size === 0) {
+      response.firstScreen = toFirstScreen(incidents.find(({ id }) => id === request.incident)?.diagnosis?.findings[0]);
+      isScreenFinal = true;
+    }
     answered.add(request.id);
     const aim = classifyPlan(subject, plan, installation.listObjects());
     const decidedAt = Date.now();

@@ -6,6 +6,7 @@ import { type ApiClient, createApiClient } from '../../../src/cli/client/api-cli
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
+import { HistorySettings } from '../../../src/contracts/changes/history.ts';
 import { LlmSettings } from '../../../src/contracts/config/llm.ts';
 import type { SettingName } from '../../../src/contracts/config/settings.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
@@ -67,19 +68,24 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
  *
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process, with more time and a larger daily budget.
  * @param usesHistory - Whether it records changes.
+ * @param watched - If set, it has access only to these namespaces, and detects their problems itself.
  */
 export async function startMendgate(
   directory: string,
   kubeconfig: string,
   usesLlm: boolean,
   usesHistory = true,
+  watched?: readonly string[],
 ): Promise<MendgateServer> {
   loadNodeConfig(kubeconfig);
   await using cleanups = new AsyncDisposableStack();
   const data = join(directory, 'mendgate');
   const mendgate = (...args: string[]) => run(process.execPath, [launcher, ...args, `--data=${data}`]);
   const admin = [`--kubeconfig=${kubeconfig}`, '--context=admin'];
-  await mendgate('clusters', 'connect', 'prod', ...admin, '-A', '--allow=all', '--service-accounts=mendgate-faults');
+  const scope = watched
+    ? ['--service-accounts=mendgate-soak', '--namespace', ...watched]
+    : ['--service-accounts=mendgate-faults', '--allow=all', '-A'];
+  await mendgate('clusters', 'connect', 'prod', ...admin, ...scope);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
   if (usesLlm) await run(process.execPath, [launcher, 'integrations', 'llm', 'check'], { env });
@@ -88,7 +94,13 @@ export async function startMendgate(
   const api = createApiClient({ data, server: undefined, token: undefined });
   await pollUntil('Mendgate', async () => api.address, { timeoutMs: 120_000, intervalMs: 250 });
   await changeSetting(api, 'workflow', { approvals: { low: 1, medium: 1, high: 1, critical: 1 } });
-  await changeSetting(api, 'history', { enabled: usesHistory, intervalSeconds: historyIntervalSeconds });
+  const { document } = await api.call('get-setting', { params: { name: 'history' } });
+  const detection = { ...HistorySettings.parse(document).detection, enabled: true };
+  await changeSetting(
+    api,
+    'history',
+    watched ? { detection } : { enabled: usesHistory, intervalSeconds: historyIntervalSeconds },
+  );
   await api.call('put-evidence-source', {
     params: { source: 'metrics' },
     body: { config: { type: 'prometheus', url: prometheusUrl } },

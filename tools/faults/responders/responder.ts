@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../../../src/contracts/common/json.ts';
 import type { Case } from '../case.ts';
+import { FirstScreen } from '../first-screen.ts';
 import type { Installation } from '../installation.ts';
 import type { FiredAlert } from '../monitoring.ts';
 import { PlanAim } from '../truth.ts';
@@ -44,6 +45,8 @@ export type Claim = z.infer<typeof Claim>;
 export const Response = z.strictObject({
   /** The first finding of the first diagnosis that had one. */
   finding: z.strictObject({ object: z.string(), cause: z.string() }).optional(),
+  /** At the first plan, or else after the first investigation. Null without a finding. Absent in older trials and baselines. */
+  firstScreen: FirstScreen.nullable().optional(),
   plans: z.array(OfferedPlan),
   claims: z.array(Claim),
   /** What the alerts' own queries returned for the first diagnosis, by the alert's `Kind/name`. A snapshot lacks them. */
