@@ -42,6 +42,9 @@ export interface ScreenScore {
   evidence: boolean;
 }
 
+/** Starting pods and harmless releases leave such lines in every trial, with timeouts, refusals and names. */
+const incidental = /probe failed|MountVolume|^also changed/;
+
 /** Matches a resource's name, alone or as the start of a pod's name. */
 const matchName = (name: string): string =>
   `${name.replaceAll('.', '\\.')}(-\\d+|(-\\w{8,10})?-[b-df-hj-np-tv-z2-9]{5})?(?![\\w-])`;
@@ -49,8 +52,8 @@ const matchName = (name: string): string =>
 function findResource({ object, title, evidence, advice = '' }: FirstScreen, resource: string) {
   const [kind = '', name = ''] = resource.split('/');
   const bare = `(?<![\\w-])${matchName(name)}`;
-  // A name such as `api` or `queue` is also an ordinary word, so in a sentence it needs its kind, namespace or port.
-  const qualified = `((${kind}|Service|Pod|database)[ /]["\`]?|-\\d{5}/)${matchName(name)}|${bare}:\\d{2,5}\\b`;
+  // A name such as `api` or `queue` is also an ordinary word, so in a sentence it needs its kind, namespace, port or quotes.
+  const qualified = `((${kind}|Service|Pod|database)[ /]["\`]?|-\\d{5}/)${matchName(name)}|${bare}:\\d{2,5}\\b|"${name}"`;
   const headline = new RegExp(`/${matchName(name)}`).test(object) || new RegExp(bare).test(title);
   const inText = new RegExp(/[.-]/.test(name) ? bare : qualified, 'i');
   return { headline, anywhere: headline || [...evidence, advice].some((line) => inText.test(line)) };
@@ -61,10 +64,11 @@ export function judgeFirstScreen(subject: Case, screen: FirstScreen | null | und
   const truth = subject.family === 'no-change' ? findTruth(subject) : undefined;
   if (truth === undefined || screen === undefined) return undefined;
   if (screen === null) return { resource: false, headline: false, evidence: false };
-  const found = truth.resources.map((resource) => findResource(screen, resource));
+  const evidence = screen.evidence.filter((line) => !incidental.test(line));
+  const found = truth.resources.map((resource) => findResource({ ...screen, evidence }, resource));
   return {
     resource: found.some(({ anywhere }) => anywhere),
     headline: found.some(({ headline }) => headline),
-    evidence: screen.evidence.some((line) => truth.evidence.test(line)),
+    evidence: evidence.some((line) => truth.evidence.test(line)),
   };
 }

@@ -6,8 +6,9 @@ import { getApplication } from '../../../../tools/faults/applications/registry.t
 import { Case, Family, type Fault } from '../../../../tools/faults/case.ts';
 import { applyChanges, type Change, hashJson, isOverlapping } from '../../../../tools/faults/change.ts';
 import { connectToNode } from '../../../../tools/faults/cluster.ts';
-import { createGenerator, listCaseIds, type Screener } from '../../../../tools/faults/generator.ts';
+import { createGenerator, generateDisruptedCase, listCaseIds, type Screener } from '../../../../tools/faults/generator.ts';
 import { operators } from '../../../../tools/faults/operators/registry.ts';
+import { findTruth } from '../../../../tools/faults/operators/runtime.ts';
 import { isUndone, listKnownChanges } from '../../../../tools/faults/truth.ts';
 
 const schemas = {
@@ -64,6 +65,22 @@ test.each(Family.options)('the family %s has distinct faults, in all application
   expect(new Set(members.map(({ application, faults, during }) => hashJson([application, faults, during]))).size).toBe(
     22,
   );
+});
+
+test('an application in focus gets a third of the disruptions, and the others keep their order', () => {
+  const focused = listCaseIds({ 'no-change': 42 }).map((id) => generateDisruptedCase('1', id, 'tickets'));
+  const { inside = [], others = [] } = Object.groupBy(focused, ({ application }) =>
+    application === 'tickets' ? 'inside' : 'others',
+  );
+  expect(new Set(inside.map(({ faults }) => hashJson(faults))).size).toBe(14);
+  expect(new Set(inside.map(({ operator }) => operator)).size).toBe(11);
+  expect(others.slice(0, 22).map(({ faults }) => faults)).toEqual(
+    cases.filter(({ family }) => family === 'no-change').map(({ faults }) => faults),
+  );
+  const late = focused.filter(({ alertDelaySeconds }) => alertDelaySeconds === 900);
+  expect(late.length).toBeOneOf([6, 7]);
+  expect(late.map(({ application }) => application)).toContain('tickets');
+  expect(focused.filter((subject) => findTruth(subject) === undefined)).toEqual([]);
 });
 
 test('all changes are in place after the last release, and undone without it', () => {

@@ -293,3 +293,38 @@ test('reports the recoveries that were not reported, and the time from approval 
   expect(text).toContain('| Seconds from approval to any verdict | 200,');
   expect(text).toContain('Recovered, but reported as: escalated: Applied, not verified.');
 });
+
+describe('the first screen of a disruption', () => {
+  const disrupt = (disruption: Case['faults'][number]): Case => ({ ...fault, family: 'no-change', faults: [disruption] });
+  const lock = disrupt({ type: 'job', object: 'StatefulSet/db', command: '', summary: 'a Job locks a table' });
+  const load = disrupt({ type: 'load', object: 'Deployment/api', url: '', perSecond: 3, summary: 'many exports' });
+  const partner = disrupt({ type: 'partner', object: 'Deployment/api', failure: 'slow', summary: 'partner: slow' });
+  function show(subject: Case, object: string, line: string, timeline = fixed): Trial {
+    const firstScreen = { object, title: 'Requests fail', evidence: [line] };
+    const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000 }];
+    return buildTrial(timeline, { response: { firstScreen, plans, claims: [], verdicts: [] } }, subject);
+  }
+
+  test.each([
+    [lock, 'Job/data-export', '3 sessions wait for a lock', true, true],
+    [lock, 'StatefulSet/db', 'canceling statement due to statement timeout', false, true],
+    [lock, 'Deployment/api', 'Pod data-export-x7k2p started before the errors', true, false],
+    [load, 'Deployment/web', 'Requests to Deployment api rose from 1/s to 4/s', true, true],
+    [load, 'Deployment/web', 'Failed requests for /api/orders rose to 80 %', false, false],
+    [partner, 'Deployment/api', 'partner.example.com:443 timed out', true, true],
+  ])('%#: is compared with the truth', (subject, object, line, resource, evidence) => {
+    expect(judgeTrial(show(subject, object, line)).screen).toMatchObject({ resource, evidence });
+  });
+
+  test('is rated in all trials, and recovery only where an action can fix the fault', () => {
+    const trials = [
+      show({ ...lock, alertDelaySeconds: 900 }, 'Job/data-export', 'holds a lock'),
+      show(load, 'Deployment/web', '504', () => down),
+      show(partner, 'Deployment/api', 'timed out', () => down),
+    ];
+    expect(buildReport(trials).disruptions.slice(0, 2)).toMatchObject([
+      { key: 'All', explained: { count: 1, total: 3 }, recovered: { count: 1, total: 2 } },
+      { key: 'Alert after 15 minutes', explained: { count: 1, total: 1 } },
+    ]);
+  });
+});
