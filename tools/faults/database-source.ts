@@ -25,7 +25,10 @@ export function listAccessChanges({ manifests }: Application): Change[] {
 }
 
 /** Creates the user, and keeps the database connected as an evidence source until the installation ends. */
-export async function connectDatabase({ api }: Pick<MendgateServer, 'api'>, installation: Installation): Promise<void> {
+export async function connectDatabase(
+  { api, setDatabase }: Pick<MendgateServer, 'api' | 'setDatabase'>,
+  installation: Installation,
+): Promise<void> {
   const { application, cluster, namespaces, cleanups } = installation;
   if (application.database === undefined) return;
   const { type, name } = application.database;
@@ -46,7 +49,7 @@ export async function connectDatabase({ api }: Pick<MendgateServer, 'api'>, inst
     const host = address === 'None' ? pod?.status?.podIP : address;
     if (host === undefined || host === connected) return;
     const config = { type, host, service: `${source}/${name}`, tls: 'disable' };
-    await api.call('put-evidence-source', { params: { source }, body: { config, credential: `mendgate:${password}` } });
+    await setDatabase(source, { config, credential: `mendgate:${password}` });
     connected = host;
   }
   await updateSource();
@@ -60,7 +63,7 @@ export async function connectDatabase({ api }: Pick<MendgateServer, 'api'>, inst
   cleanups.defer(async () => {
     stop.abort();
     await updating;
-    await api.call('delete-evidence-source', { params: { source } });
+    await setDatabase(source);
   });
   const test = await api.call('test-evidence-source', { params: { source } });
   if (!test.ok) throw new Error(`Mendgate cannot read the database: ${JSON.stringify(test)}`);

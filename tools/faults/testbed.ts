@@ -40,7 +40,7 @@ async function startGitOps(directory: string, cleanups: AsyncDisposableStack): R
 export async function startTestbed(
   kubeconfig: string,
   directory: string,
-  server?: Pick<MendgateServer, 'api' | 'webhook' | 'waitUntilRecorded' | 'connectRepository'>,
+  server?: Pick<MendgateServer, 'api' | 'setDatabase' | 'webhook' | 'waitUntilRecorded' | 'connectRepository'>,
 ): Promise<Testbed> {
   await using cleanups = new AsyncDisposableStack();
   const cluster = cleanups.use(await connectToNode(kubeconfig));

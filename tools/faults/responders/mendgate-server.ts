@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
@@ -24,6 +24,12 @@ const launcher = join(import.meta.dirname, '../../../bin/mendgate.js');
 /** How often incidents are read. */
 export const pollIntervalMs = 3000;
 
+/** The settings of an evidence source, and its `USER:PASSWORD`. */
+interface DatabaseSource {
+  config: Record<string, string> & { type: string };
+  credential: string;
+}
+
 /** The built product, connected to the test node. */
 export interface MendgateServer extends AsyncDisposable {
   api: ApiClient;
@@ -34,6 +40,8 @@ export interface MendgateServer extends AsyncDisposable {
   waitUntilRecorded(): Promise<void>;
   /** Lets Mendgate open pull requests in a repository, until the result is disposed. */
   connectRepository(name: string, repository: GiteaRepository): Promise<AsyncDisposable>;
+  /** Makes a namespace's database an evidence source, also of its snapshots. Without settings, removes it. */
+  setDatabase(namespace: string, source?: DatabaseSource): Promise<void>;
   /** Writes `mendgate snapshot` of these namespaces to a compressed archive. */
   saveSnapshot(namespaces: readonly string[], path: string): Promise<void>;
 }
@@ -122,6 +130,7 @@ export async function startMendgate(
     known.set(id, { at: Date.now(), details });
     return details;
   }
+  const databases = new Map<string, DatabaseSource>();
   const running = cleanups.move();
   return {
     api,
@@ -142,14 +151,28 @@ export async function startMendgate(
       await api.call('connect-repository', { params, body: { provider: 'gitea', url, token } });
       return { [Symbol.asyncDispose]: async () => void (await api.call('disconnect-repository', { params })) };
     },
+    async setDatabase(source, body) {
+      if (body) databases.set(source, body);
+      else databases.delete(source);
+      if (body) await api.call('put-evidence-source', { params: { source }, body });
+      else await api.call('delete-evidence-source', { params: { source } });
+    },
     async saveSnapshot(namespaces, path) {
       const scratch = mkdtempSync(join(directory, 'snapshot-'));
       const source = usesHistory ? [...admin, '--cluster=prod'] : admin;
+      const database = databases.get(namespaces[0] ?? '');
+      const [evidence, credentialFile] = [join(scratch, 'evidence.json'), join(scratch, 'credential')];
+      if (database) writeFileSync(credentialFile, database.credential, { mode: 0o600 });
+      const sources = [
+        { type: 'prometheus', url: prometheusUrl },
+        ...(database ? [{ ...database.config, credentialFile }] : []),
+      ];
+      writeFileSync(evidence, JSON.stringify(sources));
       await mendgate(
         'snapshot',
         join(scratch, 'snapshot'),
         ...source,
-        `--prometheus=${prometheusUrl}`,
+        `--evidence=${evidence}`,
         '--namespace',
         ...namespaces,
       );

@@ -6,7 +6,12 @@ import { getApplication } from '../../../../tools/faults/applications/registry.t
 import { Case, Family, type Fault } from '../../../../tools/faults/case.ts';
 import { applyChanges, type Change, hashJson, isOverlapping } from '../../../../tools/faults/change.ts';
 import { connectToNode } from '../../../../tools/faults/cluster.ts';
-import { createGenerator, generateDisruptedCase, listCaseIds, type Screener } from '../../../../tools/faults/generator.ts';
+import {
+  createGenerator,
+  generateDisruptedCase,
+  listCaseIds,
+  type Screener,
+} from '../../../../tools/faults/generator.ts';
 import { operators } from '../../../../tools/faults/operators/registry.ts';
 import { findTruth } from '../../../../tools/faults/operators/runtime.ts';
 import { isUndone, listKnownChanges } from '../../../../tools/faults/truth.ts';

@@ -295,7 +295,11 @@ test('reports the recoveries that were not reported, and the time from approval 
 });
 
 describe('the first screen of a disruption', () => {
-  const disrupt = (disruption: Case['faults'][number]): Case => ({ ...fault, family: 'no-change', faults: [disruption] });
+  const disrupt = (disruption: Case['faults'][number]): Case => ({
+    ...fault,
+    family: 'no-change',
+    faults: [disruption],
+  });
   const lock = disrupt({ type: 'job', object: 'StatefulSet/db', command: '', summary: 'a Job locks a table' });
   const load = disrupt({ type: 'load', object: 'Deployment/api', url: '', perSecond: 3, summary: 'many exports' });
   const partner = disrupt({ type: 'partner', object: 'Deployment/api', failure: 'slow', summary: 'partner: slow' });
