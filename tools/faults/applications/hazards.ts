@@ -105,7 +105,7 @@ export function buildSecretRotation({ object, secret }: Database): Hazard {
 
 /** A Job keeps 16 slow requests open. `sign` is what the workload logs when it is saturated. */
 export function buildFlood(object: string, name: string, url: string, sign?: string): Hazard {
-  const evidence = matchDemand([new URL(url).pathname, sign ?? []].flat().join('|'));
+  const evidence = matchDemand([url.slice(url.lastIndexOf('/')), sign ?? []].flat().join('|'));
   return {
     type: 'job',
     object,

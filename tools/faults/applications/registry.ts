@@ -68,7 +68,7 @@ const shop: Application = {
         // The exports need six threads. A pod has four, and the quota and the database allow four pods.
         truth: { resources: ['Deployment/api'], evidence: matchDemand('/export'), fix: 'scale' },
       },
-      buildFlood('Deployment/api', 'catalog-sync', 'http://api:8000/export'),
+      buildFlood('Deployment/api', 'catalog-sync', 'http://web/api/export'),
     ],
   },
   database: { type: 'postgres', name: 'db' },

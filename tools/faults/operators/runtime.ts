@@ -58,7 +58,8 @@ const listFullVolumes: ListDisruptions = ({ manifests }) =>
   });
 
 const partnerEvidence: Record<PartnerFailure, RegExp> = {
-  stopped: /refused/i,
+  // Harmless noise has refusals on the loopback address.
+  stopped: /^(?!.*(127\.0\.0\.1|traces)).*refused/i,
   // The applications answer 503 themselves, so the number alone is not enough.
   unavailable: /(Error|answered|returned):? 503|503:? "?Service Unavailable/i,
   slow: /time(d |-)?out|not (answer|respond)/i,

@@ -1,4 +1,5 @@
 require "net/http"
+require "timeout"
 require_relative "store"
 
 def sign
@@ -31,13 +32,15 @@ loop do
   queue = Beaneater.new(ENV.fetch("BEANSTALKD_URL"))
   queue.tubes.watch!("tickets")
   loop do
-    job = queue.tubes.reserve
+    job = Timeout.timeout(8, Beaneater::NotConnected, "reserve timed out") { queue.tubes.reserve(5) }
     begin
       issue(*JSON.parse(job.body).values_at("booking", "pages"))
     rescue StandardError => error
       LOG.error(error)
     end
     job.delete
+  rescue Beaneater::TimedOutError
+    next
   end
 rescue Beaneater::NotConnected, Beaneater::UnexpectedResponse, SystemCallError => error
   LOG.error(error)
