@@ -80,7 +80,7 @@ export const tickets: Application = {
   service: 'edge',
   programs: [
     { image: 'tickets/boxoffice:4.1.2', file: 'tickets/boxoffice.sh', bugs: [] },
-    { image: 'tickets/issuer:2.3.0', file: 'tickets/issuer.sh', bugs: [] },
+    { image: 'tickets/issuer:2.3.1', file: 'tickets/issuer.sh', bugs: [] },
   ],
   delivery: 'apply',
   badSettings: { crash: {}, fail: {} },

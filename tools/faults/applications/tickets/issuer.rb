@@ -29,8 +29,9 @@ Thread.new do
 end
 
 loop do
-  queue = Beaneater.new(ENV.fetch("BEANSTALKD_URL"))
-  queue.tubes.watch!("tickets")
+  queue = Timeout.timeout(3, Beaneater::NotConnected, "connect timed out") do
+    Beaneater.new(ENV.fetch("BEANSTALKD_URL")).tap { |client| client.tubes.watch!("tickets") }
+  end
   loop do
     job = Timeout.timeout(8, Beaneater::NotConnected, "reserve timed out") { queue.tubes.reserve(5) }
     begin

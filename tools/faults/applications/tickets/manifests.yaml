@@ -174,7 +174,7 @@ spec:
       hostAliases: [{ ip: 10.200.0.1, hostnames: [partner.example.com] }]
       containers:
         - name: issuer
-          image: registry.example.com/tickets/issuer:2.3.0
+          image: registry.example.com/tickets/issuer:2.3.1
           envFrom: [{ configMapRef: { name: backends } }]
           env:
             - { name: DATABASE_PASSWORD, valueFrom: { secretKeyRef: { name: store-login, key: password } } }
