@@ -1,7 +1,7 @@
 // Gives an application's database a monitoring user, as docs/guides/evidence-sources.md describes.
 import { setInterval } from 'node:timers/promises';
 import type { Application } from './applications/application.ts';
-import { runSql } from './applications/hazards.ts';
+import { runMariaDbSql, runSql } from './applications/hazards.ts';
 import type { Change } from './change.ts';
 import { startDisruption } from './disruptions.ts';
 import type { Installation } from './installation.ts';
@@ -11,7 +11,7 @@ import type { MendgateServer } from './responders/mendgate-server.ts';
 const password = 'linen-beacon-35';
 const createUser = {
   postgres: runSql(`CREATE ROLE mendgate LOGIN PASSWORD '${password}'`, 'GRANT pg_read_all_stats TO mendgate'),
-  mysql: `mariadb -S /tmp/mysql.sock -e "GRANT PROCESS ON *.* TO mendgate IDENTIFIED BY '${password}'"`,
+  mysql: runMariaDbSql(`GRANT PROCESS ON *.* TO mendgate IDENTIFIED BY '${password}'`),
 };
 
 /** Lists the changes to the first release with which the server accepts the user. */

@@ -87,6 +87,9 @@ const disconnect = 'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE
 export const runSql = (...statements: string[]): string =>
   `${psql} -h /tmp postgres ${statements.map((statement) => `-c "${statement}"`).join(' ')}`;
 
+/** Returns the command that runs a statement as the administrator in a MariaDB pod. */
+export const runMariaDbSql = (statement: string): string => `mariadb -S /tmp/mysql.sock -e "${statement}"`;
+
 const setPostgresPassword = (password: string): string => runSql(`ALTER ROLE shop PASSWORD '${password}'`, disconnect);
 
 /** The password changes in PostgreSQL and in the Secret. Running clients keep the old one. */
@@ -133,8 +136,7 @@ export function listPostgresHazards(database: Database, url: string, table: stri
 /** @param connections - The server's `max_connections`. */
 export function listMariaDbHazards(database: Database, host: string, table: string, connections: number): Hazards {
   const client = `mariadb -h ${host} -u wordpress -p$MARIADB_PASSWORD wordpress`;
-  const setPassword = (password: string) =>
-    `mariadb -S /tmp/mysql.sock -e "ALTER USER wordpress IDENTIFIED BY '${password}'"`;
+  const setPassword = (password: string) => runMariaDbSql(`ALTER USER wordpress IDENTIFIED BY '${password}'`);
   return listDatabaseHazards(database, {
     rotate: setPassword('rotated'),
     reset: setPassword('$MARIADB_PASSWORD'),
