@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type ApiClient, createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { ListResponse } from '../../../src/contracts/api/common.ts';
 import type { IncidentDetails } from '../../../src/contracts/api/incidents.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
+import { HistorySettings } from '../../../src/contracts/changes/history.ts';
 import { LlmSettings } from '../../../src/contracts/config/llm.ts';
 import type { SettingName } from '../../../src/contracts/config/settings.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
@@ -23,6 +24,12 @@ const launcher = join(import.meta.dirname, '../../../bin/mendgate.js');
 /** How often incidents are read. */
 export const pollIntervalMs = 3000;
 
+/** The settings of an evidence source, and its `USER:PASSWORD`. */
+interface DatabaseSource {
+  config: Record<string, string> & { type: string };
+  credential: string;
+}
+
 /** The built product, connected to the test node. */
 export interface MendgateServer extends AsyncDisposable {
   api: ApiClient;
@@ -33,6 +40,8 @@ export interface MendgateServer extends AsyncDisposable {
   waitUntilRecorded(): Promise<void>;
   /** Lets Mendgate open pull requests in a repository, until the result is disposed. */
   connectRepository(name: string, repository: GiteaRepository): Promise<AsyncDisposable>;
+  /** Makes a namespace's database an evidence source, also of its snapshots. Without settings, removes it. */
+  setDatabase(namespace: string, source?: DatabaseSource): Promise<void>;
   /** Writes `mendgate snapshot` of these namespaces to a compressed archive. */
   saveSnapshot(namespaces: readonly string[], path: string): Promise<void>;
 }
@@ -67,19 +76,24 @@ async function relaxLlmLimits(api: ApiClient): Promise<void> {
  *
  * @param usesLlm - Whether it gets the `LLM_*` variables of this process, with more time and a larger daily budget.
  * @param usesHistory - Whether it records changes.
+ * @param watched - If set, it has access only to these namespaces, and detects their problems itself.
  */
 export async function startMendgate(
   directory: string,
   kubeconfig: string,
   usesLlm: boolean,
   usesHistory = true,
+  watched?: readonly string[],
 ): Promise<MendgateServer> {
   loadNodeConfig(kubeconfig);
   await using cleanups = new AsyncDisposableStack();
   const data = join(directory, 'mendgate');
   const mendgate = (...args: string[]) => run(process.execPath, [launcher, ...args, `--data=${data}`]);
   const admin = [`--kubeconfig=${kubeconfig}`, '--context=admin'];
-  await mendgate('clusters', 'connect', 'prod', ...admin, '-A', '--allow=all', '--service-accounts=mendgate-faults');
+  const scope = watched
+    ? ['--service-accounts=mendgate-soak', '--namespace', ...watched]
+    : ['--service-accounts=mendgate-faults', '--allow=all', '-A'];
+  await mendgate('clusters', 'connect', 'prod', ...admin, ...scope);
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => usesLlm && name.startsWith('LLM_')));
   // Mendgate carries on without a model that fails, which would be scored as the model's result.
   if (usesLlm) await run(process.execPath, [launcher, 'integrations', 'llm', 'check'], { env });
@@ -88,7 +102,13 @@ export async function startMendgate(
   const api = createApiClient({ data, server: undefined, token: undefined });
   await pollUntil('Mendgate', async () => api.address, { timeoutMs: 120_000, intervalMs: 250 });
   await changeSetting(api, 'workflow', { approvals: { low: 1, medium: 1, high: 1, critical: 1 } });
-  await changeSetting(api, 'history', { enabled: usesHistory, intervalSeconds: historyIntervalSeconds });
+  const { document } = await api.call('get-setting', { params: { name: 'history' } });
+  const detection = { ...HistorySettings.parse(document).detection, enabled: true };
+  await changeSetting(
+    api,
+    'history',
+    watched ? { detection } : { enabled: usesHistory, intervalSeconds: historyIntervalSeconds },
+  );
   await api.call('put-evidence-source', {
     params: { source: 'metrics' },
     body: { config: { type: 'prometheus', url: prometheusUrl } },
@@ -110,6 +130,7 @@ export async function startMendgate(
     known.set(id, { at: Date.now(), details });
     return details;
   }
+  const databases = new Map<string, DatabaseSource>();
   const running = cleanups.move();
   return {
     api,
@@ -130,14 +151,28 @@ export async function startMendgate(
       await api.call('connect-repository', { params, body: { provider: 'gitea', url, token } });
       return { [Symbol.asyncDispose]: async () => void (await api.call('disconnect-repository', { params })) };
     },
+    async setDatabase(source, body) {
+      if (body) databases.set(source, body);
+      else databases.delete(source);
+      if (body) await api.call('put-evidence-source', { params: { source }, body });
+      else await api.call('delete-evidence-source', { params: { source } });
+    },
     async saveSnapshot(namespaces, path) {
       const scratch = mkdtempSync(join(directory, 'snapshot-'));
       const source = usesHistory ? [...admin, '--cluster=prod'] : admin;
+      const database = databases.get(namespaces[0] ?? '');
+      const [evidence, credentialFile] = [join(scratch, 'evidence.json'), join(scratch, 'credential')];
+      if (database) writeFileSync(credentialFile, database.credential, { mode: 0o600 });
+      const sources = [
+        { type: 'prometheus', url: prometheusUrl },
+        ...(database ? [{ ...database.config, credentialFile }] : []),
+      ];
+      writeFileSync(evidence, JSON.stringify(sources));
       await mendgate(
         'snapshot',
         join(scratch, 'snapshot'),
         ...source,
-        `--prometheus=${prometheusUrl}`,
+        `--evidence=${evidence}`,
         '--namespace',
         ...namespaces,
       );
