@@ -3,6 +3,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { suspectChange } from './causes/changes/suspect-change.ts';
 import { isSymptom } from './causes/registry.ts';
+import { failureStartsHere } from './causes/requests/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets, urgencies } from './hypothesis.ts';
 import type { Survey } from './survey.ts';
 import { type Alerting, isLinked } from './symptoms.ts';
@@ -101,9 +102,13 @@ export function selectHypotheses(
   const likely = relevant.filter(
     (item) => !isWeak(item) && !isSymptom(item.analysis) && item.analysis.confidence >= likelyConfidence,
   );
-  // A change is blamed for its timing, which does not rule out a fault of a node.
+  // A change is blamed for its timing, and errors start somewhere. Neither rules out a fault of a node.
   const isRuledOut = (item: Hypothesis) =>
-    isWeak(item) && likely.some(({ analysis }) => !isCircumstantial(item) || analysis.analyzer !== suspectChange.id);
+    isWeak(item) &&
+    likely.some(
+      ({ analysis }) =>
+        !isCircumstantial(item) || ![suspectChange.id, failureStartsHere.id].includes(analysis.analyzer),
+    );
   const findings = new Set(relevant.filter((item) => !isRuledOut(item)));
   return { findings: [...findings], unrelated: inScope.filter((item) => !findings.has(item) && !item.isLastResort) };
 }

@@ -8,7 +8,7 @@ import type { Resource } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { getOrigin, type SourcedCall } from '../../contracts/remediation/plan.ts';
+import type { SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
@@ -148,7 +148,7 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
     (repairSources.includes(call.source) || (blamed && overwrites(writes, blamed)) || restoresValue(analysis, writes));
   // A rule that states a limit to be too low removes that cause by raising it. More load is still there afterwards.
   const isRaisedLimit =
-    getOrigin(analysis) === 'rules' && !needsSymptom(analysis) && reliefs.every((relief) => relief === 'capacity');
+    call.source !== 'llm' && !needsSymptom(analysis) && reliefs.every((relief) => relief === 'capacity');
   const isGuess = replacesPods(call.id) && call.source === 'estimate';
   return (reliefs.length > 0 && !isRepair && !isRaisedLimit) || isGuess
     ? `what led to "${analysis.cause.title}" is not removed`

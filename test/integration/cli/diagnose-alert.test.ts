@@ -36,7 +36,8 @@ test('--alert needs a readable file and --source', async () => {
 
 test('a firing alert without a cause is not healthy in the CLI, the API or an export', async () => {
   const { stdout, code } = await diagnoseAlert(writeFile(buildAlertmanagerPayload({ workload: 'api' })));
-  expect({ stdout, code }).toEqual({ stdout: 'An alert is firing, but no cause was found.\n', code: 1 });
+  expect(code).toBe(1);
+  expect(stdout).toMatch(/^An alert is firing, but no cause was found\.\s+No metrics source .* database shop-\d+\/db/s);
 
   const server = await startTestServer({ scenario: 'demo-healthy' });
   const payload = buildAlertmanagerPayload({ namespace: 'shop', workload: 'cart' });
@@ -47,7 +48,10 @@ test('a firing alert without a cause is not healthy in the CLI, the API or an ex
 
   await server.deliver(payload);
   await server.until('the end', () => findEndedIncident(server));
-  expect(await mendgate('diagnose', '--snapshot', await exportIncident(server))).toMatchObject({ stdout, code });
+  expect(await mendgate('diagnose', '--snapshot', await exportIncident(server))).toMatchObject({
+    stdout: expect.stringMatching(/^An alert is firing, but no cause/),
+    code,
+  });
 });
 
 test("an export has the alerts and guardrails that were diagnosed, and gives the incident's plan", async () => {

@@ -11,11 +11,12 @@ import type { ClusterState } from '../../evidence/types.ts';
 import { omitUndefined } from '../causes/cause.ts';
 import { yieldsToChange } from '../causes/derive.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
+import { failureStartsHere } from '../causes/requests/registry.ts';
 import { type Hypothesis, isWeak, listAffected, listOtherTargets } from '../hypothesis.ts';
 import { absorb } from '../merge.ts';
 import type { Survey } from '../survey.ts';
 import type { Alerting } from '../symptoms.ts';
-import { type Component, isTroubled, observePath } from './components.ts';
+import { type Component, isTroubled, listReachable, observePath } from './components.ts';
 import { explainByContention, explainByNewClient } from './explanations/blocking-client.ts';
 import type { Explainer, Explanation } from './explanations/explanation.ts';
 import { explainByFailingDependency } from './explanations/failing-dependency.ts';
@@ -88,15 +89,14 @@ function addTrail(
     (found, explain) => found ?? explain(longest),
     undefined,
   );
-  const { source } = longest;
-  if (explained === undefined && (!isTroubled(source) || source.view.unready.length > 0)) return hypotheses;
+  if (explained === undefined && !isStart(longest.source)) return hypotheses;
   const trail = { ...longest, relays };
   const found = toHypothesis(trail, explained ?? describeSource(longest));
   const { effects = [], rivals = [] } = Object.groupBy(
     hypotheses.filter((item) => isAboutPath(trail, item)),
     (item) => (isEffect(trail, found, item) ? 'effects' : 'rivals'),
   );
-  const better = rivals.find((rival) => isBetter(rival, found));
+  const better = rivals.find((rival) => isBetter(trail, rival, found));
   if (better && !isOn([trail.source], better)) return hypotheses;
   const root = better ? { ...better, link: better.link ?? found.link } : found;
   const absorbed = better ? effects.filter((item) => isRelayed(trail, item)) : effects;
@@ -112,6 +112,12 @@ function isAboutPath({ components, starts }: Trail, item: Hypothesis): boolean {
 }
 
 const isLongRunning = ({ kind }: KubeObject): boolean => longRunningKinds.some((item) => item === kind);
+
+/** Rules know more about unready pods, and workloads that slow each other down in a cycle have no start. */
+const isStart = (source: Component): boolean =>
+  isTroubled(source) &&
+  source.view.unready.length === 0 &&
+  (source.errors.length > 0 || !source.dependencies.some(isTroubled));
 
 const isRunning = ({ view }: Component): boolean =>
   view.shortfall === undefined && view.problems.every(({ symptom }) => symptom === 'not-ready');
@@ -133,11 +139,14 @@ function isEffect(trail: Trail, { analysis }: Hypothesis, item: Hypothesis): boo
   return isRelayed(trail, item) || (isSubject && restatesFailure(item.analysis));
 }
 
-/** Any cause is better than one that is inferred from the lack of another. */
-const isBetter = (rival: Hypothesis, { analysis }: Hypothesis): boolean =>
-  !isWeak(rival) &&
-  !isSymptom(rival.analysis) &&
-  (getCause(analysis.analyzer)?.yieldsToOtherCauses !== undefined || rival.analysis.confidence > analysis.confidence);
+function isBetter({ source }: Trail, rival: Hypothesis, { analysis }: Hypothesis): boolean {
+  if (isWeak(rival)) return false;
+  // Any cause is better than one that is inferred from the lack of another, and so is a symptom further in.
+  const isInferred = getCause(analysis.analyzer)?.yieldsToOtherCauses !== undefined;
+  if (isSymptom(rival.analysis))
+    return analysis.analyzer === failureStartsHere.id && isOn(listReachable(source).slice(1), rival);
+  return isInferred || rival.analysis.confidence > analysis.confidence;
+}
 
 function toHypothesis({ starts, source, relays, hasImpact }: Trail, explanation: Explanation): Hypothesis {
   const { cause, object, title, confidence, evidence, facts, recommendations } = explanation;

@@ -34,7 +34,8 @@ const continuationLine =
 /** Unlike a frame, the line of an exception is not indented. It has a type and, usually, a message. */
 const exceptionLine =
   /^(?:Caused by: |\s{0,4}---> |\s{0,4}\[cause\]: )?((?:[\w$]{1,80}(?:\.|::)){0,12}[A-Z]\w{1,80}(?: \[\w{1,60}\])?: .*|[\w.$]{1,200}(?:Error|Exception))$/;
-const pythonTraceback = 'Traceback (most recent call last):';
+/** The first line of a stack trace in Python. */
+export const pythonTraceback = 'Traceback (most recent call last):';
 /** Go and logfmt escape the line breaks of a multiline error. */
 const escapedBreak = /(?:\\r)?\\n(?:\\t| {1,20})?/;
 const method = '(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|PROPFIND)';

@@ -1,5 +1,5 @@
 import { parseLoggedAddress } from './address.ts';
-import type { LogEntry } from './entries.ts';
+import { type LogEntry, pythonTraceback } from './entries.ts';
 import {
   applicationPatterns,
   crashPatterns,
@@ -122,7 +122,7 @@ const clientDisconnect =
 
 /** Returns the distinct matches in a log entry and its stack trace. For chained exceptions, uses the root cause. */
 export function matchLogEntry(
-  { texts, request, level }: LogEntry,
+  { texts, request, level, exception }: LogEntry,
   matchLine: (line: string) => LogMatch[],
 ): LogMatch[] {
   if (request !== undefined) {
@@ -137,7 +137,9 @@ export function matchLogEntry(
   // `Error:` is a log level unless a stack trace follows.
   const isThrown =
     level === undefined || (/^Error: /.test(texts[0] ?? '') && texts.some((text) => stackFrame.test(text)));
-  const thrown = isThrown ? uncaughtException.exec(texts[0] ?? '')?.groups?.name : undefined;
+  const thrown = isThrown
+    ? uncaughtException.exec((texts[0] === pythonTraceback ? exception : texts[0]) ?? '')?.groups?.name
+    : undefined;
   const byText = texts.map((text, index) =>
     stackFrame.test(text) || isSourceExcerpt(text, texts[index - 1]) ? [] : matchLine(text),
   );

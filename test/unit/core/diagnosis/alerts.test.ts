@@ -130,10 +130,8 @@ describe('what a workload runs on', () => {
     );
     const log = appLog('prices', `2026-03-03T09:40:00Z INFO started\n${errors.join('')}`);
     const reads = [stopped(node, 'kube-proxy'), log];
-    const { evidenceGaps } = diagnose(cluster(healthy, { reads }), {
-      alerts: [{ namespace: 'shop', workload: 'front' }],
-    });
-    expect(evidenceGaps).toMatchObject([{ source: 'cause of deployment/shop/prices' }]);
+    const { findings } = diagnose(cluster(healthy, { reads }), { alerts: [{ namespace: 'shop', workload: 'front' }] });
+    expect(findings.map(({ object }) => object.name)).toEqual(node === 'node-1' ? ['prices', node] : ['prices']);
   });
 
   test('is found if only its namespace was read', () => {

@@ -210,7 +210,7 @@ describe('the change that explains a failure', () => {
       reads: [frontErrors],
     });
     expect(plan).toBeUndefined();
-    expect(finding?.cause.title).toMatch(/^Cause unknown/);
+    expect(finding?.cause.title).toBe('Calls from front to orders fail');
     expect(optional).toEqual([
       'Revert containers[app].image of Deployment prices',
       'Revert data.POOL_SIZE of ConfigMap settings',
@@ -316,7 +316,9 @@ describe('the change that explains a failure', () => {
     });
     const objects = silent.map((item) => (item === settings ? tuned : item));
     const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
-    expect(finding?.evidence[0]?.message).toMatch(/changed from "….{9,30}-Xmx1g" to "….{9,30}-Xmx1m"/);
+    expect(finding?.evidence.map(({ message }) => message).join('\n')).toMatch(
+      /changed from "….{9,30}-Xmx1g" to "….{9,30}-Xmx1m"/,
+    );
   });
 
   it.each([

@@ -112,7 +112,8 @@ function findStart(cluster: ClusterState, workload: KubeObject) {
   const [at] = view.pods.flatMap((pod) => (pod.status?.phase === 'Running' ? getStartTime(pod) : [])).sort();
   if (at === undefined) return undefined;
   // A new revision of a client that was there before is a release, and is judged as one.
-  if (workload.kind !== 'CronJob') return view.earlier.length === 0 ? { object: workload, view, at } : undefined;
+  const createdAt = parseInstant(workload.metadata.creationTimestamp) ?? '';
+  if (workload.kind !== 'CronJob') return { object: workload, view, at: workload.kind === 'Job' ? at : createdAt };
   const listed = listJobRuns(cluster, workload);
   const runs = listed.is === 'found' ? listed.runs : [];
   const active = runs.findLast(({ status }) => status?.active);

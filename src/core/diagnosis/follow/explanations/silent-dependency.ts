@@ -32,7 +32,8 @@ export const explainBySilence: Explainer = (trail) => {
     return toExplanation(consumer, 'has stopped taking work from its queue', [silence, ...quoteFailure(trail, source)]);
   }
   const isWorking = ({ view }: Component) => view.pods.some((pod) => getActivity(cluster, view, pod).is === 'working');
-  if (source.errors.length === 0 && source.view.pods.every(hasLostReadiness) && source.dependencies.every(isWorking)) {
+  const isUnready = trail.relays.length > 0 && source.view.pods.every(hasLostReadiness);
+  if (isUnready && source.errors.length === 0 && source.dependencies.every(isWorking)) {
     const affected = [source, ...trail.relays.slice(-1)];
     return toExplanation(
       source,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import { getCause } from '../../../../../src/core/diagnosis/causes/registry.ts';
+import { requestCauses } from '../../../../../src/core/diagnosis/causes/requests/registry.ts';
 import { listKnownCauses } from '../../../../../src/core/planning/cause-catalog.ts';
 import { admissionExamples } from './examples/admission.ts';
 import { awsExamples } from './examples/aws.ts';
@@ -56,7 +57,8 @@ for (const example of examples) {
   });
 }
 
-const causes = listKnownCauses();
+// The causes that are found by following a failure need an alert. They have their examples in follow.test.ts.
+const causes = listKnownCauses().filter(({ id }) => !requestCauses.some((cause) => cause.id === id));
 const withPlan = examples.filter(({ action }) => action !== undefined);
 
 test('every cause has an example', () => {

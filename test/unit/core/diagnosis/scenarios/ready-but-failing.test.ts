@@ -168,7 +168,7 @@ rows.push(
     'traces identify the last failing service in a chain',
     chain,
     [traces([traceEdge('web', 'cart', 45), traceEdge('cart', 'ledger', 46)])],
-    ['Deployment/ledger workload.request-errors'],
+    ['Deployment/ledger workload.failure-starts-here'],
   ],
   ['healthy: low error rate', chain, [traces([traceEdge('web', 'cart', 4), traceEdge('cart', 'ledger', 5)])], []],
   [
@@ -238,7 +238,7 @@ rows.push(
       appLog('cart', repeatedLog('WARN socket closed: read: connection reset by peer remote=198.51.100.7')),
       traces([traceEdge('web', 'cart', 45), traceEdge('cart', 'ledger', 46)]),
     ],
-    ['Deployment/ledger workload.request-errors'],
+    ['Deployment/ledger workload.failure-starts-here'],
   ],
   [
     'healthy: trace export fails',

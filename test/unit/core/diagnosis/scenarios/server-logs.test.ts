@@ -96,7 +96,7 @@ describeScenarios('requests fail after a release', {
     Object.entries(failedRequestFormats).map(([server, line]) => [
       server,
       {
-        expected: ['Deployment/web workload.request-errors'],
+        expected: ['Deployment/web workload.failure-starts-here'],
         fixtures: workloadFixtures('shop/web', { releaseAge: 1800, logs: timestampedLog(line) }),
       },
     ]),

@@ -364,7 +364,7 @@ describe('new log errors that nothing explains', () => {
     const { record } = await fromCluster({ fixtures })();
     const resource = { kind: 'Deployment', namespace: 'shop', name: 'orders' };
     const diagnosis = diagnose(record, { alerts: [{ resource }] });
-    expect(diagnosis).toMatchObject({ healthy: false, findings: [], evidenceGaps: [gap] });
+    expect(diagnosis.findings).toMatchObject([{ object: resource, cause: { id: 'workload.failure-starts-here' } }]);
   });
 });
 

@@ -39,7 +39,7 @@ export const metricExamples: Example[] = [
     params: { container: 'app', memoryLimit: '512Mi' },
   },
   { cause: 'workload.connections-exhausted', evidence: shop({ ...slow, connections_waiting: [0, 40] }) },
-  { cause: 'workload.request-errors', evidence: shop({ request_success_percent: [92, 50] }) },
+  { cause: 'workload.request-errors', evidence: shop({ request_latency_absent: [0, 1] }) },
   {
     cause: 'workload.dependency-degraded',
     evidence: fromCluster({

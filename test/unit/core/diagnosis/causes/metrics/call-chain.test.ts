@@ -211,7 +211,7 @@ const unhealthy: [string, ClusterStateRecord, string, string][] = [
     stateWithTelemetry(shop(), {
       calls: chain.map((call) => ({ ...call, errorPercent: call.to === 'cart' ? 45 : 0 })),
     }),
-    'Deployment cart: workload.request-errors',
+    'Deployment cart: workload.failure-starts-here',
     '',
   ],
   [
@@ -220,7 +220,7 @@ const unhealthy: [string, ClusterStateRecord, string, string][] = [
       metrics: ['front', 'web', 'cart'].flatMap((service) => metricPair('log_error_lines', { service }, 2, 900)),
       calls: chain,
     }),
-    'Deployment cart: workload.request-errors',
+    'Deployment cart: workload.failure-starts-here',
     'front web',
   ],
   [
@@ -241,7 +241,7 @@ const unhealthy: [string, ClusterStateRecord, string, string][] = [
       ],
       calls: chain,
     }),
-    'Deployment cart: workload.request-errors',
+    'Deployment cart: workload.failure-starts-here',
     'web',
   ],
   [
