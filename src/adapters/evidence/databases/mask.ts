@@ -28,7 +28,9 @@ export function maskLiterals(statement: string, engine: DatabaseIdentity['engine
   for (const { 0: token, groups: { comment, text, value } = {} } of statement.matchAll(tokenizers[engine])) {
     masked += comment ? ' ' : text || value ? '?' : token;
     // A backslash may escape a quote, comments may nest, and MySQL may execute a comment that has strings in it.
-    if (/\\['"]/.test(text ?? '') || /^\/\*(?:.*\/\*|M?!.*['"`])/s.test(comment ?? '')) {
+    // Only its newer versions have dollar quotes.
+    const isUnclear = engine === 'mysql' && value?.startsWith('$');
+    if (isUnclear || /\\['"]/.test(text ?? '') || /^\/\*(?:.*\/\*|(?:M?!|\+).*['"`])/s.test(comment ?? '')) {
       masked += ' …';
       break;
     }

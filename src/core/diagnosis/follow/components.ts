@@ -92,7 +92,7 @@ const minMissing = 2;
 
 /** Returns undefined for an error that was always there, or that probably was. */
 function compareWithPast(error: DominantError, onset: Onset): CurrentError | undefined {
-  const rates = compareRates(error.logs, onset, (_, template) => template === error.template);
+  const rates = compareRates(error.logs, onset, (_, template) => error.templates.has(template));
   if (rates && rates.spread >= steadySpread && rates.after < surgeFactor * rates.before) return undefined;
   const isNew = rates !== undefined && (rates.after - rates.before) * rates.seconds >= minMissing;
   // Healthy software warns all the time, servers above all of clients that disconnect.

@@ -23,7 +23,11 @@ import { explainByFailingDependency } from './explanations/failing-dependency.ts
 import { explainOverload } from './explanations/overload.ts';
 import { describeSource } from './explanations/own-errors.ts';
 import { explainRefusedLogin } from './explanations/refused-login.ts';
-import { explainBySilence } from './explanations/silent-dependency.ts';
+import {
+  explainByLostReadiness,
+  explainBySilentConsumer,
+  explainBySilentServer,
+} from './explanations/silent-dependency.ts';
 import { followTrail, type Trail } from './trail.ts';
 
 /** The first that applies is taken: what an error or a database states, then what started or rose at the onset, then what stopped. */
@@ -33,7 +37,9 @@ const explainers: readonly Explainer[] = [
   explainByContention,
   explainByNewClient,
   explainOverload,
-  explainBySilence,
+  explainBySilentConsumer,
+  explainByLostReadiness,
+  explainBySilentServer,
 ];
 
 /** Bounds the work when much of a cluster fails. */
@@ -75,7 +81,7 @@ function failsRequests(cluster: ClusterState, workload: KubeObject): boolean {
   const { symptoms } = getDegradation(cluster, result.view);
   return (
     (symptoms.length > 0 && !isLatencyNoise(cluster, result.view.namespace, symptoms)) ||
-    findNovelLogs(cluster, result.view).some(({ isOngoing, template }) => isOngoing && template.endsWith(' 5xx'))
+    findNovelLogs(cluster, result.view).some(({ isOngoing, isFailedRequest }) => isOngoing && isFailedRequest)
   );
 }
 
@@ -89,7 +95,7 @@ function addTrail(
     (found, explain) => found ?? explain(longest),
     undefined,
   );
-  if (explained === undefined && !isStart(longest.source)) return hypotheses;
+  if (explained === undefined && !canBeStart(longest.source)) return hypotheses;
   const trail = { ...longest, relays };
   const found = toHypothesis(trail, explained ?? describeSource(longest));
   const { effects = [], rivals = [] } = Object.groupBy(
@@ -114,7 +120,7 @@ function isAboutPath({ components, starts }: Trail, item: Hypothesis): boolean {
 const isLongRunning = ({ kind }: KubeObject): boolean => longRunningKinds.some((item) => item === kind);
 
 /** Rules know more about unready pods, and workloads that slow each other down in a cycle have no start. */
-const isStart = (source: Component): boolean =>
+const canBeStart = (source: Component): boolean =>
   isTroubled(source) &&
   source.view.unready.length === 0 &&
   (source.errors.length > 0 || !source.dependencies.some(isTroubled));

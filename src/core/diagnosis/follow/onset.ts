@@ -1,5 +1,7 @@
 import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { getActivity } from '../../evidence/logs/container-log.ts';
+import { listDominantErrors } from '../../evidence/logs/dominant-errors.ts';
 import { findNovelLogs } from '../../evidence/logs/novelty.ts';
 import type { Onset } from '../../evidence/logs/rates.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
@@ -22,11 +24,19 @@ export function estimateOnset(
     .flatMap((alert) => dateAlert(alert) ?? [])
     .sort((a, b) => compareStrings(a.latest, b.latest));
   const { earliest, latest } = alerted ?? goBack(cluster.at, maxAlertDelaySeconds);
+  const isWithin = (at: Instant) => at >= earliest && at <= latest;
   const [since] = views
     .flatMap((view) => findNovelLogs(cluster, view))
-    .flatMap(({ since, isOngoing }) => (isOngoing && since && since >= earliest && since <= latest ? since : []))
+    .flatMap(({ since, isOngoing }) => (isOngoing && since && isWithin(since) ? since : []))
     .sort();
-  return since === undefined ? { earliest, latest } : goBack(since, timeoutSeconds);
+  if (since !== undefined) return goBack(since, timeoutSeconds);
+  // A workload that has stopped its work and logs errors instead was still working then.
+  const [workedAt = earliest] = views
+    .filter((view) => listDominantErrors(cluster, view).length > 0)
+    .flatMap((view) => view.pods.map((pod) => getActivity(cluster, view, pod)))
+    .flatMap((activity) => (activity.is === 'silent' && isWithin(activity.since) ? activity.since : []))
+    .sort();
+  return { earliest: workedAt, latest };
 }
 
 function dateAlert({ startedAt, query }: ObservedAlert): Onset | undefined {

@@ -1,5 +1,10 @@
-import { type Callee, findCallee, isLocal } from './callees.ts';
+import { secondsBetween } from '../../../contracts/common/time.ts';
+import type { Pod } from '../../../contracts/kubernetes/core.ts';
+import { getStartTime } from '../../evidence/cluster/pods/health.ts';
+import { getActivity } from '../../evidence/logs/container-log.ts';
+import { type Callee, findCallee } from './callees.ts';
 import { type Component, type CurrentError, failsClients, isTroubled, type ObservedPath } from './components.ts';
+import { fitsBusyServer, isAboutContainer } from './error-kinds.ts';
 
 /** The way from where a failure shows to the last workload that shows it. */
 export interface Trail extends ObservedPath {
@@ -26,24 +31,62 @@ export function followTrail(path: ObservedPath): Trail | undefined {
     const next = findNext(path, current, visited);
     if (next !== undefined) visited.add(next);
   }
-  const named = source.errors.map((error) => ({
+  const main = listMainErrors(source).map((error) => ({
     error,
-    callee: isLocal(error) ? undefined : findCallee(cluster, source, error),
+    callee: isAboutContainer(error) ? undefined : findCallee(cluster, source, error),
   }));
   // One failed request often logs a general line beside the one with the reason.
-  const { error, callee } = named.find((item) => item.callee || isLocal(item.error)) ?? named[0] ?? {};
-  const hasImpact = [...visited].some((item) => failsClients(item) || item.errors.some(({ isNew }) => isNew));
+  const { error, callee } = main.find((item) => item.callee || isAboutContainer(item.error)) ?? main[0] ?? {};
+  const hasImpact = [...visited].some(hasChanged);
   return { ...path, relays: [...visited].slice(0, -1), source, error, callee, hasImpact };
 }
 
+/** An error that is this much rarer than the first one is not behind the same failed requests. */
+const minShare = 0.4;
+
+/** Lists the errors of a component that are frequent enough to be its failure. */
+export const listMainErrors = ({ errors }: Component): CurrentError[] =>
+  errors.filter(({ count }) => count >= minShare * (errors[0]?.count ?? 0));
+
+const hasChanged = (component: Component): boolean =>
+  failsClients(component) || component.errors.some(({ isNew }) => isNew);
+
 function findNext({ cluster }: ObservedPath, current: Component, visited: ReadonlySet<Component>) {
-  const callees = current.errors.flatMap((error) => findCallee(cluster, current, error) ?? []);
+  const errors = listMainErrors(current);
+  const callees = errors.flatMap((error) => findCallee(cluster, current, error) ?? []);
   const named = callees.flatMap(({ component }) => component ?? []);
   // A proxy repeats the error of the workload behind it, so a local one counts only if no named dependency fails too.
-  const hasOwnReason = callees.length > 0 || current.errors.some(isLocal);
+  const hasOwnReason = callees.length > 0 || errors.some(isAboutContainer);
   const candidates = new Set(hasOwnReason ? named : [...current.dependencies, ...current.consumers]);
   // A pooler or a proxy can stay quiet while its server fails.
   for (const item of candidates) if (!isTroubled(item)) for (const next of item.dependencies) candidates.add(next);
   const troubled = [...candidates].filter((item) => isTroubled(item) && !visited.has(item));
-  return troubled.find((item) => failsClients(item) || item.errors.some(({ isNew }) => isNew)) ?? troubled[0];
+  // Errors of unknown age may be routine, so they must be of a known kind or be pointed to, or the only lead.
+  const isLead = (item: Component) =>
+    errors.length === 0 ||
+    named.includes(item) ||
+    item.errors.some(({ matches, isThrown }) => isThrown || matches.length > 0);
+  return troubled.find(hasChanged) ?? troubled.find(isLead);
+}
+
+/** A pod that started closer to the onset than this is not known to have worked. */
+const minWorkedSeconds = 10;
+
+/** Whether a pod was running before the failure began. If it is unclear when that was, its log must show it at work. */
+export const hasWorked = ({ cluster, onset }: ObservedPath, { view }: Component, pod: Pod): boolean =>
+  secondsBetween(getStartTime(pod), onset.latest) >= minWorkedSeconds &&
+  (getStartTime(pod) < onset.earliest || getActivity(cluster, view, pod).is !== 'unknown');
+
+/**
+ * Whether the failure can be one of waiting for something else in the cluster. If its errors do not say so, a release
+ * of the source that has never worked is the better explanation.
+ */
+export function mayBeWaiting(trail: Trail): boolean {
+  const { source, error, callee, onset, hasImpact } = trail;
+  if (!hasImpact || (callee && !callee.component)) return false;
+  const fit = error ? fitsBusyServer(error) : 'unclear';
+  const isUnproven =
+    source.view.earlier.length > 0 &&
+    !source.view.pods.some((pod) => getStartTime(pod) < onset.earliest || hasWorked(trail, source, pod));
+  return fit === 'yes' || (fit === 'unclear' && !isUnproven);
 }

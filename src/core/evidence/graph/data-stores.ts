@@ -74,7 +74,10 @@ const sqlClient = /SQLSTATE|\bjava\.sql\.|JDBC|sqlalchemy|django\.db|ActiveRecor
 const sqlProducts = productList.filter(({ name }) => /sql|oracle/.test(name));
 
 /** Returns the products that an error can come from: by its first line, its stack trace, or else its client library. */
-export function detectErrorProducts({ line, context = '' }: LogSignal): readonly DataStoreProduct[] {
+export function detectErrorProducts({
+  line,
+  context = '',
+}: Pick<LogSignal, 'line' | 'context'>): readonly DataStoreProduct[] {
   const inLine = detectDataStoreProducts(line);
   const named = inLine.length > 0 ? inLine : detectDataStoreProducts(context);
   return named.length === 0 && sqlClient.test(line) && !/sqlite/i.test(line) ? sqlProducts : named;

@@ -11,15 +11,20 @@ import { findNovelLogs } from './novelty.ts';
 
 /** An error that the running pods of a workload keep logging, in any wording and however long ago it began. */
 export interface DominantError {
-  template: string;
+  /** Several if they differ only after their first words, for example in a name. */
+  templates: ReadonlySet<string>;
   /** The latest occurrence. */
   entry: LogLine;
   /** The logs that have it, the one with the most occurrences first. */
   logs: readonly [ContainerLog, ...ContainerLog[]];
   pods: readonly Pod[];
   count: number;
+  /** Its first occurrence in the last lines of these logs. */
+  seenAt: Instant | undefined;
   /** The known kinds of error in it, with the addresses that it names. */
   matches: readonly LogMatch[];
+  /** Set if it has a stack trace. */
+  isThrown: boolean;
   /** `request` if it only says that a request failed, as an access log does. */
   level: 'error' | 'warning' | 'request';
 }
@@ -38,37 +43,55 @@ export const listDominantErrors = memoizeByState((cluster, view: WorkloadView): 
   const matchLine = createLineMatcher();
   const occurrences = readContainerLogs(cluster, view)
     .filter(({ hasExited }) => !hasExited)
-    .flatMap((log) => [...log.templates].map(([template, lines]) => ({ log, template, lines })))
-    .filter(({ log, template, lines }) => template !== '' && isOngoing(cluster, log, lines))
+    .flatMap(groupLines)
+    .filter(({ log, key, lines }) => key !== '' && isOngoing(cluster, log, lines))
     .sort((a, b) => b.lines.length - a.lines.length);
-  return [...Map.groupBy(occurrences, ({ template }) => template)]
-    .flatMap(([template, [first, ...rest]]): DominantError[] => {
+  return [...Map.groupBy(occurrences, ({ key }) => key).values()]
+    .flatMap(([first, ...rest]): DominantError[] => {
       const entry = first?.lines.at(-1);
       if (first === undefined || entry === undefined || (entry.level === 'info' && (entry.status ?? 0) < 500))
         return [];
       const count = rest.reduce((sum, { lines }) => sum + lines.length, first.lines.length);
       if (count < minOccurrences[entry.texts.length > 2 ? 'traces' : 'lines']) return [];
       const matches = matchLogEntry(entry, matchLine);
-      const isNovel = () => findNovelLogs(cluster, view).some((novel) => novel.template === template);
-      const level = classifyEntry(entry, matches, isNovel);
+      const templates = new Set([first, ...rest].flatMap((item) => item.templates));
+      const isThrown = entry.exception !== undefined || entry.texts.some((text) => text.startsWith('at '));
+      const isNovel = () => findNovelLogs(cluster, view).some(({ template }) => templates.has(template));
+      const level = classifyEntry(entry, isThrown || matches.length > 0, isNovel);
       const logs = [first.log, ...rest.map(({ log }) => log)] as const;
       const pods = [...new Set(logs.map(({ container }) => container.pod))];
-      return level ? [{ template, entry, logs, pods, count, matches, level }] : [];
+      const [seenAt] = [first, ...rest].map(({ lines }) => lines[0]?.at).sort();
+      return level ? [{ templates, seenAt, entry, logs, pods, count, matches, isThrown, level }] : [];
     })
     .sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level) || b.count - a.count)
     .slice(0, maxErrors);
 });
 
+/** Errors that begin with this many equal words are one, if none of them is repeated as a whole. */
+const prefixWords = 4;
+
+function groupLines(log: ContainerLog) {
+  const toKey = ([template, lines]: [string, readonly LogLine[]]) =>
+    lines.length < minOccurrences.traces && lines[0]?.level === 'error'
+      ? template.split(' ', prefixWords).join(' ')
+      : template;
+  return [...Map.groupBy(log.templates, toKey)].map(([key, group]) => ({
+    log,
+    key,
+    templates: group.map(([template]) => template),
+    lines: group.flatMap(([, lines]) => lines).sort((a, b) => a.index - b.index),
+  }));
+}
+
 function classifyEntry(
-  { request, status = 0, level, texts, exception }: LogLine,
-  matches: readonly LogMatch[],
+  { request, status = 0, level }: LogLine,
+  looksLikeError: boolean,
   isNovel: () => boolean,
 ): DominantError['level'] | undefined {
   if (request !== undefined) return request.status >= 500 ? 'request' : undefined;
   if (level === 'error') return 'error';
   if (level === 'warn') return 'warning';
-  const isThrown = exception !== undefined || texts.some((text) => text.startsWith('at '));
-  if (isThrown || matches.length > 0) return 'error';
+  if (looksLikeError) return 'error';
   return status >= 500 ? 'request' : isNovel() ? 'warning' : undefined;
 }
 

@@ -31,9 +31,9 @@ const isoTimestamp =
 /** Stack frames and indented lines belong to the previous entry. */
 const continuationLine =
   /^(?:\s+\S|at |Caused by:|\.\.\. \d+ more|---> |goroutine \d|During handling of|The above exception|[}\]],?$)/;
-/** Unlike a frame, the line of an exception is not indented. It has a type and, usually, a message. */
+/** The line of an exception has a type and, usually, a message. Unlike a frame, it is not indented, except in .NET. */
 const exceptionLine =
-  /^(?:Caused by: |\s{0,4}---> |\s{0,4}\[cause\]: )?((?:[\w$]{1,80}(?:\.|::)){0,12}[A-Z]\w{1,80}(?: \[\w{1,60}\])?: .*|[\w.$]{1,200}(?:Error|Exception))$/;
+  /^(?:Caused by: |\s{0,8}---> |\s{0,4}\[cause\]: |\[[\w-]{1,60}\] |\s{1,8}(?=[\w.]{1,200}Exception: ))?((?:[\w$]{1,80}(?:\.|::)){0,12}[A-Z]\w{1,80}(?: \[\w{1,60}\])?: .*|[\w.:$]{1,200}(?:Error|Exception)(?: \(.*)?)$/;
 /** The first line of a stack trace in Python. */
 export const pythonTraceback = 'Traceback (most recent call last):';
 /** Go and logfmt escape the line breaks of a multiline error. */
@@ -95,8 +95,9 @@ const isDetail = (line: string): boolean => /^[A-Z]+: /.test(line);
 const maxMessageChars = 300;
 
 /** Returns an entry as one line of at most 300 characters, with the exception of its stack trace. */
-export function summarizeEntry({ line, exception }: LogEntry): string {
-  const first = line.trim();
+export function summarizeEntry({ line, texts: [message], exception }: LogEntry): string {
+  // The other fields of a structured line can push its message past the limit.
+  const first = message && line.startsWith('{') && line.length > maxMessageChars ? message : line.trim();
   if (exception === undefined || first.includes(exception)) return first.slice(0, maxMessageChars);
   const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
   return `${prefix}${exception}`.slice(0, maxMessageChars);

@@ -31,6 +31,8 @@ export interface NovelLog {
   isOngoing: boolean;
   /** Logged at warning level, and not about a failed request. */
   isWarning: boolean;
+  /** Set if it reports a status of 500 or more. */
+  isFailedRequest: boolean;
   /** The names of the pods that log it. */
   pods: string[];
 }
@@ -124,6 +126,7 @@ function assessTemplate(
     ...(since && { since }),
     ...(lines[0]?.at && { seenAt: lines[0].at }),
     isOngoing,
+    isFailedRequest: status >= 500,
     isWarning: level === 'warn' && status < 500,
     pods: [log.container.pod.metadata.name],
   });

@@ -65,7 +65,7 @@ export interface RepeatedError {
   count: number;
 }
 
-const errorKeywords =
+export const errorKeywords =
   /error|exception|fail|fatal|panic|cannot|can't|unable|denied|refused|invalid|missing|abort|not found/i;
 /** Numbers and IDs, which differ between occurrences of the same message. */
 const variableTokens = /0x[0-9a-f]{1,16}|[0-9a-f]{8,64}|\d{1,20}/gi;

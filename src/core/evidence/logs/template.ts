@@ -22,7 +22,7 @@ export function toLogTemplate(entry: LogEntry): string {
   const text = entry.request?.path.split('/', 3).join('/') ?? entry.texts[0] ?? entry.line;
   const status = findStatus(entry);
   // One handler logs the same first line for every kind of exception.
-  const type = entry.exception?.split(': ', 1) ?? [];
+  const type = entry.exception?.split(/:? /, 1) ?? [];
   return [...listWords(text), ...type, ...(status ? [`${Math.floor(status / 100)}xx`] : [])].join(' ');
 }
 

@@ -13,9 +13,9 @@ import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { compareStrings } from '../../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { clientBlocksDependency } from '../../causes/requests/registry.ts';
-import { fitsBusyServer, isWaiting } from '../callees.ts';
 import { type Component, listReachable } from '../components.ts';
-import type { Trail } from '../trail.ts';
+import { fitsBusyServer } from '../error-kinds.ts';
+import { mayBeWaiting, type Trail } from '../trail.ts';
 import { type Explainer, quoteFailure } from './explanation.ts';
 import { explainOverload } from './overload.ts';
 
@@ -30,7 +30,7 @@ const certainSeconds = 300;
 export const explainByContention: Explainer = (trail) => {
   const { cluster, components, error } = trail;
   const workloads = components.map(({ object }) => object);
-  const [contention] = error && !fitsBusyServer(error) ? [] : findContention(cluster, workloads);
+  const [contention] = error && fitsBusyServer(error) === 'no' ? [] : findContention(cluster, workloads);
   if (contention === undefined) return undefined;
   const { type, database, holder, evidence } = contention;
   const what = type === 'lock' ? `a lock in ${database.name}` : `the connections of ${database.name}`;
@@ -58,31 +58,33 @@ export const explainByContention: Explainer = (trail) => {
 
 /** Finds a Job or another client that started as the failure began, and uses what the failing workloads wait for. */
 export const explainByNewClient: Explainer = (trail) => {
-  const { cluster, components, source, relays, error, callee, onset, hasImpact } = trail;
-  if (!hasImpact || (error && !fitsBusyServer(error)) || (callee && !callee.component)) return undefined;
+  const { cluster, components, source, relays, error, callee, onset } = trail;
+  const isBusy = [source, ...relays].some(({ errors }) => errors.some((item) => fitsBusyServer(item) === 'yes'));
+  const isDated = secondsBetween(onset.earliest, onset.latest) <= certainSeconds;
+  if (!mayBeWaiting(trail) || !(isBusy || isDated)) return undefined;
+  // A client that came after the errors that are in the log did not cause them.
+  const [failedBy = onset.latest] = isDated ? [] : [onset.latest, (error ?? source.failedRequests)?.seenAt].sort();
   const shared = [...listReachable(callee?.component ?? source), source, ...relays];
   const [client] = [...new Set(shared.map(({ view }) => view.namespace))]
     .flatMap((namespace) => listWorkloadSummaries(cluster, namespace))
     .filter(({ object }) => !components.some((item) => item.object === object))
     .flatMap(({ object }) => findStart(cluster, object) ?? [])
-    .filter(({ at }) => at >= addSeconds(onset.earliest, -leadSeconds) && at <= addSeconds(onset.latest, clockSeconds))
+    .filter(({ at }) => at >= addSeconds(onset.earliest, -leadSeconds) && at <= addSeconds(failedBy, clockSeconds))
     .flatMap((start) => findUse(cluster, start.view, shared).map((use) => ({ ...start, ...use })))
     .sort((a, b) => compareStrings(b.at, a.at));
   if (client === undefined) return undefined;
   const { object, at, server, link } = client;
-  const isDated = secondsBetween(onset.earliest, onset.latest) <= certainSeconds;
-  const isBusy = [source, ...relays].some(({ errors }) =>
-    errors.some((item) => isWaiting(item) || item.matches.some(({ kind }) => kind === 'too-many-connections')),
-  );
-  const timing = isDated ? 'as the failure began' : 'shortly before the alert';
   const store = findBackingDataStore(cluster, server.object).metadata.name;
   return {
     cause: clientBlocksDependency,
     object,
     title: `${object.kind} ${object.metadata.name} is probably holding up ${store}`,
-    confidence: 0.45 + (isDated ? 0.15 : 0) + (isBusy ? 0.2 : 0),
+    confidence: isBusy && isDated ? 0.8 : 0.6,
     evidence: [
-      { from: citeObject(object), message: `started at ${at}, ${timing}, is still running, and ${link}` },
+      {
+        from: citeObject(object),
+        message: `started at ${at}, ${isDated ? 'as the failure began' : 'shortly before the alert'}, is still running, and ${link}`,
+      },
       ...quoteTrail(trail),
     ],
     facts: { dependency: store },

@@ -2,14 +2,16 @@ import { findAddressCheck } from '../../../evidence/graph/address-checks.ts';
 import { summarizeEntry } from '../../../evidence/logs/entries.ts';
 import { describeCertificateError } from '../../causes/dependency/tls.ts';
 import { dependencyFailing } from '../../causes/requests/registry.ts';
-import { isCertificateError, isWaiting } from '../callees.ts';
+import { hasKind, isServerFault, isTimeout } from '../error-kinds.ts';
 import { describeAddress, type Explainer, quoteError } from './explanation.ts';
 
 /** Names the certificate, or the dependency outside the cluster, that the errors are about. No action can fix either. */
 export const explainByFailingDependency: Explainer = (trail) => {
   const { cluster, source, error, callee, hasImpact } = trail;
-  if (error === undefined || callee === undefined) return undefined;
-  const certificate = isCertificateError(error) ? describeCertificateError(summarizeEntry(error.entry)) : undefined;
+  if (error === undefined || callee === undefined || !isServerFault(error)) return undefined;
+  const certificate = hasKind(error, 'certificate-refused')
+    ? describeCertificateError(summarizeEntry(error.entry))
+    : undefined;
   if (callee.component !== undefined && certificate === undefined) return undefined;
   const name = callee.component?.view.name ?? callee.address.host;
   const check = findAddressCheck(cluster, callee.address);
@@ -23,7 +25,8 @@ export const explainByFailingDependency: Explainer = (trail) => {
     object: (certificate?.reason === 'expired' && callee.component?.object) || source.object,
     title: certificate
       ? `The TLS certificate of ${name} is refused: ${certificate.reason}`
-      : `External dependency ${name} ${isWaiting(error) ? 'does not answer in time' : 'is failing'}`,
+      : `External dependency ${name} ${isTimeout(error) ? 'does not answer in time' : 'is failing'}`,
+    // A check of the address confirms what the error only suggests.
     confidence: (hasImpact ? 0.78 : 0.4) + (isConfirmed ? 0.12 : callee.isAssumed ? -0.12 : 0),
     evidence: [
       quoteError(trail, error),

@@ -4,12 +4,13 @@ import type { Evidence } from '../../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
 import { type LogLine, readContainerLogs } from '../../../evidence/logs/container-log.ts';
 import { compareRates, type RateChange } from '../../../evidence/logs/rates.ts';
+import { errorKeywords } from '../../../evidence/logs/search.ts';
 import type { MetricName } from '../../../evidence/metrics/definitions.ts';
 import { toMetricEvidence } from '../../../evidence/metrics/degraded-workload.ts';
 import { overloaded } from '../../causes/requests/registry.ts';
-import { fitsBusyServer, isWaiting } from '../callees.ts';
 import type { Component } from '../components.ts';
-import type { Trail } from '../trail.ts';
+import { isTimeout } from '../error-kinds.ts';
+import { mayBeWaiting, type Trail } from '../trail.ts';
 import { type Explainer, type Explanation, quoteFailure } from './explanation.ts';
 
 /** Traffic varies by less than this. */
@@ -30,8 +31,8 @@ interface Demand {
 
 /** Explains a failure by more requests than before, or by consumers that work harder than before and still fall behind. */
 export const explainOverload: Explainer = (trail) => {
-  const { source, relays, error, callee, hasImpact } = trail;
-  if (!hasImpact || (error && !fitsBusyServer(error)) || (callee && !callee.component)) return undefined;
+  const { source, relays, error, callee } = trail;
+  if (!mayBeWaiting(trail)) return undefined;
   const [demand] = [source, ...relays].flatMap((component) => measureDemand(trail, component) ?? []);
   for (const consumer of callee ? [] : source.consumers) {
     const work = measureWork(trail, consumer);
@@ -47,10 +48,11 @@ export const explainOverload: Explainer = (trail) => {
   // Clients also send more requests when those fail at once, so the failure must look like waiting.
   const isSlow = [source, ...relays].some(
     ({ errors, changes }) =>
-      errors.some(isWaiting) ||
+      errors.some(isTimeout) ||
       changes.some(({ metric, direction }) => metric.name === 'request_latency_p90_milliseconds' && direction === 'up'),
   );
-  if (demand === undefined || !isSlow) return undefined;
+  // More replicas of a workload that waits for an unknown server would only add to the load on that.
+  if (demand === undefined || !isSlow || (error && isTimeout(error) && !callee)) return undefined;
   const bottleneck = callee?.component ?? source;
   const title = `${bottleneck.view.name} gets more requests than it can serve`;
   return toExplanation(bottleneck, title, demand.factor, [demand.evidence, ...quoteFailure(trail, source)]);
@@ -76,7 +78,8 @@ function toExplanation({ object, view }: Component, title: string, factor: numbe
 }
 
 const isRequest = ({ status, request }: LogLine): boolean => status !== undefined && request?.upstream === undefined;
-const isWork = ({ level, status = 0 }: LogLine): boolean => level !== 'error' && level !== 'warn' && status < 400;
+const isWork = ({ level, status = 0, texts: [text = ''] }: LogLine): boolean =>
+  level !== 'error' && level !== 'warn' && status < 400 && (status > 0 || !errorKeywords.test(text));
 
 /** Returns by how much a rate rose. A rate that was not seen before is taken to be just too low for that. */
 const getFactor = ({ before, after, seconds }: RateChange): number =>

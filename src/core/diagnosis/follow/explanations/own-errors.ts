@@ -3,6 +3,7 @@ import { findSharedTraits, isTelling } from '../../../evidence/cluster/pods/shar
 import { listPodsWithLogs } from '../../../evidence/logs/workload-signals.ts';
 import { toMetricEvidence } from '../../../evidence/metrics/degraded-workload.ts';
 import { failureStartsHere } from '../../causes/requests/registry.ts';
+import { isTroubled } from '../components.ts';
 import type { Trail } from '../trail.ts';
 import { type Explanation, quoteError, quoteFailure } from './explanation.ts';
 
@@ -12,7 +13,8 @@ export function describeSource(trail: Trail): Explanation {
   const { object, view, errors, changes, dependencies } = source;
   const failing = error?.pods ?? source.failedRequests?.pods ?? [];
   const others = listPodsWithLogs(cluster, view).filter((pod) => !failing.includes(pod));
-  const quiet = dependencies
+  const untroubled = dependencies
+    .filter((item) => !isTroubled(item))
     .filter((item) => listPodsWithLogs(cluster, item.view).length > 0)
     .map((item) => item.view.name);
   const called = callee?.component?.view.name;
@@ -37,8 +39,13 @@ export function describeSource(trail: Trail): Explanation {
         .slice(0, 1)
         .map((item) => quoteError(trail, item)),
       ...toMetricEvidence(view, changes),
-      ...(quiet.length > 0
-        ? [{ from: citeObject(view), message: `what it calls logs no new errors: ${quiet.slice(0, 5).join(', ')}` }]
+      ...(untroubled.length > 0
+        ? [
+            {
+              from: citeObject(view),
+              message: `what it calls repeats no new error: ${untroubled.slice(0, 5).join(', ')}`,
+            },
+          ]
         : []),
     ],
     facts: {},

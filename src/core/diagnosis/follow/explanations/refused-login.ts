@@ -1,23 +1,21 @@
-import { secondsBetween } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
-import type { Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
+import type { PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { listConfigReferences } from '../../../evidence/cluster/configuration/references.ts';
 import { getStartTime } from '../../../evidence/cluster/pods/health.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
-import { getActivity } from '../../../evidence/logs/container-log.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { credentialsOutdated } from '../../causes/requests/registry.ts';
 import { findCallee } from '../callees.ts';
 import type { Component, CurrentError } from '../components.ts';
-import type { Trail } from '../trail.ts';
+import { getMessage, hasKind } from '../error-kinds.ts';
+import { hasWorked, listMainErrors, type Trail } from '../trail.ts';
 import { type Explainer, quoteError } from './explanation.ts';
 
-/** A pod whose logins fail this soon after it started never had a password that worked. */
-const minWorkedSeconds = 10;
-
-const isRefusal = ({ matches }: CurrentError): boolean => matches.some(({ kind }) => kind === 'authentication-failed');
+/** A server also refuses a login for its origin, which no restart changes. */
+const isRefusal = (error: CurrentError): boolean =>
+  hasKind(error, 'authentication-failed') && /pass|auth|log ?in|credential/i.test(getMessage(error));
 
 const listSecrets = (template: PodTemplate) =>
   listConfigReferences(template).flatMap(({ kind, name, key }) => (kind === 'Secret' ? { name, key } : []));
@@ -34,17 +32,14 @@ export const explainRefusedLogin: Explainer = (trail) => {
   const served = server && server.view.namespace === client.view.namespace ? listSecrets(server.view.template) : [];
   const shared = own.find((a) => served.some((b) => a.name === b.name && (a.key ?? b.key) === (b.key ?? a.key)));
   const [earlier] = client.view.earlier;
-  const { cluster, onset } = trail;
-  const isOld = (pod: Pod) =>
-    secondsBetween(getStartTime(pod), onset.latest) >= minWorkedSeconds &&
-    (getStartTime(pod) < onset.earliest || getActivity(cluster, client.view, pod).is !== 'unknown');
   const failing = client.errors.filter(isRefusal).flatMap(({ pods }) => pods);
-  const isClientOld = (failing.length > 0 ? failing : client.view.pods).every(isOld);
+  const isClientOld = (failing.length > 0 ? failing : client.view.pods).every((pod) => hasWorked(trail, client, pod));
   // A release that reads other Secrets is a better explanation.
   if (own.length === 0 || (!isClientOld && earlier && !isJsonEqual(own, listSecrets(earlier.template))))
     return undefined;
   // A database keeps its passwords with its data, and reads the Secret only when it is created.
-  const isServerOld = shared && server?.view.pods.every((pod) => isOld(pod) && listPvcReferences(pod).length === 0);
+  const isServerOld =
+    shared && server?.view.pods.every((pod) => hasWorked(trail, server, pod) && listPvcReferences(pod).length === 0);
   const outdated = [...(isClientOld ? [client] : []), ...(isServerOld && server ? [server] : [])];
   const secret = shared?.name ?? [...new Set(own.map((item) => item.name))].slice(0, 3).join(' or ');
   const [first] = outdated;
@@ -78,18 +73,22 @@ export const explainRefusedLogin: Explainer = (trail) => {
 /** Either side can be the one that logs it. */
 function findLogin({ cluster, source, relays, components }: Trail) {
   const logins = [source, ...relays.toReversed()].flatMap((client) =>
-    client.errors.filter(isRefusal).flatMap((error) => {
-      const callee = findCallee(cluster, client, error);
-      const name = callee?.component?.view.name ?? callee?.address.host;
-      return name ? { client, server: callee?.component, name, error } : [];
-    }),
+    listMainErrors(client)
+      .filter(isRefusal)
+      .flatMap((error) => {
+        const callee = findCallee(cluster, client, error);
+        const name = callee?.component?.view.name ?? callee?.address.host;
+        // An application passes the passwords of its users on to a directory or an identity provider.
+        const isDataStore = callee?.products.some((product) => product.name !== 'ldap');
+        return name && isDataStore ? { client, server: callee?.component, name, error } : [];
+      }),
   );
-  const error = source.errors.find(isRefusal);
+  const error = listMainErrors(source).find(isRefusal);
   if (logins.length > 0 || error === undefined || !isDataStoreTemplate(source.view.template)) return logins[0];
   const addresses: readonly unknown[] = error.entry.texts.join(' ').match(/\d{1,3}(?:\.\d{1,3}){3}/g) ?? [];
   const named = components.find(
     ({ view }) => view !== source.view && view.pods.some(({ status }) => addresses.includes(status?.podIP)),
   );
-  const client = named ?? relays.at(-1);
+  const client = addresses.length > 0 ? named : relays.at(-1);
   return client && { client, server: source, name: source.view.name, error };
 }
