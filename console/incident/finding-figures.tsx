@@ -10,7 +10,7 @@ const MetricFigure = lazy(() => import('./metric-figure.tsx').then((module) => (
 const toKey = ({ cause, object, evidence }: Pick<AnalysisResult, 'cause' | 'object' | 'evidence'>): string =>
   [cause.id, formatTarget(object), ...evidence.map(({ message }) => message)].join('\n');
 
-/** Shows the dependency graph and the metric of a finding, if it has them. */
+/** Shows the dependency graph and the metrics of a finding, if it has them. */
 export function FindingFigures({
   finding,
   records,
@@ -25,6 +25,9 @@ export function FindingFigures({
     <Suspense fallback={<Spinner />}>
       {record?.graph && <GraphFigure graph={record.graph} />}
       {record?.chart && <MetricFigure chart={record.chart} />}
+      {record?.relatedCharts?.map((chart) => (
+        <MetricFigure key={chart.title} chart={chart} />
+      ))}
     </Suspense>
   );
 }

@@ -180,6 +180,8 @@ export const FindingRecord = z.strictObject({
   affected: z.array(AnalysisResult.shape.object).optional(),
   graph: DependencyGraph.optional(),
   chart: MetricChart.optional(),
+  /** Other metrics that changed when the failure began. */
+  relatedCharts: z.array(MetricChart).optional(),
   /** Why a fix was left out of `actions`. */
   refusal: z.string().optional(),
 });

@@ -1,6 +1,7 @@
 import { chunk } from 'simple-statistics';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { DependencyGraph, MetricChart } from '../../contracts/diagnosis/impact.ts';
+import { Kind } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity, quantityToNumber } from '../../contracts/kubernetes/quantity.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { getServicesByName } from '../evidence/cluster/network/resolve.ts';
@@ -8,30 +9,41 @@ import { listRoutesToService } from '../evidence/cluster/network/routes.ts';
 import { listWorkloadSummaries, matchesServiceSelector } from '../evidence/cluster/network/services.ts';
 import { getWorkloadView } from '../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../evidence/finding.ts';
-import { toTargetKey } from '../evidence/format.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { listCallersOfMissingService, listConfigMapCallers, toCallerTargets } from '../evidence/graph/edges.ts';
 import { findServiceCallers } from '../evidence/graph/inferred-edges.ts';
 import { detectMetricChange, formatMetricChange } from '../evidence/metrics/changes.ts';
-import { metricDefinitions } from '../evidence/metrics/definitions.ts';
+import { type MetricName, metricDefinitions } from '../evidence/metrics/definitions.ts';
 import { getNodeMetrics, getPvcMetrics, getWorkloadMetrics } from '../evidence/metrics/lookup.ts';
 import type { Metric } from '../evidence/metrics/metric.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { parseFacts } from './causes/cause.ts';
 import { memoryFacts } from './causes/fixes/resources.ts';
+import { requestCauses } from './causes/requests/registry.ts';
+import { observePath } from './follow/components.ts';
+import type { ObservedAlert } from './symptoms.ts';
 
 const maxNodes = 20;
 const maxSeries = 4;
 const maxSamples = 60;
 
-/** Builds the dependency graph and the metric chart of a finding. Each is omitted if it would be empty. */
+/** Builds the dependency graph and the metric charts of a finding. Each is omitted if it would be empty. */
 export function describeImpact(
   cluster: ClusterState,
   analysis: AnalysisResult,
   affected: readonly Target[],
-): { graph?: DependencyGraph; chart?: MetricChart } {
+  alerts: readonly ObservedAlert[],
+): { graph?: DependencyGraph; chart?: MetricChart; relatedCharts?: MetricChart[] } {
   const graph = buildGraph(cluster, toTarget({ namespace: undefined, ...analysis.object }), affected);
-  const chart = buildChart(cluster, analysis);
-  return { ...(graph.edges.length > 0 && { graph }), ...(chart && { chart }) };
+  const isFollowed = requestCauses.some(({ id }) => id === analysis.analyzer);
+  const [chart, ...relatedCharts] = isFollowed
+    ? chartOnset(cluster, analysis, affected, alerts)
+    : chartOwnMetric(cluster, analysis);
+  return {
+    ...(graph.edges.length > 0 && { graph }),
+    ...(chart && { chart }),
+    ...(relatedCharts.length > 0 && { relatedCharts }),
+  };
 }
 
 /** Walks from the cause to its callers, and further only through affected workloads. */
@@ -108,14 +120,59 @@ const units: Readonly<Record<string, string>> = {
   cores: 'cores',
 };
 
-function buildChart(cluster: ClusterState, analysis: AnalysisResult): MetricChart | undefined {
+function chartOwnMetric(cluster: ClusterState, analysis: AnalysisResult): MetricChart[] {
   const { container } = analysis.object;
   const metrics = listMetrics(cluster, analysis.object).filter(
     ({ samples, labels }) =>
       samples.length > 1 && (container === undefined || (labels.container ?? container) === container),
   );
   const metric = selectMetric(metrics, analysis);
-  if (metric === undefined) return undefined;
+  return metric ? [buildChart(metric, metrics, analysis.object.name, analysis)] : [];
+}
+
+/** The metrics that callers notice or cause, in the order of their charts. */
+const requestMetrics: readonly MetricName[] = [
+  'requests_per_second',
+  'request_latency_p90_milliseconds',
+  'request_success_percent',
+];
+
+/**
+ * Charts the metrics that changed when a failure of requests began, against their values before it. They are those of
+ * one workload: the object if it has any, or else the affected workload that is nearest to the alert.
+ */
+function chartOnset(
+  cluster: ClusterState,
+  analysis: AnalysisResult,
+  affected: readonly Target[],
+  alerts: readonly ObservedAlert[],
+): MetricChart[] {
+  // The onset is that of the path behind the affected objects, and a Job at fault is not on that path.
+  const starts = (affected.length > 0 ? affected : [analysis.object]).flatMap(({ kind, namespace, name }) => {
+    const known = Kind.safeParse(kind).data;
+    const result = known && cluster.get({ kind: known, namespace, name });
+    return result?.is === 'found' ? result.object : [];
+  });
+  const { components } = observePath(
+    cluster,
+    starts,
+    alerts.filter(({ isResolved }) => !isResolved),
+  );
+  for (const target of [analysis.object, ...affected]) {
+    const component = components.find(({ object }) => toObjectKey(object) === toTargetKey(target));
+    const metrics = (component?.changes ?? [])
+      .toSorted((a, b) => b.factor - a.factor)
+      .flatMap(({ metric }) => (metric.samples.length > 1 ? metric : []));
+    const charts = requestMetrics
+      .flatMap((name) => metrics.find((metric) => metric.name === name) ?? [])
+      .map((metric) => buildChart(metric, metrics, target.name, analysis));
+    if (charts.length > 0) return charts.map((chart) => ({ ...chart, title: `${chart.title} of ${target.name}` }));
+  }
+  return [];
+}
+
+/** Charts a metric together with the other series of its name. */
+function buildChart(metric: Metric, metrics: readonly Metric[], owner: string, analysis: AnalysisResult): MetricChart {
   const unit = units[metric.name.split('_').at(-1) ?? ''] ?? 'count';
   const scale = unit === 'MiB' ? 2 ** 20 : 1;
   const peers = metrics.filter((other) => other !== metric && other.name === metric.name);
@@ -124,7 +181,7 @@ function buildChart(cluster: ClusterState, analysis: AnalysisResult): MetricChar
     title: metricDefinitions[metric.name].label,
     unit,
     series: [metric, ...peers].slice(0, maxSeries).map((item) => ({
-      name: (item.labels.pod ?? item.labels.service ?? analysis.object.name).slice(0, 253),
+      name: (item.labels.pod ?? item.labels.service ?? owner).slice(0, 253),
       samples: downsample(item).map(([at, value]) => [at, value / scale]),
     })),
     ...(reference && { reference: { ...reference, value: reference.value / scale } }),

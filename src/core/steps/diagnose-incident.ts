@@ -8,6 +8,7 @@ import { locateIncident } from '../diagnosis/aws/to-cluster.ts';
 import { loadSharedState } from '../diagnosis/collect/load.ts';
 import { describeImpact } from '../diagnosis/impact.ts';
 import { type AnalyzedFinding, toDiagnosis } from '../diagnosis/result.ts';
+import type { ObservedAlert } from '../diagnosis/symptoms.ts';
 import { getClusterState } from '../evidence/state/cluster-state.ts';
 import { buildChangeReportWrites } from '../incidents/changes.ts';
 import { diagnoseAlerts } from '../incidents/collect/examine.ts';
@@ -94,7 +95,7 @@ async function prepareDiagnosis(
       updateItem(schemas.incident, stored, next),
       ...writes,
       ...(await scheduleChecks(store, next, toAnswer(suggested, evidence), evidence.at)),
-      ...buildFindingWrites(input, result.findings, evidence),
+      ...buildFindingWrites(input, result.findings, evidence, observed),
       ...(await buildChangeReportWrites(store, next, evidence)),
     ],
     log: [
@@ -139,6 +140,7 @@ function buildFindingWrites(
   { tenant, incident, execution, now }: Input,
   findings: readonly AnalyzedFinding[],
   record: ClusterStateRecord,
+  alerts: readonly ObservedAlert[],
 ): Write[] {
   const cluster = getClusterState(record);
   return findings.map((finding, index) => {
@@ -146,7 +148,7 @@ function buildFindingWrites(
     return createItem(schemas.finding, keys.finding(tenant, incident, id), {
       id,
       ...toFindingRecord(finding),
-      ...describeImpact(cluster, finding.analysis, finding.affected),
+      ...describeImpact(cluster, finding.analysis, finding.affected, alerts),
     });
   });
 }
