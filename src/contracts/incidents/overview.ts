@@ -62,7 +62,11 @@ export function formatIncidentTitle({
   diagnosis,
 }: Pick<Incident, 'title' | 'workload' | 'resource' | 'diagnosis'>): string {
   const [finding] = diagnosis?.findings ?? [];
-  if (finding) return `${finding.object.name}: ${finding.cause.title}`;
+  if (finding) {
+    const { object, cause } = finding;
+    const isNamed = [object.name, `${object.kind} ${object.name}`].some((start) => cause.title.startsWith(`${start} `));
+    return isNamed ? cause.title : `${object.name}: ${cause.title}`;
+  }
   const name = workload ?? resource?.name;
   return name === undefined || title.includes(name) ? title : `${name}: ${title}`;
 }

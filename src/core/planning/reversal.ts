@@ -151,7 +151,7 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
     call.source !== 'llm' && !needsSymptom(analysis) && reliefs.every((relief) => relief === 'capacity');
   const isGuess = replacesPods(call.id) && call.source === 'estimate';
   return (reliefs.length > 0 && !isRepair && !isRaisedLimit) || isGuess
-    ? `what led to "${analysis.cause.title}" is not removed`
+    ? 'the change does not remove what led to the failure'
     : undefined;
 }
 

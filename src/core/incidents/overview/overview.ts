@@ -10,6 +10,12 @@ import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/i
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { ChangeFacts, suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
+import {
+  clientBlocksDependency,
+  dependencyFailing,
+  overloaded,
+  requestCauses,
+} from '../../diagnosis/causes/requests/registry.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { describeAttempts } from './attempts.ts';
 import { findLastChosenPlan, hasOwnReason, listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -18,6 +24,8 @@ import { describeProgress } from './progress.ts';
 
 const maxQuoteLength = 240;
 const maxAlertTitles = 3;
+/** These causes connect two observations, such as a rise in demand and the timeouts. One alone does not show them. */
+const twoLineCauses = [overloaded, clientBlocksDependency, dependencyFailing];
 
 const excerpt = (text: string): string =>
   truncateText(text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, formatUtcMinute), maxQuoteLength);
@@ -75,10 +83,14 @@ function describeCause(facts: OverviewFacts): string | undefined {
     return current && toSentence(current.proposal.plan.rootCause);
   }
   // What earlier fixes have shown outweighs the first observation.
-  const line = facts.canQuote && (finding.evidence.find(({ from }) => from === earlierFixes) ?? finding.evidence[0]);
+  const lesson = finding.evidence.find(({ from }) => from === earlierFixes);
+  const isCause = ({ id }: { id: string }) => id === finding.cause.id;
+  const lines = lesson ? [lesson] : finding.evidence.slice(0, twoLineCauses.some(isCause) ? 2 : 1);
+  const title = `${finding.cause.title}${finding.origin === 'llm' ? ' (according to the LLM)' : ''}`;
   return [
-    toSentence(`${finding.cause.title}${finding.origin === 'llm' ? ' (according to the LLM)' : ''}`),
-    ...(line ? [toSentence(excerpt(line.message))] : []),
+    // These titles can start with the name of a workload, which keeps its case.
+    requestCauses.some(isCause) ? addPeriod(title) : toSentence(title),
+    ...(facts.canQuote ? lines.map(({ message }) => toSentence(excerpt(message))) : []),
     // A finding that blames a change starts with it.
     ...(facts.canQuote && finding.cause.id !== suspectChange.id ? describeSuspect(facts) : []),
     ...(others.length > 0
