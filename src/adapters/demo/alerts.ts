@@ -4,7 +4,7 @@ import { hashParts } from './identifiers.ts';
 import type { Scenario } from './scenarios.ts';
 
 /**
- * Builds the Alertmanager webhook payload (version 4) for a scenario, with alert names and text from kubernetes-mixin.
+ * Builds the Alertmanager webhook payload (version 4) for a scenario, with the text of `Kube` alerts from kubernetes-mixin.
  *
  * @returns Undefined if the scenario has no alert.
  */
@@ -14,14 +14,22 @@ export function buildAlertmanagerPayload(scenario: Scenario, pods: readonly stri
   const { alertname, workload } = alert;
   const common = { alertname, cluster: 'demo', namespace, severity: 'critical', prometheus: 'monitoring/k8s' };
   const isPodAlert = alertname === 'KubePodCrashLooping';
+  const isFromMixin = alertname.startsWith('Kube');
   const targets = isPodAlert
     ? pods.map((pod) => ({
         labels: { container: 'app', pod, reason: 'CrashLoopBackOff' },
         subject: `Pod ${namespace}/${pod} (app)`,
       }))
-    : [{ labels: { deployment: workload }, subject: `Rollout of deployment ${namespace}/${workload}` }];
+    : [
+        {
+          labels: { deployment: workload },
+          subject: `${isFromMixin ? 'Rollout of deployment' : 'Deployment'} ${namespace}/${workload}`,
+        },
+      ];
   const annotations = {
-    runbook_url: `https://runbooks.prometheus-operator.dev/runbooks/kubernetes/${alertname.toLowerCase()}`,
+    ...(isFromMixin && {
+      runbook_url: `https://runbooks.prometheus-operator.dev/runbooks/kubernetes/${alertname.toLowerCase()}`,
+    }),
     summary: alert.summary,
   };
   const startsAt = addSeconds(at, -alert.secondsAgo);

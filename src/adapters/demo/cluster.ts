@@ -12,6 +12,7 @@ import { patchObject } from './patch.ts';
 import { renderLog } from './pods/logs.ts';
 import { renderMemorySeries } from './pods/metrics.ts';
 import { getPodTimeline } from './pods/timeline.ts';
+import { getTraffic, renderRequestSeries } from './pods/traffic.ts';
 import type { DemoStore, RecordedCall } from './store.ts';
 import type { Timings } from './timings.ts';
 import { createClusterView, getObject, listObjects } from './views/cluster.ts';
@@ -69,15 +70,23 @@ export function createDemoClient(deps: DemoDependencies, identity: ClusterIdenti
       const record = clusterState.pods.get(`Pod/${namespace}/${pod}`);
       const view = createClusterView(controller, now);
       if (record === undefined || view.pod(record) === undefined) return undefined;
-      return renderLog(record, request, now, deps.timings, view.unreachable(record));
+      return renderLog(record, request, now, deps.timings, {
+        unreachable: view.unreachable(record),
+        traffic: getTraffic(controller, namespace, record.deployment),
+      });
     },
     signals: {
       async read<S extends SignalType>(signal: S, { namespace }: { namespace?: string }) {
         if (signal !== 'metrics') return undefined;
         const { controller, now } = catchUp(deps);
-        return [...controller.clusterState.pods.values()]
+        const { pods, deployments } = controller.clusterState;
+        const memory = [...pods.values()]
           .filter((pod) => pod.deletedAt === undefined && (namespace === undefined || pod.namespace === namespace))
-          .flatMap((pod) => renderMemorySeries(getPodTimeline(pod, deps.timings), now)) as SignalItem<S>[];
+          .flatMap((pod) => renderMemorySeries(getPodTimeline(pod, deps.timings), now));
+        const requests = [...deployments.values()]
+          .filter(({ object }) => namespace === undefined || object.metadata.namespace === namespace)
+          .flatMap((deployment) => renderRequestSeries(controller, deployment, now));
+        return [...memory, ...requests] as SignalItem<S>[];
       },
     },
     patch: async (ref, ops, options) =>

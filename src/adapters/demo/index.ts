@@ -4,6 +4,7 @@ import type { Cluster } from '../../core/platform/ports/cluster.ts';
 import { buildAlertmanagerPayload } from './alerts.ts';
 import { catchUp, createDemoClient } from './cluster.ts';
 import { getPodTimeline, isPodReady } from './pods/timeline.ts';
+import { getTraffic } from './pods/traffic.ts';
 import { resolveScenario, type Scenario, type ScenarioName } from './scenarios.ts';
 import { applyEdits, seedScenario } from './seed.ts';
 import { openDemoStore, type RecordedCall } from './store.ts';
@@ -36,7 +37,7 @@ export interface DemoCluster {
   calls(): RecordedCall[];
   /** Builds the Alertmanager webhook payload for a scenario, naming its currently failing pods if it is loaded. */
   buildAlert(scenario: ScenarioName | Scenario, at: Instant): unknown;
-  /** Whether a pod of the scenario's alerting workload is not ready, or is ready only between crashes. */
+  /** Whether the scenario's alerting workload is overloaded, or has a pod that is unready or ready only between crashes. */
   isFailing(scenario: ScenarioName | Scenario): boolean;
   close(): void;
 }
@@ -52,6 +53,7 @@ export interface DemoCluster {
  * - There is one node with unlimited capacity. Containers fail only as described by `AppRequirements`. Volumes
  * and Secrets always exist, and exec probes always pass. ConfigMaps are simulated only in a namespace that has some, and
  * a pod reads them once, when it is created.
+ * - Only an application with `traffic` has request metrics, and its load does not reach other workloads.
  * - Restart back-off is shorter. Containers without a memory limit are never OOMKilled, and a leak takes the same time
  * to reach any limit.
  * - The controller reconciles in one pass and emits no events. Flapping pods do not extend the progress deadline.
@@ -110,6 +112,7 @@ export function openDemoCluster(options: DemoClusterOptions): DemoCluster {
     isFailing(scenario) {
       const { controller, now } = catchUp(deps);
       const { alert, namespace } = resolveScenario(scenario);
+      if (getTraffic(controller, namespace, alert?.workload)?.getLoad(now).timeouts) return true;
       return [...controller.clusterState.pods.values()]
         .filter(
           (pod) => pod.namespace === namespace && pod.deployment === alert?.workload && pod.deletedAt === undefined,

@@ -203,6 +203,20 @@ export const scenarios = {
     }),
     crashLooping('search'),
   ),
+  /** A sale nearly triples the requests to `cart`. Its two pods stay ready, but cannot serve them all. */
+  'demo-traffic': buildShopScenario(
+    {
+      ...cart,
+      requirements: { ...cart.requirements, traffic: { usual: 40, peak: 112, perPod: 48 }, sinceSecondsAgo: 600 },
+    },
+    {
+      workload: 'cart',
+      alertname: 'HighRequestLatency',
+      summary: 'Requests are slow.',
+      description: 'has had a p90 latency above 1 second for 5 minutes.',
+      secondsAgo: 120,
+    },
+  ),
 } as const satisfies Record<string, Scenario>;
 /** The name of a built-in scenario. */
 export type ScenarioName = keyof typeof scenarios;

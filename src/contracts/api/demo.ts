@@ -12,6 +12,7 @@ export const DemoScenario = z.enum([
   'probe',
   'revision',
   'command',
+  'traffic',
   'leak',
 ]);
 export type DemoScenario = z.infer<typeof DemoScenario>;
@@ -26,6 +27,7 @@ export const demoDescriptions: Readonly<Record<DemoScenario, string>> = {
   probe: 'Stuck rollout: the readiness probe of web uses the wrong port',
   revision: 'CrashLoopBackOff: a new release of cart crashes',
   command: 'StartError: the command of search is not in its image',
+  traffic: 'Slow requests: a sale overloads cart, although all its pods are ready',
   leak: 'Rollback: search leaks memory, so raising its limit fails and is undone',
 };
 

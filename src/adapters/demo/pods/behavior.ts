@@ -7,7 +7,9 @@ export interface AppRequirements {
   memory?: string;
   /** The application eventually exceeds any memory limit. */
   leaks?: boolean;
-  /** When `memory` and `leaks` take effect, in epoch milliseconds. */
+  /** Requests per second: the demand before and after it rises, and what one ready pod can serve. */
+  traffic?: { usual: number; peak: number; perPod: number };
+  /** When `memory`, `leaks` and the peak of `traffic` take effect, in epoch milliseconds. */
   since?: number;
   /** Required environment variables. */
   env?: readonly string[];

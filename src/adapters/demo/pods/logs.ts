@@ -4,6 +4,7 @@ import type { PodRecord } from '../state.ts';
 import type { Timings } from '../timings.ts';
 import { type Attempt, getAttempt } from './restart-schedule.ts';
 import { type ContainerTimeline, getContainerPhase, getPodTimeline } from './timeline.ts';
+import { type Load, type Traffic, timeoutMs } from './traffic.ts';
 
 interface LogRequest {
   container: string;
@@ -19,7 +20,7 @@ const logIntervalMs = 15_000;
 /**
  * Generates a container log.
  *
- * @param unreachable - URLs for which to log connection errors.
+ * @param surroundings - The URLs for which to log connection errors, and the traffic of the pod's Deployment.
  * @returns Undefined if the requested container instance never ran.
  */
 export function renderLog(
@@ -27,7 +28,7 @@ export function renderLog(
   request: LogRequest,
   at: number,
   timings: Timings,
-  unreachable: readonly string[],
+  { unreachable, traffic }: { unreachable: readonly string[]; traffic: Traffic | undefined },
 ): string | undefined {
   const timeline = getPodTimeline(pod, timings).containers.find(
     ({ container }) => container.name === request.container,
@@ -39,7 +40,7 @@ export function renderLog(
   const until = Math.min(at, run.until, pod.deletedAt ?? at);
   const lines = [
     ...buildStartupLines(pod, timeline, run),
-    ...buildTrafficLines(timeline, run, until),
+    ...buildTrafficLines(timeline, run, until, traffic),
     ...buildConnectionErrors(unreachable, run, until),
   ];
   if (until === run.until) lines.push(...buildExitLines(timeline, run));
@@ -81,7 +82,12 @@ function buildStartupLines({ uid }: PodRecord, { container }: ContainerTimeline,
 }
 
 /** Periodic request counts. An application that fails at startup logs none. */
-function buildTrafficLines(timeline: ContainerTimeline, run: Attempt, until: number): string[] {
+function buildTrafficLines(
+  timeline: ContainerTimeline,
+  run: Attempt,
+  until: number,
+  traffic: Traffic | undefined,
+): string[] {
   const ready = run.index === 0 ? timeline.readyAfter.first : timeline.readyAfter.later;
   const receivesTraffic = Number.isFinite(ready);
   if (!receivesTraffic && timeline.failure?.is !== 'probes') return [];
@@ -91,11 +97,21 @@ function buildTrafficLines(timeline: ContainerTimeline, run: Attempt, until: num
   const first = Math.max(1, ticks - maxTrafficLines);
   const lines = until < from ? [] : [`${toIsoTime(from)} INFO accepting requests`];
   for (let tick = first; tick <= ticks; tick += 1) {
-    // Varied but deterministic.
-    const requests = 20 + ((run.index * 7 + tick * 37) % 60);
-    lines.push(`${toIsoTime(from + tick * logIntervalMs)} INFO ${requests} requests in the last 15 s`);
+    const at = from + tick * logIntervalMs;
+    // Without simulated traffic, the count is varied but deterministic.
+    const { requests, timeouts } = traffic
+      ? countPerPod(traffic.getLoad(at))
+      : { requests: 20 + ((run.index * 7 + tick * 37) % 60), timeouts: 0 };
+    lines.push(`${toIsoTime(at)} INFO ${requests} requests in the last 15 s`);
+    if (timeouts > 0)
+      lines.push(`${toIsoTime(at)} ERROR ${timeouts} requests timed out after ${timeoutMs} ms waiting for a worker`);
   }
   return lines;
+}
+
+function countPerPod({ demand, timeouts, readyPods }: Load): { requests: number; timeouts: number } {
+  const seconds = logIntervalMs / 1000 / Math.max(1, readyPods);
+  return { requests: Math.round(demand * seconds), timeouts: Math.round(timeouts * seconds) };
 }
 
 const buildConnectionErrors = (unreachable: readonly string[], run: Attempt, until: number): string[] =>

@@ -28,7 +28,7 @@ async function runOutage(server: HttpTestServer, scenario: DemoScenario) {
 
 const recovered = { outcome: 'recovered', isFiring: false };
 
-test.for(DemoScenario.exclude(['config', 'leak', 'input']).options)(
+test.for(DemoScenario.exclude(['config', 'leak', 'input', 'traffic']).options)(
   'the %s outage is fixed and its alerts resolve',
   async (scenario) => {
     expect(await runOutage(await startTestServer(), scenario)).toEqual(recovered);

@@ -17,6 +17,7 @@ const workloadByScenario: Record<string, string> = {
   'demo-probe': 'web',
   'demo-revision': 'cart',
   'demo-command': 'search',
+  'demo-traffic': 'cart',
 };
 const parse = (payload: unknown, at: string) =>
   parseDelivery({

@@ -34,6 +34,7 @@ const table: Row[] = [
   ],
   ['demo-command', 'search', 'pod.command-not-found', { container: 'app' }],
   ['demo-revision', 'cart', 'workload.bad-revision', { revision: 2, symptom: 'crash', lastGood }],
+  ['demo-traffic', 'cart', 'workload.overloaded', { demandFactor: 3 }],
 ];
 
 describe.each(table)('%s', (scenario, workload, cause, facts) => {
