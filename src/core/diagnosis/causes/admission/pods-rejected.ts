@@ -15,33 +15,6 @@ import { askFor } from '../fix.ts';
 import { rollBack, templateFields } from '../fixes/rollback.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
-/** Detects pods that are denied by an admission webhook or a ValidatingAdmissionPolicy. */
-export const deniedByPolicy = defineCause({
-  id: 'workload.denied-by-policy',
-  title: 'FailedCreate: denied by an admission policy',
-  kinds: workloadKinds,
-  requiredKinds: ['Event'],
-  facts: { policy: z.string() },
-  recommendations: ['workload.roll-back', 'escalate'],
-  detect: analyzeRejection(['webhook-denied', 'policy-denied'], (_, view, rejection) => {
-    const { name = '', detail } = rejection.error;
-    return createFinding({
-      view,
-      confidence: 0.92,
-      evidence: [toRejectionEvidence(rejection)],
-      // Facts must be stable, so omit the policy's message: it contains the generated pod name.
-      facts: { policy: name },
-      recommendations: [
-        {
-          id: 'workload.roll-back',
-          message: `Update the pod template to comply with ${name}: ${detail.slice(0, 400)}`,
-        },
-        { id: 'escalate', message: `Or ask the owner of ${name} for an exception` },
-      ],
-    });
-  }),
-});
-
 /** Fallback that reports the API server's error when no specific analyzer explains a pod rejection. */
 export const podsRejected = defineCause({
   id: 'workload.pods-rejected',

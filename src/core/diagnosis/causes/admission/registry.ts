@@ -1,7 +1,7 @@
 import type { Cause } from '../cause.ts';
 import { apiBackendScaledToZero } from './api-backend-scaled-to-zero.ts';
 import { apiMissing } from './api-missing.ts';
-import { deniedByPolicy, podSecurityViolation, podsRejected } from './pods-rejected.ts';
+import { podSecurityViolation, podsRejected } from './pods-rejected.ts';
 import { quotaExceeded } from './quota-exceeded.ts';
 import { quotaObjectCount, storageQuotaExhausted } from './quota-object-count.ts';
 import { quotaTooSmall } from './quota-too-small.ts';
@@ -24,7 +24,6 @@ export const admissionCauses: readonly Cause[] = [
   outsideLimitRange,
   serviceAccountMissing,
   podSecurityViolation,
-  deniedByPolicy,
   webhookUnreachable,
   webhookCallFailed,
   podsRejected,

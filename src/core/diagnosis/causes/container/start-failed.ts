@@ -22,7 +22,6 @@ const facts = { name: z.string().optional(), container: z.string() };
 export interface StartErrorRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
-  category?: 'symptom';
   /** The `name` capture group becomes a fact, so it must be stable across retries. */
   pattern: RegExp;
   confidence: number;
@@ -70,25 +69,6 @@ const startErrorRules: readonly StartErrorRule[] = [
     ],
   },
   {
-    id: 'pod.profile-missing',
-    title: 'Seccomp or AppArmor profile not found on the node',
-    pattern:
-      /seccomp profile "?(?:[^\s"]{0,200}\/)?(?<name>[^\s"/]{1,200}?)"?(?:[:,\s]|$)|apparmor profile(?: not found)? "?(?<name2>[^\s":]{1,200})/i,
-    confidence: 0.94,
-    recommendations: ['workload.set-security-context', 'escalate'],
-    recommend: (name, { spec, pod }) => [
-      {
-        id: 'workload.set-security-context',
-        message: `Use RuntimeDefault or an installed profile for ${spec.name}; do not use Unconfined`,
-      },
-      {
-        id: 'escalate',
-        message: `Or install ${name ?? 'the profile'} on ${pod.spec.nodeName ?? 'its node'} and all other eligible nodes`,
-      },
-    ],
-    fixes: [rollBack(['securityContext'])],
-  },
-  {
     id: 'pod.arguments-too-long',
     title: 'Environment and argument list too long',
     includesShellErrors: true,
@@ -102,21 +82,6 @@ const startErrorRules: readonly StartErrorRule[] = [
       },
     ],
     fixes: [rollBack(templateFields.application)],
-  },
-  {
-    id: 'pod.mount-path-invalid',
-    title: 'Invalid volume mountPath or subPath',
-    pattern:
-      /error mounting "[^"]{1,600}" to rootfs at "(?<name>[^"]{1,300})"|mount a directory onto a file|read-only file system|(?:failed|unable) to (?:prepare|provision|create) subPath.{0,40}"(?<name2>[^"]{1,253})"|SubPath `(?<name3>[^`]{1,253})`/i,
-    confidence: 0.9,
-    recommendations: ['workload.set-volumes', 'configuration.set-value'],
-    recommend: (path) => [
-      {
-        id: 'workload.set-volumes',
-        message: `Check mountPath and subPath of ${path ?? 'the mount'}: subPath must name an existing key, and a file can only be mounted over a file`,
-      },
-    ],
-    fixes: [rollBack(templateFields.volumes)],
   },
   {
     id: 'pod.command-not-found',
@@ -159,29 +124,6 @@ const startErrorRules: readonly StartErrorRule[] = [
     ],
     fixes: [moveFailingPods],
   },
-  // Fallback that reports the runtime's error as is.
-  {
-    id: 'pod.start-failed',
-    title: 'Container runtime cannot start the container',
-    category: 'symptom',
-    // Missing references, platform mismatches and low memory limits have their own analyzers.
-    pattern: /^(?![\s\S]*(?:exec format error|OOM-killed|couldn't find key|\b(?:configmaps?|secrets?) "))/i,
-    confidence: 0.6,
-    mayBeNodeProblem: true,
-    graceSeconds: 120,
-    recommendations: ['escalate', 'pod.delete'],
-    recommend: (_, { pod }) => [
-      {
-        id: 'escalate',
-        message: `Fix the runtime error on ${pod.spec.nodeName ?? 'the node'}: check drivers, limits and kernel settings`,
-      },
-      {
-        id: 'pod.delete',
-        message: `If the container starts on other nodes, delete pod ${pod.metadata.name} so that it can be rescheduled`,
-        params: { pod: pod.metadata.name },
-      },
-    ],
-  },
 ];
 
 /** Causes for containers whose process never starts, one per rule. */
@@ -195,7 +137,6 @@ function defineRuleCause(rule: StartErrorRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
-    ...(rule.category === undefined ? {} : { category: rule.category }),
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts,

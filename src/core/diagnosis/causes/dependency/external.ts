@@ -50,21 +50,3 @@ export const rateLimited = defineClientCause({
     ],
   }),
 });
-
-/** Detects license, subscription and billing errors in a workload's logs. */
-export const licenseInvalid = defineClientCause({
-  id: 'workload.license-invalid',
-  title: 'License, subscription or paid quota is expired or exhausted',
-  recommendations: ['escalate', 'secret.rotate'],
-  kinds: ['license-invalid'],
-  diagnose: ({ dependency }) => ({
-    confidence: 0.78,
-    recommendations: [
-      {
-        id: 'escalate',
-        message: `Renew the license or raise the quota for ${dependency.name}. This cannot be fixed in the cluster`,
-      },
-      { id: 'secret.rotate', message: 'If a new key is available, update the Secret and restart the pods' },
-    ],
-  }),
-});

@@ -10,7 +10,7 @@ import {
   migrationFailed,
   writesToReplica,
 } from './database.ts';
-import { externalDependencyDown, licenseInvalid, rateLimited } from './external.ts';
+import { externalDependencyDown, rateLimited } from './external.ts';
 import { localhostRefused } from './localhost-refused.ts';
 import { proxyRouteWrong } from './proxy-route.ts';
 import { readyButFailing } from './ready-but-failing.ts';
@@ -33,7 +33,6 @@ export const dependencyCauses: readonly Cause[] = [
   certificateVerificationFailed,
   protocolMismatch,
   localhostRefused,
-  licenseInvalid,
   rateLimited,
   externalDependencyDown,
   readyButFailing,

@@ -10,6 +10,7 @@ import {
   isReady,
   isSuspectContainer,
   listContainers,
+  startTerminationReason,
 } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isStaleFailedJob } from '../../../evidence/cluster/workloads/jobs.ts';
 import { workloadKinds } from '../../../evidence/cluster/workloads/kinds.ts';
@@ -124,7 +125,10 @@ function analyzeStatus(cluster: ClusterState, workload: KubeObject): Detected<ty
 /** Advises the command that shows why a pod, or one of its containers, fails. */
 export function suggestLogs(cluster: ClusterState, { pod, symptom }: PodProblem, container?: string): string {
   const log = buildLogQueries(pod).find((query) => query.container === (container ?? query.container));
-  if (log === undefined || symptom === 'image' || symptom === 'config') return suggestDescribe(pod);
+  const hasNotStarted = listContainers(pod).some(({ status }) =>
+    startTerminationReason.test(status.lastState?.terminated?.reason ?? ''),
+  );
+  if (log === undefined || hasNotStarted || symptom === 'image' || symptom === 'config') return suggestDescribe(pod);
   const advice =
     cluster.logs(log).is === 'found' ? 'Read the full log' : 'The cause may be in a log that was not collected';
   return `${advice}: kubectl logs ${log.pod} -n ${log.namespace || 'default'} -c ${log.container}${log.previous ? ' --previous' : ''}`;

@@ -42,10 +42,9 @@ export type AdmissionErrorKind =
   | 'security-constraint'
   | 'account-missing'
   | 'webhook-unavailable'
-  | 'webhook-denied'
   | 'policy-denied'
   | 'namespace-terminating';
-/** A parsed admission error. `name` identifies the quota, ServiceAccount, webhook or policy involved. */
+/** A parsed admission error. `name` identifies the quota, ServiceAccount or webhook involved. */
 export interface AdmissionError {
   is: AdmissionErrorKind;
   name?: string;
@@ -62,14 +61,8 @@ const patterns: readonly { is: AdmissionErrorKind; pattern: RegExp }[] = [
   { is: 'quota-exceeded', pattern: /insufficient quota to (?<detail>match these scopes: [^\n]{0,600})/i },
   { is: 'resources-required', pattern: /failed quota: (?<name>[^\s:]{1,253}): (?<detail>must specify [^\n]{0,1500})/i },
   { is: 'webhook-unavailable', pattern: /failed calling webhook "(?<name>[^"]{1,253})":?(?<detail>[^\n]{0,1500})/i },
-  {
-    is: 'webhook-denied',
-    pattern: /admission webhook "(?<name>[^"]{1,253})" denied the request:?(?<detail>[\s\S]{0,1500})/i,
-  },
-  {
-    is: 'policy-denied',
-    pattern: /ValidatingAdmissionPolicy '(?<name>[^']{1,253})'[^\n]{0,300}? denied request:?(?<detail>[^\n]{0,1500})/i,
-  },
+  // A policy's own words must not be taken for one of the errors below.
+  { is: 'policy-denied', pattern: /["'] denied (?:the )?request(?<detail>)/i },
   {
     is: 'security-level',
     pattern: /violates PodSecurity "(?<name>[a-z]{1,20})(?::[^"]{0,40})?":?(?<detail>[^\n]{0,1500})/i,
@@ -84,7 +77,6 @@ const patterns: readonly { is: AdmissionErrorKind; pattern: RegExp }[] = [
     pattern:
       /(?<detail>PodSecurityPolicy: unable to admit pod[^\n]{0,1500}|no providers available to validate pod request)/i,
   },
-  { is: 'policy-denied', pattern: /(?<name>image policy webhook) backend denied (?<detail>[^\n]{0,600})/i },
   {
     is: 'account-missing',
     pattern:

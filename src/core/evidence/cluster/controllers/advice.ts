@@ -1,7 +1,7 @@
 /**
  * Errors that many controllers pass on, with the next step for each. Tried in order; `$1` is the first capture group.
  * Source: AWS API errors, Karpenter, Cluster Autoscaler, the VPC CNI, the AWS Load Balancer Controller, MetalLB,
- * Cilium and kube-vip.
+ * Cilium, kube-vip and container runtimes.
  */
 const knownErrors: readonly [RegExp, string][] = [
   [
@@ -80,6 +80,14 @@ const knownErrors: readonly [RegExp, string][] = [
   [
     /driver name (\S{1,100}) not found in the list of registered/,
     'Run the node plugin of CSI driver $1 on this node: check its DaemonSet and tolerations',
+  ],
+  [
+    /(?:seccomp|apparmor) profile/i,
+    'Install the profile on all eligible nodes, or use RuntimeDefault. Do not use Unconfined',
+  ],
+  [
+    /error mounting "|mount a directory onto a file|to (?:prepare|provision|create) subPath|SubPath `/,
+    'Check mountPath and subPath: subPath must name an existing key, and a file can only be mounted over a file',
   ],
 ];
 

@@ -1,5 +1,6 @@
 import { type Instant, parseInstant, secondsBetween, toInstant } from '../../../../contracts/common/time.ts';
 import type { Container, Pod } from '../../../../contracts/kubernetes/core.ts';
+import { shortenMessage } from '../../state/events.ts';
 import {
   ageSeconds,
   findCondition,
@@ -9,6 +10,7 @@ import {
   isStable,
   listContainers,
   type PodContainer,
+  startTerminationReason,
   type Termination,
 } from './pod-state.ts';
 
@@ -117,7 +119,7 @@ export function listContainerProblems(pod: Pod, at: Instant): (PodProblem & Pick
     const waitingMessage = `container ${spec.name} ${reason}: ${message.slice(0, 300)}`;
     const termination = getRecentTermination(status, at);
     const exitSuffix = termination === undefined ? '' : `, exit ${termination.exitCode}`;
-    const crashMessage = `container ${spec.name} ${reason || 'fails'}${exitSuffix}, ${status.restartCount} restarts`;
+    const crashMessage = `container ${spec.name} ${reason || 'fails'}${exitSuffix}, ${status.restartCount} restarts${describeStartError(message, reason, termination)}`;
     // The kubelet is throttling its own pulls, which resolves within seconds.
     if (/\bQPS exceeded/.test(message)) continue;
     if (imageReasons.has(reason)) problems.push({ pod, spec, symptom: 'image', message: waitingMessage });
@@ -128,6 +130,13 @@ export function listContainerProblems(pod: Pod, at: Instant): (PodProblem & Pick
       problems.push({ pod, spec, symptom: 'crash', message: crashMessage });
   }
   return problems;
+}
+
+/** A container whose process never started has no log, so only the runtime can say why. */
+function describeStartError(message: string, reason: string, termination: Termination | undefined): string {
+  const ended = termination && startTerminationReason.test(termination.reason) ? termination.message : '';
+  const text = reason === 'RunContainerError' ? message : ended;
+  return text && `: ${shortenMessage(text)}`;
 }
 
 function findContainerProblem(pod: Pod, at: Instant): PodProblem | undefined {

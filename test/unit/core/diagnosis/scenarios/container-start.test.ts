@@ -1,9 +1,12 @@
+import { expect, test } from 'vitest';
+import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
+import { fromCluster } from '../causes/examples/example.ts';
 import { node } from '../../../../support/builders/nodes.ts';
 import { crashLoopStatus, terminatedState, waiting } from '../../../../support/builders/objects.ts';
 import { describeScenarios } from './describe-scenarios.ts';
 import { type Fixture, type UnknownRecord, workloadFixtures } from './fixtures.ts';
 
-const withCreateError = (message: string): Fixture[] =>
+const _withCreateError = (message: string): Fixture[] =>
   workloadFixtures('shop/web', { unhealthy: { 0: waiting('app', 'CreateContainerError', message) } });
 const runc =
   'failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ';
@@ -18,31 +21,12 @@ const withStartError = (message: string, container: UnknownRecord = {}): Fixture
   });
 
 describeScenarios('container fails before the application starts', {
-  'seccomp profile is missing on the node': {
-    expected: ['Deployment/web pod.profile-missing'],
-    fixtures: withCreateError(
-      'failed to create containerd container: cannot load seccomp profile "/var/lib/kubelet/seccomp/profiles/audit.json": open /var/lib/kubelet/seccomp/profiles/audit.json: no such file or directory',
-    ),
-  },
-  'AppArmor profile is not loaded': {
-    expected: ['Deployment/web pod.profile-missing'],
-    fixtures: withCreateError(
-      'failed to create containerd container: failed to generate apparmor spec opts: apparmor profile not found k8s-deny-write',
-    ),
-  },
   'too many Service environment variables': {
     expected: ['Deployment/web pod.arguments-too-long'],
     fixtures: workloadFixtures('shop/web', {
       unhealthy: { 0: crashLoopStatus('app', 1, 'Error', 12) },
       logs: 'exec /docker-entrypoint.sh: argument list too long',
     }),
-  },
-  'GPU driver is not loaded': {
-    expected: ['Deployment/web pod.start-failed'],
-    fixtures: withStartError(
-      `${runc}error during container init: error running hook #0: error running hook: exit status 1, stdout: , stderr: Auto-detected mode as 'legacy'\nnvidia-container-cli: initialization error: nvml error: driver not loaded: unknown`,
-      { resources: { limits: { 'nvidia.com/gpu': '1' } } },
-    ),
   },
   'memory limit of 512m instead of 512Mi': {
     expected: ['Deployment/web pod.memory-limit-exceeded'],
@@ -70,4 +54,15 @@ describeScenarios('network plugin is OOMKilled on all nodes', {
       }),
     ],
   },
+});
+
+test.each([
+  ['Do not use Unconfined', 'apparmor profile not found k8s-deny-write'],
+  ['Check mountPath', 'error mounting "/conf" to rootfs at "/etc/app.conf"'],
+  ['kubectl describe', 'nvml error: driver not loaded'],
+])('a start error without a cause of its own is quoted, with the advice "%s"', async (advice, error) => {
+  const { record } = await fromCluster({ fixtures: withStartError(runc + error) })();
+  const [finding] = diagnose(record, {}).findings;
+  expect(finding?.evidence.map(({ message }) => message).join()).toContain(error);
+  expect(finding?.analysis.recommendations?.[0]?.message).toContain(advice);
 });

@@ -70,12 +70,6 @@ const messages: [string, string, string, unknown][] = [
     { rule: 'pod security policy' },
   ],
   [
-    'an image policy webhook',
-    forbidden('image policy webhook backend denied one or more images: not signed'),
-    'workload.denied-by-policy',
-    { policy: 'image policy webhook' },
-  ],
-  [
     'a quota that requires limits',
     forbidden('failed quota: team: must specify limits.cpu for: app,proxy; requests.memory for: app'),
     'workload.resources-required',
@@ -118,18 +112,6 @@ const messages: [string, string, string, unknown][] = [
     { account: 'cart-runner' },
   ],
   [
-    'a policy webhook',
-    'admission webhook "validate.kyverno.svc-fail" denied the request: resource Pod/shop/cart-5c7d-x2k9p was blocked',
-    'workload.denied-by-policy',
-    { policy: 'validate.kyverno.svc-fail' },
-  ],
-  [
-    'a ValidatingAdmissionPolicy',
-    "pods \"cart-x\" is forbidden: ValidatingAdmissionPolicy 'no-latest' with binding 'all' denied request: no latest tags",
-    'workload.denied-by-policy',
-    { policy: 'no-latest' },
-  ],
-  [
     'an unavailable webhook',
     'Internal error occurred: failed calling webhook "inject.mesh.io": failed to call webhook: Post "https://injector.mesh.svc:443/inject?timeout=10s": no endpoints available for service "injector"',
     'workload.webhook-call-failed',
@@ -142,19 +124,11 @@ describe('pods rejected by', () => {
     expect(diagnose(failing(message))).toEqual({ [cause]: expected, [symptom]: {} });
   });
 
-  test('a policy with a multiline message', () => {
-    const message =
-      'admission webhook "validate.kyverno.svc-fail" denied the request: \n\nresource Pod/shop/cart was blocked due to the following policies\n\nno-latest:\n  tag: use a fixed tag';
-    const record = clusterRecord(failing(message));
-    expect(workloadCauses.map((analyzer) => JSON.stringify(analyzeFixture(analyzer, record))).join()).toContain(
-      'to comply with validate.kyverno.svc-fail: resource Pod/shop/cart',
-    );
-  });
-
-  test('an unrecognized error, reported as a symptom', () => {
-    expect(diagnose(failing('Pod "cart-x" is invalid: spec.containers[0].name: Required value'))).toEqual({
-      [symptom]: {},
-    });
+  test.each([
+    ['an unrecognized error', 'Pod "cart-x" is invalid: spec.containers[0].name: Required value'],
+    ['a policy', 'admission webhook "kyverno" denied the request: \n\nviolates PodSecurity "restricted:latest"'],
+  ])('%s, reported as a symptom', (_, message) => {
+    expect(diagnose(failing(message))).toEqual({ [symptom]: {} });
   });
 });
 

@@ -74,16 +74,6 @@ const cases: [string, ReturnType<typeof pod>, string[]][] = [
     ['pod.run-as-user-invalid'],
   ],
   [
-    'directory mounted over a file',
-    terminatedPod(
-      'StartError',
-      runc(
-        'error during container init: error mounting "/var/lib/kubelet/pods/1/volume-subpaths/conf/app/0" to rootfs at "/etc/app.conf": not a directory',
-      ),
-    ),
-    ['pod.mount-path-invalid'],
-  ],
-  [
     'a runtime that hangs',
     waitingPod(
       'CreateContainerError',

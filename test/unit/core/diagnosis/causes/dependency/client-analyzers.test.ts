@@ -40,7 +40,6 @@ const cases: [id: string, line: string, facts: Record<string, unknown>][] = [
     { dependency: 'ledger-db' },
   ],
   ['workload.rate-limited', 'ERROR api.vendor.example answered with status 429', { dependency: 'api.vendor.example' }],
-  ['workload.license-invalid', 'ERROR license has expired, shutting down', { dependency: 'a dependency' }],
   [
     'workload.external-dependency-down',
     'dial tcp: connect to pay.vendor.example:443: connection refused',

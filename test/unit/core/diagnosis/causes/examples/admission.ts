@@ -19,13 +19,6 @@ export const admissionExamples: Example[] = [
     ),
   },
   {
-    cause: 'workload.denied-by-policy',
-    evidence: cart({
-      rejection:
-        'admission webhook "validation.gatekeeper.sh" denied the request: [required-labels] you must provide labels: {"owner"}',
-    }),
-  },
-  {
     cause: 'workload.pods-rejected',
     evidence: cart({ rejection: 'Pod "cart-52mc9-x7k2p" is invalid: spec.containers[1].name: Duplicate value: "app"' }),
   },

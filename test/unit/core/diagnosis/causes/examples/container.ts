@@ -114,31 +114,6 @@ export const containerExamples: Example[] = [
     ...moveFromNode,
   },
   {
-    cause: 'pod.profile-missing',
-    evidence: cart(
-      pending(
-        'CreateContainerError',
-        'failed to create containerd container: cannot load seccomp profile "/var/lib/kubelet/seccomp/audit.json": open /var/lib/kubelet/seccomp/audit.json: no such file or directory',
-      ),
-      {
-        change: {
-          spec: { securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'audit.json' } } },
-        },
-      },
-    ),
-    ...rollBack,
-  },
-  {
-    cause: 'pod.mount-path-invalid',
-    evidence: cart(
-      failingToStart(
-        'error mounting "/var/lib/kubelet/pods/3f2a/volumes/kubernetes.io~configmap/data" to rootfs at "/etc/cart/cart.conf": not a directory',
-      ),
-      { change: withVolume({ configMap: { name: 'settings', optional: true } }, '/etc/cart/cart.conf') },
-    ),
-    ...rollBack,
-  },
-  {
     cause: 'pod.command-not-found',
     evidence: cart(failingToStart('exec: "cartd": executable file not found in $PATH'), {
       container: { command: ['cartd'] },
@@ -146,14 +121,6 @@ export const containerExamples: Example[] = [
     action: 'workload.set-command',
     params: { container: 'app' },
     answers: { value: '/app/cart serve' },
-  },
-  {
-    cause: 'pod.start-failed',
-    evidence: cart(
-      failingToStart(
-        "error running hook #0: error running hook: exit status 1, stdout: , stderr: Auto-detected mode as 'legacy'\nnvidia-container-cli: initialization error: nvml error: driver not loaded",
-      ),
-    ),
   },
   {
     cause: 'pod.arguments-too-long',

@@ -110,14 +110,6 @@ export const dependencyExamples: Example[] = [
     ),
   },
   {
-    cause: 'workload.license-invalid',
-    evidence: cart(
-      crashing(
-        'Error initializing core: licensing could not be initialized: license validation failed: 1 error occurred:\n\t* license is expired',
-      ),
-    ),
-  },
-  {
     cause: 'workload.dependency-access-denied',
     evidence: [
       ...postgres(),
