@@ -6,7 +6,8 @@ import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
-import { describeFailure, hasStarted } from '../changes/failures.ts';
+import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { isRunning } from '../follow/components.ts';
 import { surveyEvidence } from '../survey.ts';
 import { locateAlerts, type ObservedAlert, resolveScope, type Symptoms } from '../symptoms.ts';
 import { addAddressChecks } from './check-addresses.ts';
@@ -38,8 +39,8 @@ export function findRequestPath(record: ClusterStateRecord, symptoms: Symptoms):
     .flatMap(({ object }) => (object && isWorkloadKind(object.kind) ? object : []))
     .slice(0, maxWorkloads);
   const isDown = (workload: KubeObject) => {
-    const failure = describeFailure(cluster, workload);
-    return !hasStarted(failure) || failure?.stages.has('crash');
+    const result = getWorkloadView(cluster, workload);
+    return result.is === 'found' && !isRunning(cluster, result.view);
   };
   return workloads.length === 0 || workloads.some(isDown) ? undefined : { cluster, workloads, firing };
 }

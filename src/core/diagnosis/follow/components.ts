@@ -1,6 +1,6 @@
 // What each workload on a request path shows, compared with the time before the failure.
 
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { hasLostReadiness } from '../../evidence/cluster/pods/health.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { getWorkloadView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
@@ -10,6 +10,7 @@ import { compareRates, type Onset } from '../../evidence/logs/rates.ts';
 import { detectChangeAt, type MetricChange } from '../../evidence/metrics/changes.ts';
 import { getDegradation, isLatencyNoise } from '../../evidence/metrics/degradation.ts';
 import { getWorkloadMetrics } from '../../evidence/metrics/lookup.ts';
+import { listKnownEvents } from '../../evidence/state/events.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { ObservedAlert } from '../symptoms.ts';
 import { estimateOnset } from './onset.ts';
@@ -109,6 +110,19 @@ export const failsClients = ({ failedRequests, errors, symptoms, view }: Compone
   ) ||
   view.problems.length > 0 ||
   view.unready.some(hasLostReadiness);
+
+/**
+ * Whether the application of a workload runs. Rules explain pods that do not. A liveness probe also kills a container
+ * that is only too busy to answer it.
+ */
+export function isRunning(cluster: ClusterState, { shortfall, problems }: WorkloadView): boolean {
+  const isKilledByProbe = (pod: Pod) =>
+    listKnownEvents(cluster, pod).some(({ message }) => /^Liveness probe failed.*(?:deadline|timeout|timed out)/i.test(message));
+  return (
+    shortfall === undefined &&
+    problems.every(({ symptom, pod }) => symptom === 'not-ready' || (symptom === 'crash' && isKilledByProbe(pod)))
+  );
+}
 
 /** Whether a component shows anything wrong. */
 export const isTroubled = (component: Component): boolean => component.errors.length > 0 || failsClients(component);

@@ -16,7 +16,7 @@ import { type Hypothesis, isWeak, listAffected, listOtherTargets } from '../hypo
 import { absorb } from '../merge.ts';
 import type { Survey } from '../survey.ts';
 import type { Alerting } from '../symptoms.ts';
-import { type Component, isTroubled, listReachable, observePath } from './components.ts';
+import { type Component, isRunning, isTroubled, listReachable, observePath } from './components.ts';
 import { explainByContention, explainByNewClient } from './explanations/blocking-client.ts';
 import type { Explainer, Explanation } from './explanations/explanation.ts';
 import { explainByFailingDependency } from './explanations/failing-dependency.ts';
@@ -64,8 +64,7 @@ export function followFailures(
   const starts = [...(objects.length > 0 ? [objects] : []), ...failing.slice(0, maxStarts).map((item) => [item])];
   const trails = starts
     .flatMap((start) => followTrail(observePath(cluster, start, firing)) ?? [])
-    // Rules explain pods that cannot run.
-    .filter(({ source }) => isRunning(source))
+    .filter(({ source }) => isRunning(cluster, source.view))
     .sort((a, b) => b.relays.length - a.relays.length);
   return [...Map.groupBy(trails, ({ source }) => source.object).values()].reduce((current, [first, ...rest]) => {
     if (first === undefined) return current;
@@ -122,11 +121,8 @@ const isLongRunning = ({ kind }: KubeObject): boolean => longRunningKinds.some((
 /** Rules know more about unready pods, and workloads that slow each other down in a cycle have no start. */
 const canBeStart = (source: Component): boolean =>
   isTroubled(source) &&
-  source.view.unready.length === 0 &&
+  source.view.unready.length + source.view.problems.length === 0 &&
   (source.errors.length > 0 || !source.dependencies.some(isTroubled));
-
-const isRunning = ({ view }: Component): boolean =>
-  view.shortfall === undefined && view.problems.every(({ symptom }) => symptom === 'not-ready');
 
 const isOn = (components: readonly Component[], { analysis }: Hypothesis): boolean =>
   components.some(({ object }) => toObjectKey(object) === toTargetKey(analysis.object));
@@ -134,8 +130,8 @@ const isOn = (components: readonly Component[], { analysis }: Hypothesis): boole
 const restatesFailure = (analysis: AnalysisResult): boolean => isSymptom(analysis) || yieldsToChange(analysis);
 
 /** A workload that passes an error on can look as if it had met that error itself. */
-const isRelayed = ({ relays }: Trail, item: Hypothesis): boolean =>
-  isOn(relays.filter(isRunning), item) && (restatesFailure(item.analysis) || 'dependency' in item.analysis.facts);
+const isRelayed = ({ cluster, relays }: Trail, item: Hypothesis): boolean =>
+  isOn(relays.filter(({ view }) => isRunning(cluster, view)), item) && (restatesFailure(item.analysis) || 'dependency' in item.analysis.facts);
 
 function isEffect(trail: Trail, { analysis }: Hypothesis, item: Hypothesis): boolean {
   const cause = getCause(analysis.analyzer);

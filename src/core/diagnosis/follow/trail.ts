@@ -4,7 +4,7 @@ import { getStartTime } from '../../evidence/cluster/pods/health.ts';
 import { getActivity } from '../../evidence/logs/container-log.ts';
 import { type Callee, findCallee } from './callees.ts';
 import { type Component, type CurrentError, failsClients, isTroubled, type ObservedPath } from './components.ts';
-import { fitsBusyServer, isAboutContainer } from './error-kinds.ts';
+import { fitsBusyServer, isAboutContainer, isTimeout } from './error-kinds.ts';
 
 /** The way from where a failure shows to the last workload that shows it. */
 export interface Trail extends ObservedPath {
@@ -82,9 +82,10 @@ export const hasWorked = ({ cluster, onset }: ObservedPath, { view }: Component,
  * of the source that has never worked is the better explanation.
  */
 export function mayBeWaiting(trail: Trail): boolean {
-  const { source, error, callee, onset, hasImpact } = trail;
+  const { source, relays, error, callee, onset, hasImpact } = trail;
   if (!hasImpact || (callee && !callee.component)) return false;
-  const fit = error ? fitsBusyServer(error) : 'unclear';
+  const isAwaited = relays.at(-1)?.errors.some(isTimeout);
+  const fit = error ? fitsBusyServer(error) : isAwaited ? 'yes' : 'unclear';
   const isUnproven =
     source.view.earlier.length > 0 &&
     !source.view.pods.some((pod) => getStartTime(pod) < onset.earliest || hasWorked(trail, source, pod));

@@ -299,7 +299,7 @@ function findInternalFailure(context: Context): Suspicion | undefined {
   return { pods: [pod], evidence: [...errors.map(toNovelEvidence), describe(pod, message)] };
 }
 
-/** Whether a workload's errors may be those of another: it reports a gateway status, or a dependency is not seen to work. */
+/** Whether a workload's errors may be those of another: it reports a gateway status or a timeout, or a dependency is not seen to work. */
 function mayBeRelaying(context: Context): boolean {
   const { cluster, object, view, callees, others } = context;
   // A pooler or proxy looks healthy while the server behind it, or its own queue, is in trouble.
@@ -312,7 +312,7 @@ function mayBeRelaying(context: Context): boolean {
   const isSeenToWork = (other: CallingWorkload) =>
     other.view.pods.every((pod) => getActivity(cluster, other.view, pod).is === 'working');
   return (
-    listNewErrors(cluster, view).some(({ sample }) => /(?<![\w./:-])50[234](?![\w./-])/.test(sample)) ||
+    listNewErrors(cluster, view).some(({ sample }) => /(?<![\w./:-])50[234](?![\w./-])|timed? ?out/i.test(sample)) ||
     getDependencyEdges(cluster, object).some(({ destination }) => destination.to !== 'service') ||
     others.some(logsTrouble) ||
     !others.filter((other) => callees.includes(other.object)).every(isSeenToWork)

@@ -65,7 +65,7 @@ function chooseSize(context: WorkloadContext<Demand>): { replicas: number; reaso
   const limit = replicas < needed ? `, but the guardrails, quotas and nodes leave room for only ${replicas}` : '';
   return {
     replicas,
-    reason: `Demand is about ${facts.demandFactor} times the capacity, which needs ${needed} replicas${limit}.`,
+    reason: `Demand is about ${facts.demandFactor} times what it was, which needs ${needed} replicas${limit}.`,
   };
 }
 

@@ -96,14 +96,9 @@ const quoteTrail = (trail: Trail): Evidence[] =>
   [trail.source, ...trail.relays.slice(-1)].flatMap((component) => quoteFailure(trail, component));
 
 function recommendStop({ kind, metadata: { name } }: KubeObject, server: string): Recommendation[] {
-  return kind === 'Job'
-    ? [{ id: 'job.suspend', message: `Suspend Job ${name}, and ask its owner to run it with less load on ${server}` }]
-    : [
-        {
-          id: 'escalate',
-          message: `Ask the owner of ${name} to end its transactions or to reduce its load on ${server}`,
-        },
-      ];
+  const message = `Ask the owner of ${name} to end its transactions or to reduce its load on ${server}`;
+  const suspend: Recommendation[] = kind === 'Job' ? [{ id: 'job.suspend', message: `Suspend Job ${name}` }] : [];
+  return [...suspend, { id: 'escalate', message }];
 }
 
 /** Returns when a workload began to run, unless that was routine. A CronJob is represented by its active run. */

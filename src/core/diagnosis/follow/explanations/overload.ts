@@ -2,6 +2,7 @@ import { toMillis } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Evidence } from '../../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
+import { getDependencyEdges } from '../../../evidence/graph/edges.ts';
 import { type LogLine, readContainerLogs } from '../../../evidence/logs/container-log.ts';
 import { compareRates, type RateChange } from '../../../evidence/logs/rates.ts';
 import { errorKeywords } from '../../../evidence/logs/search.ts';
@@ -52,11 +53,13 @@ export const explainOverload: Explainer = (trail) => {
       changes.some(({ metric, direction }) => metric.name === 'request_latency_p90_milliseconds' && direction === 'up'),
   );
   // More replicas of a workload that waits for an unknown server would only add to the load on that.
-  if (demand === undefined || !isSlow || (error && isTimeout(error) && !callee)) return undefined;
+  if (demand === undefined || !isSlow || (error && isTimeout(error) && !callee && hasDependencies(trail))) return undefined;
   const bottleneck = callee?.component ?? source;
   const title = `${bottleneck.view.name} gets more requests than it can serve`;
   return toExplanation(bottleneck, title, demand.factor, [demand.evidence, ...quoteFailure(trail, source)]);
 };
+
+const hasDependencies = ({ cluster, source }: Trail): boolean => getDependencyEdges(cluster, source.object).length > 0;
 
 function toExplanation({ object, view }: Component, title: string, factor: number, evidence: Evidence[]): Explanation {
   const size = {
