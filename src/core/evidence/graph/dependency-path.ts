@@ -1,7 +1,7 @@
 import type { KubeObject, Service } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import { getServicesByName } from '../cluster/network/resolve.ts';
-import { getRouteBackends } from '../cluster/network/routes.ts';
+import { getRouteBackends, listRoutesToService } from '../cluster/network/routes.ts';
 import { listSelectedWorkloads, selectsWorkload } from '../cluster/network/services.ts';
 import { isWorkloadKind } from '../cluster/workloads/kinds.ts';
 import { getWorkloadView } from '../cluster/workloads/workload-view.ts';
@@ -12,6 +12,7 @@ import { getCallerName, parseCallee } from '../metrics/traces.ts';
 import { memoizeByState } from '../state/list-cache.ts';
 import { parseServices } from '../state/parse.ts';
 import type { ClusterState } from '../types.ts';
+import { detectEdgeProducts } from './data-stores.ts';
 import { getDependencyEdges, listConfiguredCallers } from './edges.ts';
 import { getLoggedEdges } from './inferred-edges.ts';
 
@@ -94,23 +95,32 @@ function listTracedCallees(cluster: ClusterState, { metadata: { namespace, name 
   return (traced.is === 'found' ? traced.items : []).filter((call) => getCallerName(call) === name).map(parseCallee);
 }
 
-/** Lists a server's workers. They have no Service, and get their work through a queue or database that it uses too. */
+const brokers = ['kafka', 'rabbitmq', 'nats'];
+
+/**
+ * Lists a server's workers, which get their work through a queue or database that it uses too. They have no Service or,
+ * if they use a message broker, only one that nothing calls, such as that for their metrics.
+ */
 function listWorkers(cluster: ClusterState, server: KubeObject): KubeObject[] {
-  if (!hasService(cluster, server)) return [];
-  return getDependencyEdges(cluster, server)
-    .flatMap(({ address, destination }) =>
-      destination.to === 'service' && !address.text.startsWith('http')
-        ? listConfiguredCallers(cluster, destination.service)
-        : [],
-    )
-    .map(({ workload }) => workload)
-    .filter((workload) => ['Deployment', 'StatefulSet'].includes(workload.kind) && !hasService(cluster, workload));
+  if (listServices(cluster, server).length === 0) return [];
+  const isUncalled = (service: Service) =>
+    (service.spec.type ?? 'ClusterIP') === 'ClusterIP' &&
+    listConfiguredCallers(cluster, service).length + listRoutesToService(cluster, service).length === 0;
+  return getDependencyEdges(cluster, server).flatMap((edge) => {
+    const { address, destination } = edge;
+    if (destination.to !== 'service' || address.text.startsWith('http')) return [];
+    const isBroker = detectEdgeProducts(cluster, edge).some(({ name }) => brokers.includes(name));
+    return listConfiguredCallers(cluster, destination.service)
+      .map(({ workload }) => workload)
+      .filter((workload) => workload !== server && ['Deployment', 'StatefulSet'].includes(workload.kind))
+      .filter((workload) => listServices(cluster, workload).every((service) => isBroker && isUncalled(service)));
+  });
 }
 
-const hasService = memoizeByState((cluster, workload: KubeObject): boolean => {
+const listServices = memoizeByState((cluster, workload: KubeObject): Service[] => {
   const result = getWorkloadView(cluster, workload);
   const services = [...(getServicesByName(cluster, workload.metadata.namespace)?.values() ?? [])];
-  return result.is === 'found' && services.some((service) => selectsWorkload(service, result.view));
+  return result.is === 'found' ? services.filter((service) => selectsWorkload(service, result.view)) : [];
 });
 
 /** Whether a workload logs that a DNS server does not answer. */

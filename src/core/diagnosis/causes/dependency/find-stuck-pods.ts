@@ -35,7 +35,7 @@ const minUnreadySeconds = 30;
 /** A replica that has logged the same error this often is not working either. */
 const minReplicaErrors = 3;
 /** Failures that begin further apart than this are not taken to have one cause. */
-const maxOnsetGapSeconds = { calls: 30, queue: 120 };
+const maxOnsetGapSeconds = 30;
 
 /** Finds the pods of a workload that a restart is likely to restore. Needs the logs of the workload and its callers. */
 export function findStuckPods(cluster: ClusterState, view: WorkloadView): StuckPods | undefined {
@@ -47,7 +47,6 @@ export function findStuckPods(cluster: ClusterState, view: WorkloadView): StuckP
     findBadReplicas(context) ??
     findIsolatedPod(context) ??
     findUnresponsivePods(context) ??
-    findSilentConsumers(context) ??
     findInternalFailure(context);
   if (found === undefined) return undefined;
   const { pods, evidence, producers = [] } = found;
@@ -98,7 +97,7 @@ const findWitness = (context: Context, callee: KubeObject): CallingWorkload | un
 
 /** Whether a workload may be waiting for a dependency. Without a timeout, it would look hung and log nothing. */
 function mayBeWaiting(context: Context, callees = context.callees): boolean {
-  const { cluster, object, failedCalls } = context;
+  const { cluster, object, view, failedCalls } = context;
   const isAnswering = (callee: KubeObject): boolean => {
     const intact = findIntactCallee(context, callee);
     if (intact === undefined) return false;
@@ -108,7 +107,12 @@ function mayBeWaiting(context: Context, callees = context.callees): boolean {
     );
     return isProbed || isWorking(cluster, intact) || findWitness(context, callee) !== undefined;
   };
-  return failedCalls.some((call) => !call.callees.includes(object)) || !callees.every(isAnswering);
+  const logsTimeouts =
+    callees === context.callees &&
+    !failsToCall(context, object) &&
+    getDependencyEdges(cluster, object).length > 0 &&
+    listNewErrors(cluster, view).some(({ sample }) => /timed? ?out/i.test(sample));
+  return logsTimeouts || failedCalls.some((call) => !call.callees.includes(object)) || !callees.every(isAnswering);
 }
 
 /** At most half of the replicas fail. The members of a StatefulSet or DaemonSet have their own data, role or node. */
@@ -152,7 +156,7 @@ function listUnreachable({ failedCalls, others }: Context): FailedCall[] {
       kind === 'timed-out' &&
       host !== undefined &&
       since !== undefined &&
-      Math.abs(secondsBetween(since, firstSeen ?? since)) <= maxOnsetGapSeconds.calls,
+      Math.abs(secondsBetween(since, firstSeen ?? since)) <= maxOnsetGapSeconds,
   );
   const isUnreachable = (callee: KubeObject) => calls.some(({ callees }) => callees.includes(callee));
   const relays = others.filter(({ callees }) => callees.some(isUnreachable));
@@ -241,36 +245,6 @@ function describeSilence({ cluster, view }: Context, pod: Pod): Evidence {
     : describe(pod, 'is running, and logs no failing call of its own');
 }
 
-/** Lists the failing workloads that hand work to this one through a dependency that both use, such as a queue. */
-function listWaitingProducers({ cluster, object, view, callees, failedCalls, others }: Context): CallingWorkload[] {
-  const times = view.pods
-    .map((pod) => getActivity(cluster, view, pod))
-    .map((item) => ('since' in item ? item.since : ''));
-  const stoppedAt = times.includes('') ? undefined : times.sort().at(-1);
-  // A server is silent whenever nobody calls it.
-  if (!stoppedAt || failedCalls.length > 0 || others.some((other) => other.callees.includes(object))) return [];
-  return others.filter((other) => {
-    if (other.failedCalls.length > 0 || !other.callees.some((callee) => callees.includes(callee))) return false;
-    // If the work stopped after the producer was replaced, its new release may be sending none.
-    const wasReplacedLater = other.view.pods.every((pod) => getStartTime(pod) > stoppedAt);
-    return listNewErrors(cluster, other.view).some(({ since }) =>
-      since === undefined ? wasReplacedLater : Math.abs(secondsBetween(stoppedAt, since)) <= maxOnsetGapSeconds.queue,
-    );
-  });
-}
-
-function findSilentConsumers(context: Context): Suspicion | undefined {
-  const { cluster, view } = context;
-  const producers = listWaitingProducers(context);
-  const unshared = context.callees.filter((callee) => !producers.some(({ callees }) => callees.includes(callee)));
-  if (producers.length === 0 || mayBeWaiting(context, unshared)) return undefined;
-  const evidence = [
-    ...view.pods.slice(0, 2).map((pod) => describeSilence(context, pod)),
-    ...producers.flatMap((producer) => listNewErrors(cluster, producer.view).slice(0, 1)).map(toNovelEvidence),
-  ];
-  return { pods: view.pods, evidence, producers };
-}
-
 /** The only pod fails, and nothing points outside it. Replicas that fail together have a shared cause. */
 function findInternalFailure(context: Context): Suspicion | undefined {
   const { cluster, object, view, failedCalls } = context;
@@ -299,7 +273,7 @@ function findInternalFailure(context: Context): Suspicion | undefined {
   return { pods: [pod], evidence: [...errors.map(toNovelEvidence), describe(pod, message)] };
 }
 
-/** Whether a workload's errors may be those of another: it reports a gateway status or a timeout, or a dependency is not seen to work. */
+/** Whether a workload's errors may be those of another: it reports a gateway status, or a dependency is not seen to work. */
 function mayBeRelaying(context: Context): boolean {
   const { cluster, object, view, callees, others } = context;
   // A pooler or proxy looks healthy while the server behind it, or its own queue, is in trouble.
@@ -312,7 +286,7 @@ function mayBeRelaying(context: Context): boolean {
   const isSeenToWork = (other: CallingWorkload) =>
     other.view.pods.every((pod) => getActivity(cluster, other.view, pod).is === 'working');
   return (
-    listNewErrors(cluster, view).some(({ sample }) => /(?<![\w./:-])50[234](?![\w./-])|timed? ?out/i.test(sample)) ||
+    listNewErrors(cluster, view).some(({ sample }) => /(?<![\w./:-])50[234](?![\w./-])/.test(sample)) ||
     getDependencyEdges(cluster, object).some(({ destination }) => destination.to !== 'service') ||
     others.some(logsTrouble) ||
     !others.filter((other) => callees.includes(other.object)).every(isSeenToWork)

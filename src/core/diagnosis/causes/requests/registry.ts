@@ -24,9 +24,10 @@ export const clientBlocksDependency = defineFollowedCause({
     'workload.pods-stuck',
     'pod.probe-too-aggressive',
   ],
-  facts: { dependency },
+  // If it is not known when the failure began, the client may only have happened to start.
+  facts: { dependency, isTimely: z.boolean() },
   recommendations: ['job.suspend', 'escalate'],
-  fixes: [suspendJob],
+  fixes: [{ ...suspendJob, derive: (context) => (context.facts.isTimely ? suspendJob.derive(context) : undefined) }],
 });
 
 /** A server refuses a password that a client read from a Secret. */

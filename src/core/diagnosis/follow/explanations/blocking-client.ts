@@ -49,7 +49,7 @@ export const explainByContention: Explainer = (trail) => {
     title: `${holder ? `${holder.kind} ${holder.metadata.name}` : 'An unknown client'} holds ${what}`,
     confidence: holder ? 0.9 : 0.75,
     evidence: [...evidence.slice(0, 1), ...quoteTrail(trail), ...evidence.slice(1)],
-    facts: { dependency: database.name },
+    facts: { dependency: database.name, isTimely: true },
     recommendations: holder
       ? recommendStop(holder, database.name)
       : [{ id: 'escalate', message: `Find the client that holds ${what}, and ask its owner to end its sessions` }],
@@ -87,7 +87,7 @@ export const explainByNewClient: Explainer = (trail) => {
       },
       ...quoteTrail(trail),
     ],
-    facts: { dependency: store },
+    facts: { dependency: store, isTimely: isDated },
     recommendations: recommendStop(object, store),
   };
 };

@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
-import { fromCluster } from '../causes/examples/example.ts';
 import { node } from '../../../../support/builders/nodes.ts';
-import { crashLoopStatus, terminatedState, waiting } from '../../../../support/builders/objects.ts';
+import { crashLoopStatus, terminatedState } from '../../../../support/builders/objects.ts';
+import { fromCluster } from '../causes/examples/example.ts';
 import { describeScenarios } from './describe-scenarios.ts';
 import { type Fixture, type UnknownRecord, workloadFixtures } from './fixtures.ts';
 
-const _withCreateError = (message: string): Fixture[] =>
-  workloadFixtures('shop/web', { unhealthy: { 0: waiting('app', 'CreateContainerError', message) } });
 const runc =
   'failed to create containerd task: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ';
 const withStartError = (message: string, container: UnknownRecord = {}): Fixture[] =>

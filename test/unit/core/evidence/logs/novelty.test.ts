@@ -77,6 +77,7 @@ test('reports when a message began, how often it was logged and by which pods', 
       seenAt: new Date(ago(96)).toISOString(),
       isOngoing: true,
       isWarning: false,
+      isFailedRequest: false,
       pods: ['cart-a', 'cart-b'],
     },
   ]);

@@ -115,15 +115,6 @@ describe('a restart is planned', () => {
       'Delete pod search-a2kp',
     ],
     [
-      'for a consumer that went silent, and not for its producer or queue',
-      [
-        ...app('uploads', [gateway], calling('broker')),
-        ...app('thumbnails', [stopped], calling('broker')),
-        ...app('broker', [[]]),
-      ],
-      'Restart thumbnails',
-    ],
-    [
       'for a pod whose local proxy has died',
       app('tickets', [[...gateway, ['ERROR dial tcp 127.0.0.1:15001: i/o timeout', 96, 0]]]),
       'Restart tickets',
@@ -270,14 +261,6 @@ describe('no restart is planned', () => {
     [
       'if the only pod fails because of an external server',
       app('front', [[...gateway, [timeout('api.example.com'), 96, 0]]]),
-    ],
-    [
-      'for an idle consumer',
-      [
-        ...app('uploads', [work], calling('broker')),
-        ...app('thumbnails', [stopped], calling('broker')),
-        ...app('broker', [[]]),
-      ],
     ],
     [
       'for a member of a StatefulSet that differs from the others',
