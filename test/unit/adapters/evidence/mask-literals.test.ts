@@ -15,6 +15,8 @@ test.each([
   ['mysql', 'SELECT `a"1`, "b""c", x\'1F\' # it\'s\n, 1--\'a\nhidden\'', 'SELECT `a"1`, ?, x? , ?--?'],
   ['mysql', String.raw`SELECT "a\", " hidden "`, 'SELECT ? …'],
   ['mysql', "SELECT /*!40001 SQL_NO_CACHE */ a, /*! '*/ hidden' */ b", 'SELECT a, …'],
+  ['mysql', "SELECT $a$ , 'x $a$ hidden'", 'SELECT ? …'],
+  ['mysql', "SELECT /*+ SET_VAR(a='*/') */ 'hidden'", 'SELECT …'],
 ] as const)('masks the literals of %s: %s', (engine, statement, masked) => {
   expect(maskLiterals(statement, engine)).toBe(masked);
 });

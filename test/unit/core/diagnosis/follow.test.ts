@@ -123,6 +123,7 @@ const orders = (env: Record<string, string>, error: string, more: App = {}): App
 });
 const toDatabase = { DATABASE_URL: 'postgres://db:5432/shop' };
 const database: App = { port: 5432 };
+const bug = javaTrace('java.lang.NullPointerException: coupon is null');
 
 describe('what the errors say', () => {
   test('the exception of the innermost workload is quoted, and not the access line of the alerting one', async () => {
@@ -132,6 +133,25 @@ describe('what the errors say', () => {
       evidence: expect.stringContaining('ArithmeticException: Rounding necessary'),
       fixes: [],
     });
+  });
+
+  test.for([
+    ['.NET', 'fail: Middleware[1]\n      An unhandled exception has occurred.\n      System.FormatException: ledger is sealed\n         at Shop.Pay()'],
+    ['Rails', 'F, [2026-03-03T10:00:00 #1] FATAL -- : [abc-123]\n[abc-123] NoMethodError (ledger is sealed):\n[abc-123] app/order.rb:41'],
+    ['Python', 'Traceback (most recent call last):\n  File "pay.py", line 4\n    pay()\nshop.Refused: FATAL:  ledger is sealed'],
+    ['a long JSON line', JSON.stringify({ 'log.level': 'ERROR', logger: 'shop.'.repeat(70), message: 'ledger is sealed' })],
+  ] as const)('the message of %s is quoted', async ([, error]) => {
+    expect((await investigate({ front: front(toOrders), orders: orders({}, error) })).evidence).toContain('ledger is sealed');
+  });
+
+  test.for([
+    ['an exhausted pool', javaTrace('java.sql.SQLTransientConnectionException: Connection is not available, request timed out')],
+    ['a frame that mentions a timeout', "TypeError: id is undefined\n    at pay (/app/pay.js:4:1)\n    at listOnTimeout (node:internal/timers:573:17)"],
+    ['a word of its name', 'ERROR api: nil pointer dereference'],
+    ['a rejected request', 'ERROR POST https://api.psp.example/v1/charges: 400 Bad Request'],
+  ] as const)('an external dependency is not blamed for %s', async ([, error]) => {
+    const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
+    expect((await investigate({ front: front(toOrders), orders: app, db: database })).title).toMatch(/^(The failure starts in|Calls from) orders/);
   });
 
   test('an error that began before the log window is still shown', async () => {
@@ -214,16 +234,22 @@ describe('a refused password', () => {
     expect((await run({ startedAgo: onset, log: [lately(refusal)] }, { startedAgo: onset })).fixes).toEqual([]);
   });
 
-  test('the client is found if only the server logs it', async () => {
-    const log = [lately("[Warning] Access denied for user 'shop'@'10.1.0.12' (using password: YES)")];
-    const result = await investigate({
-      front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' },
-      db: { port: 3306, log },
-    });
-    expect(result).toMatchObject({
-      evidence: expect.stringContaining('Access denied'),
-      fixes: ['workload.restart front'],
-    });
+  test.for([
+    ['for a user', { LDAP_URL: 'ldap://db:389' }, 'ERROR login: [LDAP: error code 49 - Invalid Credentials]'],
+    ['for its origin', toDatabase, 'ERROR pq: no pg_hba.conf entry for host "10.1.0.13", user "shop", database "shop"'],
+  ] as const)('nothing is restarted for a login that is refused %s', async ([, env, error]) => {
+    const db = { port: 'LDAP_URL' in env ? 389 : 5432 };
+    const result = await investigate({ front: front(toOrders), orders: orders(env, error, { secret: 'auth' }), db });
+    expect(result.fixes).toEqual([]);
+  });
+
+  test.for([
+    ['10.1.0.12', ['workload.restart front']],
+    ['203.0.113.9', []],
+  ] as const)('if only the server logs it, the client at %s gets %j', async ([address, fixes]) => {
+    const log = [lately(`[Warning] Access denied for user 'shop'@'${address}' (using password: YES)`)];
+    const result = await investigate({ front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' }, db: { port: 3306, log } });
+    expect(result).toMatchObject({ evidence: expect.stringContaining('Access denied'), fixes });
   });
 });
 
@@ -253,6 +279,7 @@ describe('a Job that has just started', () => {
     ['started long before', () => run(job(5000))],
     ['started afterwards', () => run(job(30))],
     ['uses something else', () => run(job(onset + 5, {}))],
+    ['runs beside a bug', () => run(job(onset + 5), bug)],
     ['cannot cause the error', () => run(job(onset + 5), 'ERROR pq: relation "carts" does not exist')],
   ] as const)('is left alone if it %s, and the database is not restarted', async ([, start]) => {
     expect((await start()).fixes).toEqual([]);
@@ -282,6 +309,12 @@ describe('demand and capacity', () => {
     expect(result.fixes).toEqual(['workload.restart orders']);
   });
 
+  test('a workload that waits for an unknown server gets no more replicas', async () => {
+    const log = busy.map((item) => (item.to === 0 ? item : { ...item, from: 2400 }));
+    const waiting = orders(toDatabase, 'ERROR canceling statement due to statement timeout');
+    expect((await investigate({ front: front(toOrders, ...log), orders: waiting, db: database })).fixes).toEqual([]);
+  });
+
   const toQueue = { BROKER: 'amqp://broker:5672' };
   const producer = front(
     toQueue,
@@ -299,6 +332,15 @@ describe('demand and capacity', () => {
 
   test('a consumer that has stopped is restarted', async () => {
     expect((await run(earlier('INFO rendered page'))).fixes).toEqual(['workload.restart renderer']);
+  });
+
+  test.for<[string, Partial<Record<'front' | 'broker' | 'renderer', App>>]>([
+    ['its producer throws', { front: front(toQueue, earlier(access(200)), lately(access(500)), lately(bug)) }],
+    ['its broker has raised an alarm', { broker: { port: 5672, log: [lately('[warning] memory alarm set', 1000)] } }],
+    ['it only retries', { renderer: { env: toQueue, log: [always('INFO rendered page'), lately('INFO retry in 1s: SMTPError', 1)] } }],
+  ])('a consumer is left alone if %s', async ([, apps]) => {
+    const renderer = { env: toQueue, log: [earlier('INFO rendered page')] };
+    expect((await investigate({ front: producer, broker: { port: 5672 }, renderer, ...apps })).fixes).toEqual([]);
   });
 
   test('a consumer that works as usual is left alone', async () => {
