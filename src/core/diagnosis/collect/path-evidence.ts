@@ -3,10 +3,10 @@
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
-import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { isRunning } from '../follow/components.ts';
 import { surveyEvidence } from '../survey.ts';
 import { locateAlerts, type ObservedAlert, resolveScope, type Symptoms } from '../symptoms.ts';

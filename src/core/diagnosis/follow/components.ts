@@ -117,7 +117,9 @@ export const failsClients = ({ failedRequests, errors, symptoms, view }: Compone
  */
 export function isRunning(cluster: ClusterState, { shortfall, problems }: WorkloadView): boolean {
   const isKilledByProbe = (pod: Pod) =>
-    listKnownEvents(cluster, pod).some(({ message }) => /^Liveness probe failed.*(?:deadline|timeout|timed out)/i.test(message));
+    listKnownEvents(cluster, pod).some(({ message }) =>
+      /^Liveness probe failed.*(?:deadline|timeout|timed out)/i.test(message),
+    );
   return (
     shortfall === undefined &&
     problems.every(({ symptom, pod }) => symptom === 'not-ready' || (symptom === 'crash' && isKilledByProbe(pod)))

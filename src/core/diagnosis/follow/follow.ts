@@ -131,7 +131,11 @@ const restatesFailure = (analysis: AnalysisResult): boolean => isSymptom(analysi
 
 /** A workload that passes an error on can look as if it had met that error itself. */
 const isRelayed = ({ cluster, relays }: Trail, item: Hypothesis): boolean =>
-  isOn(relays.filter(({ view }) => isRunning(cluster, view)), item) && (restatesFailure(item.analysis) || 'dependency' in item.analysis.facts);
+  isOn(
+    relays.filter(({ view }) => isRunning(cluster, view)),
+    item,
+  ) &&
+  (restatesFailure(item.analysis) || 'dependency' in item.analysis.facts);
 
 function isEffect(trail: Trail, { analysis }: Hypothesis, item: Hypothesis): boolean {
   const cause = getCause(analysis.analyzer);

@@ -136,22 +136,44 @@ describe('what the errors say', () => {
   });
 
   test.for([
-    ['.NET', 'fail: Middleware[1]\n      An unhandled exception has occurred.\n      System.FormatException: ledger is sealed\n         at Shop.Pay()'],
-    ['Rails', 'F, [2026-03-03T10:00:00 #1] FATAL -- : [abc-123]\n[abc-123] NoMethodError (ledger is sealed):\n[abc-123] app/order.rb:41'],
-    ['Python', 'Traceback (most recent call last):\n  File "pay.py", line 4\n    pay()\nshop.Refused: FATAL:  ledger is sealed'],
-    ['a long JSON line', JSON.stringify({ 'log.level': 'ERROR', logger: 'shop.'.repeat(70), message: 'ledger is sealed' })],
+    [
+      '.NET',
+      'fail: Middleware[1]\n      An unhandled exception has occurred.\n      System.FormatException: ledger is sealed\n         at Shop.Pay()',
+    ],
+    [
+      'Rails',
+      'F, [2026-03-03T10:00:00 #1] FATAL -- : [abc-123]\n[abc-123] NoMethodError (ledger is sealed):\n[abc-123] app/order.rb:41',
+    ],
+    [
+      'Python',
+      'Traceback (most recent call last):\n  File "pay.py", line 4\n    pay()\nshop.Refused: FATAL:  ledger is sealed',
+    ],
+    [
+      'a long JSON line',
+      JSON.stringify({ 'log.level': 'ERROR', logger: 'shop.'.repeat(70), message: 'ledger is sealed' }),
+    ],
   ] as const)('the message of %s is quoted', async ([, error]) => {
-    expect((await investigate({ front: front(toOrders), orders: orders({}, error) })).evidence).toContain('ledger is sealed');
+    expect((await investigate({ front: front(toOrders), orders: orders({}, error) })).evidence).toContain(
+      'ledger is sealed',
+    );
   });
 
   test.for([
-    ['an exhausted pool', javaTrace('java.sql.SQLTransientConnectionException: Connection is not available, request timed out')],
-    ['a frame that mentions a timeout', "TypeError: id is undefined\n    at pay (/app/pay.js:4:1)\n    at listOnTimeout (node:internal/timers:573:17)"],
+    [
+      'an exhausted pool',
+      javaTrace('java.sql.SQLTransientConnectionException: Connection is not available, request timed out'),
+    ],
+    [
+      'a frame that mentions a timeout',
+      'TypeError: id is undefined\n    at pay (/app/pay.js:4:1)\n    at listOnTimeout (node:internal/timers:573:17)',
+    ],
     ['a word of its name', 'ERROR api: nil pointer dereference'],
     ['a rejected request', 'ERROR POST https://api.psp.example/v1/charges: 400 Bad Request'],
   ] as const)('an external dependency is not blamed for %s', async ([, error]) => {
     const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
-    expect((await investigate({ front: front(toOrders), orders: app, db: database })).title).toMatch(/^(The failure starts in|Calls from) orders/);
+    expect((await investigate({ front: front(toOrders), orders: app, db: database })).title).toMatch(
+      /^(The failure starts in|Calls from) orders/,
+    );
   });
 
   test('an error that began before the log window is still shown', async () => {
@@ -248,7 +270,10 @@ describe('a refused password', () => {
     ['203.0.113.9', []],
   ] as const)('if only the server logs it, the client at %s gets %j', async ([address, fixes]) => {
     const log = [lately(`[Warning] Access denied for user 'shop'@'${address}' (using password: YES)`)];
-    const result = await investigate({ front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' }, db: { port: 3306, log } });
+    const result = await investigate({
+      front: { ...front({ DB_HOST: 'db' }), secret: 'db-auth' },
+      db: { port: 3306, log },
+    });
     expect(result).toMatchObject({ evidence: expect.stringContaining('Access denied'), fixes });
   });
 });
@@ -337,7 +362,10 @@ describe('demand and capacity', () => {
   test.for<[string, Partial<Record<'front' | 'broker' | 'renderer', App>>]>([
     ['its producer throws', { front: front(toQueue, earlier(access(200)), lately(access(500)), lately(bug)) }],
     ['its broker has raised an alarm', { broker: { port: 5672, log: [lately('[warning] memory alarm set', 1000)] } }],
-    ['it only retries', { renderer: { env: toQueue, log: [always('INFO rendered page'), lately('INFO retry in 1s: SMTPError', 1)] } }],
+    [
+      'it only retries',
+      { renderer: { env: toQueue, log: [always('INFO rendered page'), lately('INFO retry in 1s: SMTPError', 1)] } },
+    ],
   ])('a consumer is left alone if %s', async ([, apps]) => {
     const renderer = { env: toQueue, log: [earlier('INFO rendered page')] };
     expect((await investigate({ front: producer, broker: { port: 5672 }, renderer, ...apps })).fixes).toEqual([]);

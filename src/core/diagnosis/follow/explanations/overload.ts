@@ -53,7 +53,8 @@ export const explainOverload: Explainer = (trail) => {
       changes.some(({ metric, direction }) => metric.name === 'request_latency_p90_milliseconds' && direction === 'up'),
   );
   // More replicas of a workload that waits for an unknown server would only add to the load on that.
-  if (demand === undefined || !isSlow || (error && isTimeout(error) && !callee && hasDependencies(trail))) return undefined;
+  if (demand === undefined || !isSlow || (error && isTimeout(error) && !callee && hasDependencies(trail)))
+    return undefined;
   const bottleneck = callee?.component ?? source;
   const title = `${bottleneck.view.name} gets more requests than it can serve`;
   return toExplanation(bottleneck, title, demand.factor, [demand.evidence, ...quoteFailure(trail, source)]);
