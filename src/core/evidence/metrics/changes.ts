@@ -37,10 +37,14 @@ export function compareWithBaseline(
   return factor < minFactor ? undefined : { direction, factor };
 }
 
-/** Compares a metric with its own values before a known onset, however few they are, and else with its baseline. */
+const minRateSamples = 3;
+
+/** Compares a metric with its own values before a known onset, even if they are few, and else with its baseline. */
 export function detectChangeAt(metric: Metric, { earliest }: { earliest: Instant }): MetricChange | undefined {
   const before = metric.samples.flatMap(([seconds, value]) => (1000 * seconds <= toMillis(earliest) ? value : []));
-  if (before.length === 0 || before.length === metric.samples.length) return detectMetricChange(metric);
+  // A rate over several minutes rises for that long after its series begins.
+  const isTooShort = before.length < (metric.name === 'requests_per_second' ? minRateSamples : 1);
+  if (isTooShort || before.length === metric.samples.length) return detectMetricChange(metric);
   const current = metric.current === undefined ? undefined : metric.samples.at(-1)?.[1];
   return detectMetricChange({ ...metric, baseline: computeBaseline(before), baselineSource: 'past', current });
 }

@@ -16,7 +16,7 @@ import { clientBlocksDependency } from '../../causes/requests/registry.ts';
 import { type Component, listReachable } from '../components.ts';
 import { fitsBusyServer } from '../error-kinds.ts';
 import { mayBeWaiting, type Trail } from '../trail.ts';
-import { type Explainer, quoteFailure } from './explanation.ts';
+import { type Explainer, type Explanation, quoteFailure } from './explanation.ts';
 import { explainOverload } from './overload.ts';
 
 /** A client that started this long before the first error can still have caused it, because it must warm up. */
@@ -34,7 +34,7 @@ export const explainByContention: Explainer = (trail) => {
   if (contention === undefined) return undefined;
   const { type, database, holder, evidence } = contention;
   const what = type === 'lock' ? `a lock in ${database.name}` : `the connections of ${database.name}`;
-  const guess = holder ? undefined : explainByNewClient(trail);
+  const guess = holder ? undefined : findNewClient(trail, true);
   if (guess !== undefined)
     return {
       ...guess,
@@ -58,10 +58,17 @@ export const explainByContention: Explainer = (trail) => {
 
 /** Finds a Job or another client that started as the failure began, and uses what the failing workloads wait for. */
 export const explainByNewClient: Explainer = (trail) => {
+  const isBusy = [trail.source, ...trail.relays].some(({ errors }) =>
+    errors.some((item) => fitsBusyServer(item) === 'yes'),
+  );
+  return mayBeWaiting(trail) ? findNewClient(trail, isBusy) : undefined;
+};
+
+/** @param isBusy - Whether errors or a database show that a server is busy. */
+function findNewClient(trail: Trail, isBusy: boolean): Explanation | undefined {
   const { cluster, components, source, relays, error, callee, onset } = trail;
-  const isBusy = [source, ...relays].some(({ errors }) => errors.some((item) => fitsBusyServer(item) === 'yes'));
   const isDated = secondsBetween(onset.earliest, onset.latest) <= certainSeconds;
-  if (!mayBeWaiting(trail) || !(isBusy || isDated)) return undefined;
+  if (!isBusy && !isDated) return undefined;
   // A client that came after the errors that are in the log did not cause them.
   const [failedBy = onset.latest] = isDated ? [] : [onset.latest, (error ?? source.failedRequests)?.seenAt].sort();
   const shared = [...listReachable(callee?.component ?? source), source, ...relays];
@@ -90,7 +97,7 @@ export const explainByNewClient: Explainer = (trail) => {
     facts: { dependency: store, isTimely: isDated },
     recommendations: recommendStop(object, store),
   };
-};
+}
 
 const quoteTrail = (trail: Trail): Evidence[] =>
   [trail.source, ...trail.relays.slice(-1)].flatMap((component) => quoteFailure(trail, component));

@@ -1,4 +1,3 @@
-import { toMillis } from '../../../../contracts/common/time.ts';
 import { citeObject } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Evidence } from '../../../evidence/finding.ts';
 import { isDataStoreTemplate } from '../../../evidence/graph/data-stores.ts';
@@ -18,8 +17,8 @@ import { type Explainer, type Explanation, quoteFailure } from './explanation.ts
 const minDemandFactor = 2;
 /** A consumer that was half busy can only double its work, however much is waiting. */
 const minWorkFactor = 1.4;
-/** A rate is compared only if it rests on this many lines or samples. */
-const minSamples = 3;
+/** A rate is compared only if it rests on this many lines. */
+const minLines = 3;
 /** An overloaded workload still gets at least this share of its earlier work done. */
 const minServedShare = 0.5;
 /** A consumer's own rate hides how much is waiting for it. */
@@ -87,7 +86,7 @@ const isWork = ({ level, status = 0, texts: [text = ''] }: LogLine): boolean =>
 
 /** Returns by how much a rate rose. A rate that was not seen before is taken to be just too low for that. */
 const getFactor = ({ before, after, seconds }: RateChange): number =>
-  after * seconds < minSamples ? 1 : after / Math.max(before, 1 / seconds);
+  after * seconds < minLines ? 1 : after / Math.max(before, 1 / seconds);
 
 const formatRates = ({ before, after }: RateChange): string =>
   `${Math.round(60 * after)} a minute, ${Math.round(60 * before)} before the failure`;
@@ -98,7 +97,7 @@ function measureDemand(trail: Trail, component: Component): Demand | undefined {
   const logs = readContainerLogs(cluster, component.view);
   const requests = compareRates(logs, onset, isRequest);
   const from = logs[0]?.from;
-  if (from === undefined || requests === undefined || requests.after === 0) return readDemand(trail, component);
+  if (from === undefined || requests === undefined || requests.after === 0) return readDemand(component);
   const served = compareRates(logs, onset, (line) => isRequest(line) && isWork(line));
   const lines = logs.flatMap(({ templates }) => [...templates.values()].flat());
   const [top] = [...Map.groupBy(lines, ({ request }) => request?.path)]
@@ -113,17 +112,14 @@ function measureDemand(trail: Trail, component: Component): Demand | undefined {
   return { factor, evidence: { from, message: `requests rose to ${formatRates(requests)}${detail}` } };
 }
 
-/** The same from metrics. A rate over several minutes rises for that long after its series begins, so it needs a past. */
-function readDemand({ onset }: Trail, { view, changes }: Component): Demand | undefined {
+/** The same from metrics. */
+function readDemand({ view, changes }: Component): Demand | undefined {
   const find = (name: MetricName) => changes.find(({ metric }) => metric.name === name);
   const load = find('requests_per_second');
   if (load?.direction !== 'up') return undefined;
-  const { samples } = load.metric;
-  const past = samples.filter(([seconds]) => 1000 * seconds <= toMillis(onset.earliest));
   const served = (load.factor * (find('request_success_percent')?.metric.current ?? 100)) / 100;
   const [evidence] = toMetricEvidence(view, [load]);
-  const hasPast = samples.length === 0 || past.length >= minSamples;
-  return evidence && hasPast && served >= minServedShare ? { factor: load.factor, evidence } : undefined;
+  return evidence && served >= minServedShare ? { factor: load.factor, evidence } : undefined;
 }
 
 function measureWork({ cluster, onset }: Trail, { view }: Component): Evidence | undefined {

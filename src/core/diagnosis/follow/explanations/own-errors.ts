@@ -17,6 +17,7 @@ export function describeSource(trail: Trail): Explanation {
     .filter((item) => !isTroubled(item))
     .filter((item) => listPodsWithLogs(cluster, item.view).length > 0)
     .map((item) => item.view.name);
+  const [quoted] = error || source.failedRequests ? [] : source.symptoms;
   const called = callee?.component?.view.name;
   const advice = called
     ? `Find out why the calls of ${view.name} to ${called} fail: ${called} logs no errors`
@@ -38,7 +39,10 @@ export function describeSource(trail: Trail): Explanation {
         .filter((item) => item !== error)
         .slice(0, 1)
         .map((item) => quoteError(trail, item)),
-      ...toMetricEvidence(view, changes),
+      ...toMetricEvidence(
+        view,
+        changes.filter(({ metric }) => metric.name !== quoted?.metric.name),
+      ),
       ...(untroubled.length > 0
         ? [
             {
