@@ -133,6 +133,11 @@ function recordVerdicts(
   }
 }
 
+function recordScreen(response: Response, details: IncidentDetails | undefined): void {
+  response.firstScreen = toFirstScreen(details?.incident.diagnosis?.findings[0]);
+  response.overview = details?.overview as Json;
+}
+
 function listAlertQueries({ alerts, evidence }: IncidentDetails): [object: string, query: Json][] {
   return evidence
     .flatMap(({ alertQueries = [] }) => alertQueries)
@@ -179,11 +184,11 @@ export async function approvePlans(
     response.verdicts = incidents.map(({ status, reason }) => `${status}: ${reason}`);
     const [finding] = incidents.flatMap(({ diagnosis }) => diagnosis?.findings ?? []);
     if (finding) response.finding ??= { object: formatResource(finding.object), cause: finding.cause.id };
-    const shown = incidents.find(({ diagnosis, mergedInto }) => diagnosis && !mergedInto);
+    const shown = details.find(({ incident }) => incident.diagnosis && !incident.mergedInto);
     if (shown && !isScreenFinal) {
-      response.firstScreen = toFirstScreen(shown.diagnosis?.findings[0]);
+      recordScreen(response, shown);
       // While the first investigation is open, a model may still add its finding.
-      isScreenFinal = shown.status !== 'open' || shown.investigation !== undefined;
+      isScreenFinal = shown.incident.status !== 'open' || shown.incident.investigation !== undefined;
     }
     for (const item of details) recordVerdicts(response, requests, item);
     if (
@@ -205,7 +210,10 @@ export async function approvePlans(
     if (!next || isRunning) continue;
     const { plan, request } = next;
     if (answered.size === 0) {
-      response.firstScreen = toFirstScreen(incidents.find(({ id }) => id === request.incident)?.diagnosis?.findings[0]);
+      recordScreen(
+        response,
+        details.find(({ incident }) => incident.id === request.incident),
+      );
       isScreenFinal = true;
     }
     answered.add(request.id);

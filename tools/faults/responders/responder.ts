@@ -47,6 +47,8 @@ export const Response = z.strictObject({
   finding: z.strictObject({ object: z.string(), cause: z.string() }).optional(),
   /** At the first plan, or else after the first investigation. Null without a finding. Absent in older trials and baselines. */
   firstScreen: FirstScreen.nullable().optional(),
+  /** What, Why, Done and Next of that incident, at the same time. It is not scored. */
+  overview: Json.optional(),
   plans: z.array(OfferedPlan),
   claims: z.array(Claim),
   /** What the alerts' own queries returned for the first diagnosis, by the alert's `Kind/name`. A snapshot lacks them. */
