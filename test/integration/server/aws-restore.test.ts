@@ -10,6 +10,7 @@ import { applyRetention } from '../../../src/core/incidents/retention/expire.ts'
 import { acceptInvitation } from '../../../src/core/platform/access/auth/invitations.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { verifyChain } from '../../../src/core/platform/store/audit-chain.ts';
+import { buildSystemEntry, commit } from '../../../src/core/platform/store/commit.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../src/core/platform/store/read.ts';
 import { schemas, updateItem } from '../../../src/core/platform/store/schemas.ts';
@@ -121,10 +122,12 @@ test('an incident that has progressed stays as it is', async () => {
   expect(await server.incident()).toEqual(ended);
 });
 
-test('a lost request that still waits can be approved, and then runs', async () => {
+test('a lost request that still waits can be approved, although its email was sent after the backup', async () => {
   const server = await startTestServer();
-  await server.openApprovalRequest();
+  const { incident, id } = await server.openApprovalRequest();
   const { restore, stopped } = await backUp(server);
+  const log = [buildSystemEntry('deliver-outbox', server.now(), 'approvers_notified', id, { users: ['ada'] })];
+  await commit(server.ports.store, { tenant, incident }, async () => ({ output: null, log }));
   await loseItems(server, (type) => ['INC', 'APPROVAL', 'PROPOSAL'].includes(type));
   await restore();
   expect(stopped).toEqual([]);

@@ -116,6 +116,9 @@ export function mergeLog({ backup, live }: Versions, archive: ReadonlyMap<number
 export const isErasure = ({ event, incident }: Partial<Record<'event' | 'incident', unknown>>): boolean =>
   event === 'incident_erased' && incident !== tenantLogId;
 
+/** Whether an entry may have moved a workflow on. Messages are sent and logged while the workflow waits. */
+export const isProgress = ({ event }: AuditEntry): boolean => !/^notification_|_notified$/.test(event);
+
 /** The audit table has no content. A log that has entries from there verifies only with a record of that. */
 export function recordLostContent(log: readonly AuditEntry[], backupAt: Instant, at: Instant): readonly AuditEntry[] {
   const first = log.find(({ erased }) => erased);

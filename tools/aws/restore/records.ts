@@ -21,6 +21,7 @@ import {
   isErasure,
   isKept,
   isLogItem,
+  isProgress,
   listWrites,
   type MergeContext,
   mergeLog,
@@ -198,7 +199,7 @@ async function restoreIncident(run: Run, ref: IncidentRef, partitions: readonly 
   };
   if (isReplaced && hasChanges) {
     const later = merged.slice(countEntries(versions.backup));
-    await replaceIncident(run, ref, { backup, live }, later.length > 0, writeLog);
+    await replaceIncident(run, ref, { backup, live }, later.some(isProgress), writeLog);
     if (later.some(isErasure)) run.result.unerased.push(ref);
   } else {
     await writeLog();
@@ -217,14 +218,14 @@ async function replaceIncident(
   run: Run,
   ref: IncidentRef,
   { backup, live }: Versions,
-  hasLostEvents: boolean,
+  hasProgressed: boolean,
   writeLog: () => Promise<void>,
 ): Promise<void> {
   const withoutIncident = (items: readonly Item[]) => items.filter(({ type }) => type !== schemas.incident.type);
   const has = (schema: { type: string }) => selectType(backup, schema).length > 0;
   await applyWrites(run, listWrites(selectType(live, schemas.incident), []));
   // The sweep escalates an incident that has no execution. One that only waits for an approval continues.
-  const isInterrupted = hasLostEvents || (has(schemas.active) && has(schemas.operation));
+  const isInterrupted = hasProgressed || (has(schemas.active) && has(schemas.operation));
   if (isInterrupted) await stopExecutions(run, ref, [...backup, ...live]);
   await applyWrites(run, listWrites(withoutIncident(live), withoutIncident(backup)));
   await writeLog();

@@ -94,7 +94,8 @@ const waitForSearch = (word: string, isFound: boolean) =>
 const addDocument = (word: string) =>
   send('POST', 'knowledge/documents', { path: `${word}.md`, text: `# ${word}\n\nRestart the ${word} daemon.` });
 
-test('brings back an emptied table, with its secrets, evidence and documents', { timeout: 900_000 }, async () => {
+// A retry would find the first attempt's records.
+test('brings back an emptied table, its secrets, evidence and documents', { timeout: 900_000, retry: 0 }, async () => {
   const namespace = 'shop-restored';
   const sendAlert = await deployment.createWebhook('restore');
   await send('POST', 'runbooks', { source: manualRunbook.replace('mail-queue', 'restored') });
@@ -134,6 +135,7 @@ test('brings back an emptied table, with its secrets, evidence and documents', {
   expect(await send('GET', 'kill-switch')).toMatchObject({ stopped: true });
   await send('PUT', 'kill-switch', { stopped: false });
   expect(output).toContain('restore-ada credential_deleted');
+  expect(output).not.toContain(incident);
   expect(await send('GET', 'me')).toMatchObject({ id: 'restore-ada', roles: ['owner'] });
   expect(await send('GET', 'settings/drafting')).toMatchObject({ document: { maxUnreviewed: 7 } });
   expect(JSON.stringify(await send('GET', 'runbooks/restored'))).toContain('Drain the mail queue');
