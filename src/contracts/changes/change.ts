@@ -80,12 +80,12 @@ const leadLength = 20;
 const toLine = (value: Json): string =>
   (typeof value === 'string' ? value : JSON.stringify(value)).replace(/\s+/g, ' ').trim();
 
-/** A value that is too long is cut to the part where it begins to differ from `other`. */
+/** A long value is cut to the part where it begins to differ from `other`. */
 function formatValue(value: Json, other: Json = ''): string {
   const [line, otherLine] = [toLine(value), toLine(other)];
   let shared = 0;
   while (shared < line.length && line[shared] === otherLine[shared]) shared++;
-  const start = line.length > maxValueLength && shared > maxValueLength / 2 ? shared - leadLength : 0;
+  const start = shared > maxValueLength / 2 ? shared - leadLength : 0;
   const end = start + maxValueLength;
   const short = `${start > 0 ? '…' : ''}${line.slice(start, end)}${line.length > end ? '…' : ''}`;
   return typeof value === 'string' ? `"${short}"` : short;

@@ -161,9 +161,16 @@ function describeChange(change: ChangeView): string {
 /** Says that nothing was found. Use it only for a report without changes and gaps. */
 export const noChangesMessage = 'No changes were recorded.';
 
+/** A Helm release relabels all of its objects, which would fill a summary. */
+const isIncidental = ({ fields, isInFinding }: ChangeView): boolean =>
+  !isInFinding && fields.length > 0 && fields.every(isMetadata);
+
 /** Summarizes a report in at most four lines. */
 export function summarizeChanges({ items, omitted, gaps }: ChangeReport): string[] {
-  const lines = items.slice(0, maxSummaryChanges).map(describeChange);
+  const lines = items
+    .toSorted((a, b) => Number(isIncidental(a)) - Number(isIncidental(b)))
+    .slice(0, maxSummaryChanges)
+    .map(describeChange);
   const others = items.length - lines.length + omitted;
   const note = [
     ...(others > 0 ? [`${others} more change${others === 1 ? '' : 's'}.`] : []),

@@ -54,7 +54,7 @@ nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, 
  */
 export const shortenIncidentId = (id: string): string => id.slice(0, 16);
 
-/** Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit too low`, or else after its alert. */
+/** Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit exceeded`, or else after its alert. */
 export function formatIncidentTitle({
   title,
   workload,

@@ -47,14 +47,15 @@ function findView(cluster: ClusterState, { kind: name, ...identity }: Target): W
 }
 
 /** Ready pods are not reported, because they do not show that requests succeed. */
-function describePods({ name, object, pods, olderPods, problems }: WorkloadView): string | undefined {
+function describePods({ name, object, pods, unready, olderPods, problems }: WorkloadView): string | undefined {
   const desired = object.spec.replicas ?? 1;
   const older = olderPods.filter(isReady).length;
   const ready = pods.filter(isReady).length + older;
   const count = `${ready} of ${Math.max(desired, ready)} pods ready`;
   if (ready === 0) return `${name} was down (${count})`;
   if (ready < desired) return `${name} was degraded (${count})`;
-  if (problems.length === 0) return undefined;
+  if (problems.length === 0)
+    return unready.length > 0 ? `${name} had ${ready} of ${ready + unready.length} pods ready` : undefined;
   return older > 0
     ? `${name} could not roll out, and ${older === 1 ? '1 old pod was' : `${older} old pods were`} still ready`
     : `${name} was unstable (${count}, ${new Set(problems.map(({ pod }) => pod)).size} failing)`;

@@ -77,7 +77,7 @@ export const planRemediation = defineStep({
           if ('refused' in draft) {
             const object = formatObject(finding);
             const reason = `${object}: ${draft.refused}`;
-            refusals.push(reason);
+            refusals.push(drafts.length > 1 ? reason : draft.refused);
             changes.push(
               refuseRemediation(origin, { id: remediation, incident, tenant, source: planSource, reason }, object),
             );

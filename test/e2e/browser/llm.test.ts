@@ -61,7 +61,7 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await page.getByText(`The container ran out of memory. ${markup}`).nth(1).waitFor();
   expect(await page.locator('[src*="evil"], [href*="evil"]').count()).toBe(0);
   await page.goto(`${server.address}/analytics/fixes`);
-  await page.getByRole('row', { name: /memory limit too low.*1 of 1 \(100%\)/ }).waitFor();
+  await page.getByRole('row', { name: /memory limit exceeded.*1 of 1 \(100%\)/ }).waitFor();
 }, 300_000);
 
 test('a question ends in a plan that its asker cannot approve, and whose claims link to their evidence', async () => {

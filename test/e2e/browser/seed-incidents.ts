@@ -5,7 +5,7 @@ import { createItem, schemas } from '../../../src/core/platform/store/schemas.ts
 
 const severities = ['low', 'medium', 'high', 'critical'] as const;
 const statuses = ['open', 'waiting', 'running', 'recovered', 'escalated', 'closed'] as const;
-const cause = { id: 'pod.memory-limit-exceeded', title: 'OOMKilled: memory limit too low' };
+const cause = { id: 'pod.memory-limit-exceeded', title: 'OOMKilled: memory limit exceeded' };
 
 /** Builds an incident of realistic size, including fields that the list receives but does not display. */
 function buildIncident(number: number, tenant: string): Incident {

@@ -89,7 +89,7 @@ test('strips terminal control sequences from resource names', async () => {
 
 describe('exit code 1: findings or evidence gaps', () => {
   test.for([
-    ['an unhealthy cluster', 'loose-files', /OOMKilled: memory limit too low/],
+    ['an unhealthy cluster', 'loose-files', /OOMKilled: memory limit exceeded/],
     ['a snapshot with missing evidence', 'must-gather', /Health unknown/],
   ] as const)('diagnoses %s', async ([, snapshot, message]) => {
     const { code, stdout } = await mendgate('diagnose', '--snapshot', `test/fixtures/snapshots/${snapshot}`);

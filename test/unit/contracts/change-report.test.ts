@@ -44,6 +44,7 @@ test('stays small with huge changes, and counts what it leaves out', () => {
 
 test("summarizes a release by its image and not by its chart's label", () => {
   const label = { path: ['metadata', 'labels', 'helm.sh/chart'], before: 'shop-1', after: 'shop-2' };
-  const [line] = summarizeChanges(report([edit(label, { path: ['image'], before: 'a:1', after: 'a:2' })]));
+  const release = edit(label, { path: ['image'], before: 'a:1', after: 'a:2' });
+  const [line] = summarizeChanges(report([edit(label), release]));
   expect(line).toContain('image: a:1 → a:2 and 1 more');
 });

@@ -311,14 +311,19 @@ const maxFields = 4;
 function describeChanges(cluster: ClusterState, { changes }: Explanation): CitedLine[] {
   return changes.map((change) => {
     const { difference, mention, onset, confidence, reason } = change;
-    const fields = change.fields.flatMap((field) => [...compareReplacedConfigMap(cluster, difference, field), field]);
+    const fields = change.fields.flatMap((field) => [
+      ...compareReplacedConfigMap(cluster, difference, field).map(
+        (entry) => `in its ConfigMap, ${describeFieldDiff(entry)}`,
+      ),
+      describeFieldDiff(field),
+    ]);
     const [suspect] = toSuspects(cluster, change);
     const others = suspect?.others?.map(({ object }) => `${object.kind} ${object.name}`);
     const { target, type, at, notBefore, by, revision } = difference;
     const more = fields.length > maxFields ? [`${fields.length - maxFields} more fields`] : [];
     const what =
       type === 'updated'
-        ? [...fields.slice(0, maxFields).map(describeFieldDiff), ...more].join('; ')
+        ? [...fields.slice(0, maxFields), ...more].join('; ')
         : `${target.kind} ${target.name} was ${type}`;
     const notes = [
       notBefore === undefined ? `at ${at}` : `between ${notBefore} and ${at}`,

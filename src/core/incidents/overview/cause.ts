@@ -31,10 +31,14 @@ export function describeCause(facts: OverviewFacts): string | undefined {
     ...(facts.canQuote
       ? selectEvidence(finding, facts.incident.availability).map((line) => quoteLine(line, finding))
       : []),
-    ...(others.length > 0
-      ? [`${others.length === 1 ? 'One more problem was' : `${others.length} more problems were`} found.`]
-      : []),
+    ...describeOthers(others),
   ].join(' ');
+}
+
+function describeOthers([next, ...rest]: readonly Finding[]): string[] {
+  if (next === undefined) return [];
+  const more = rest.length > 0 ? `, and ${rest.length} more` : '';
+  return [`Another problem: "${next.cause.title}" in ${next.object.name}${more}.`];
 }
 
 /** Selects at most two lines, so that a phone has room for the next step: what fails, and the change behind it. */
@@ -53,18 +57,24 @@ function quoteLine({ from, ref, role, message }: CitedLine, { object }: Finding)
   const isNamed = ref?.type === 'object' && !podKinds.includes(ref.kind);
   const subject = isNamed ? `${ref.kind} ${ref.name}` : from;
   if (role === 'suspect') {
-    // The values come first, and the details of the time last.
-    const change = truncateText(message.replace(instant, formatUtcMinute), maxQuoteLength).replace(
-      /[,;] [^,;]*…$/,
-      ' …',
-    );
+    const change = cutAtClause(message.replace(instant, formatUtcMinute));
     return addPeriod(`Suspected change${message.startsWith(subject) ? '' : ` to ${subject}`}: ${change}`);
   }
   if (ref?.type === 'log') {
     const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? '' : ` of ${ref.name}`;
     return addPeriod(`Log${owner}: ${excerpt(unwrapJsonRecord(message).replace(logHeader, ''))}`);
   }
+  // An object's state is written without a subject.
+  if (ref?.type === 'object' && message.startsWith('is '))
+    return addPeriod(`${ref.kind} ${ref.name} ${excerpt(message)}`);
   return isNamed && ![subject, ref.name].some((start) => message.startsWith(`${start} `))
     ? addPeriod(`${subject}: ${excerpt(message)}`)
     : toSentence(excerpt(message));
+}
+
+/** Keeps the start of a change, which has its values. The circumstances follow in parentheses. */
+function cutAtClause(text: string): string {
+  if (text.length <= maxQuoteLength) return text;
+  const kept = truncateText(text, maxQuoteLength).replace(/[,;] [^,;]*…$/, ' …');
+  return kept.split('(').length > kept.split(')').length ? kept.replace(/ ?…$/, ' …)') : kept;
 }

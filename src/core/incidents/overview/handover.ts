@@ -79,9 +79,12 @@ export function describeHandover(facts: OverviewFacts) {
   // An alert that resolved while the fix was in place suggests that the problem is over.
   const looksResolved = incident.alerts > 0 && !hasFiringAlerts(incident);
   const text = [...(rolledBack.length > 0 && looksResolved ? [restoredNotice] : []), ...listAdvice(facts)].join(' ');
-  return incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0
-    ? ({ state: 'escalated', label: 'Needs a manual fix', text, commands } as const)
-    : ({ state: 'unexplained', label: 'Cause unknown', text, commands } as const);
+  if (incident.diagnosis?.findings.length || plans.length > 0 || incident.alerts === 0)
+    return { state: 'escalated', label: 'Needs a manual fix', text, commands } as const;
+  if (!incident.diagnosis?.starting?.length || !hasFiringAlerts(incident))
+    return { state: 'unexplained', label: 'Cause unknown', text, commands } as const;
+  const advice = 'Give the pods time to start. Mendgate checks them again, and tells you if it finds a cause.';
+  return { state: 'unexplained', label: 'Still starting', text: advice, commands } as const;
 }
 
 function listAdvice(facts: OverviewFacts): string[] {

@@ -22,7 +22,7 @@ test('follows a fix from its approval to the recovery', async () => {
   const request = await server.approvalRequest();
   expect(await server.readOverview(id)).toMatchObject({
     state: 'pending',
-    title: 'cart: OOMKilled: memory limit too low',
+    title: 'cart: OOMKilled: memory limit exceeded',
     where: 'Deployment shop/cart in demo',
     done: [],
     next: {

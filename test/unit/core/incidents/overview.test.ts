@@ -88,6 +88,27 @@ test.for<[string, Parts, object]>([
     { why: 'Calls fail. Log: ERROR Invoke Error Error: POST /v1 returned 503.' },
   ],
   [
+    'a long change and a second problem',
+    escalated({
+      diagnosis: {
+        evidenceGaps: [],
+        findings: [
+          {
+            ...lambdaFinding,
+            evidence: [{ from: 'api', role: 'suspect', message: `port changed (by ada, ${'a'.repeat(200)})` }],
+          },
+          { object: { name: 'db' }, cause: { title: 'Disk is full' } },
+        ],
+      },
+    }),
+    { why: 'Calls fail. Suspected change to api: port changed (by ada …). Another problem: "Disk is full" in db.' },
+  ],
+  [
+    'pods that are still starting',
+    escalated({ diagnosis: { evidenceGaps: [], findings: [], starting: [{}] } }),
+    { label: 'Still starting', ...next('Give the pods time') },
+  ],
+  [
     'a rollback that would not help',
     escalated({
       diagnosis: {

@@ -41,7 +41,7 @@ const buildContext = (
     plan: {
       title: 'Raise the memory limit of cart to 256Mi',
       steps: [{ type: 'kubernetes.patch', title: 'Patch Deployment cart', effect: 'reversible', idempotent: true }],
-      rootCause: 'OOMKilled: memory limit too low',
+      rootCause: 'OOMKilled: memory limit exceeded',
       sources: { memoryLimit: 'history' } as object,
       evidence: [
         { id: 'e1', from: 'pod/cart-1', message: 'lastState OOMKilled, exit 137' },
@@ -99,7 +99,7 @@ describe('request email', () => {
     'only for Ada',
     'Target: Deployment shop/cart, container app',
     'Cluster: prod-eu',
-    'OOMKilled: memory limit too low',
+    'OOMKilled: memory limit exceeded',
     'KubePodCrashLooping',
     'pod/cart-1: lastState OOMKilled, exit 137',
     'deployment/cart: memory limit 128Mi',

@@ -34,7 +34,7 @@ const isOomKill = (termination: Termination): boolean =>
 /** Detects containers that are OOM-killed, or cannot start, because of their own memory limit. */
 export const memoryLimitExceeded = defineCause({
   id: 'pod.memory-limit-exceeded',
-  title: 'OOMKilled: memory limit too low',
+  title: 'OOMKilled: memory limit exceeded',
   version: 2,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event', 'PodMetrics'],

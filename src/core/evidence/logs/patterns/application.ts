@@ -80,7 +80,7 @@ export const applicationPatterns: readonly LogPattern[] = [
       '["\'`]?(?:: |.{0,20}\\()(?:\\(?\\d{1,3}: )?(?:permission denied|EACCES|operation not permitted)',
     ),
     joinPattern(
-      '(?:permission denied|EACCES|operation not permitted|AccessDeniedException|access to the path|cannot (?:create|open|write|access)|not writable)\\b.{0,60}?["\'` :(]',
+      '(?:permission denied|EACCES|operation not permitted|AccessDeniedException|access to the path|cannot (?:create|open|write|access)(?!.{0,300}no such file)|not writable)\\b.{0,60}?["\'` :(]',
       pathPattern,
       '(?=.{0,60})',
     ),

@@ -144,6 +144,7 @@ const examples: Partial<Record<LogSignalKind, Row[]>> = {
     ["mkdir: cannot create directory '/data/db': Permission denied", { path: '/data/db' }],
   ],
   'file-missing': [
+    ['start.sh: 1: .: cannot open /app/telemetry.sh: No such file', { path: '/app/telemetry.sh' }],
     [
       'java.io.FileNotFoundException: /etc/app/keystore.jks (No such file or directory)',
       { path: '/etc/app/keystore.jks' },
