@@ -91,6 +91,8 @@ function formatValue(value: Json, other: Json = ''): string {
   return typeof value === 'string' ? `"${short}"` : short;
 }
 
+const isMasked = (value: Json): boolean => typeof value === 'string' && /^secret:\w{8}$/.test(value);
+
 /** Names a field briefly, without the way to the pod's spec: `containers[app].image`. */
 export const formatFieldName = (path: FieldPath): string =>
   formatFieldPath(path).replace(/^spec\.(?:jobTemplate\.spec\.)?template\.spec\./, '');
@@ -102,6 +104,7 @@ export function describeFieldDiff({ path, before, after, context }: FieldDiff): 
   if (context && !before) return `${formatValue(after ?? '')} was added to ${name}`;
   if (after === undefined) return `${name} was removed (it was ${formatValue(before ?? null)})`;
   if (before === undefined) return `${name} was added as ${formatValue(after)}`;
+  if ([before, after].every(isMasked)) return `${name} changed (the values are masked)`;
   return `${name} changed from ${formatValue(before, after)} to ${formatValue(after, before)}`;
 }
 

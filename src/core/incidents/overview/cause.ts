@@ -41,6 +41,8 @@ function describeOthers([next, ...rest]: readonly Finding[]): string[] {
   return [`Another problem: "${next.cause.title}" in ${next.object.name}${more}.`];
 }
 
+const removeNumbers = (text: string): string => text.replace(/\d+/g, '');
+
 /** Selects at most two lines, so that a phone has room for the next step: what fails, and the change behind it. */
 function selectEvidence({ evidence }: Finding, alreadyShown = ''): CitedLine[] {
   // What earlier fixes have shown outweighs the first observation.
@@ -48,7 +50,10 @@ function selectEvidence({ evidence }: Finding, alreadyShown = ''): CitedLine[] {
   if (lesson) return [lesson];
   const suspect = evidence.find(({ role }) => role === 'suspect');
   const [first, ...others] = evidence.filter(({ role }) => role === undefined);
-  const second = suspect ?? others.find(({ message }) => message !== first?.message && !alreadyShown.includes(message));
+  // Replicas report the same thing, with their own counts and times.
+  const isNew = ({ message }: CitedLine) =>
+    removeNumbers(message) !== removeNumbers(first?.message ?? '') && !alreadyShown.includes(message);
+  const second = suspect ?? others.find(isNew);
   const lines = evidence.filter((line) => line === first || line === second);
   return lines.length > 0 ? lines : evidence.slice(0, 1);
 }

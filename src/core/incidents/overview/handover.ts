@@ -57,6 +57,14 @@ export function describeHandover(facts: OverviewFacts) {
       : []),
     ...listInspections(incident),
   ];
+  // Only a delivery that could not be read is counted as an alert without leaving one.
+  if (incident.webhook && incident.alerts > 0 && facts.alerts.length === 0 && !incident.diagnosis && !incident.erasedAt)
+    return {
+      state: 'escalated' as const,
+      label: 'Alerts not read',
+      text: 'Alerts may have been missed. Read the rejected deliveries, correct the sender or the mapping, and replay them.',
+      commands: ['mendgate alerts dead-letters'],
+    };
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');
   if (plans.some(({ remediation }) => isFailedUndo(remediation))) {
     const text = 'Check the current state, and undo the fix by hand if that is still needed. Then close the incident.';

@@ -88,6 +88,16 @@ test.for<[string, Parts, object]>([
     { why: 'Calls fail. Log: ERROR Invoke Error Error: POST /v1 returned 503.' },
   ],
   [
+    'two replicas with one error',
+    escalated({
+      diagnosis: {
+        evidenceGaps: [],
+        findings: [{ ...lambdaFinding, evidence: [{ message: '3 restarts' }, { message: '4 restarts' }] }],
+      },
+    }),
+    { why: 'Calls fail. 3 restarts.' },
+  ],
+  [
     'a long change and a second problem',
     escalated({
       diagnosis: {
@@ -103,6 +113,7 @@ test.for<[string, Parts, object]>([
     }),
     { why: 'Calls fail. Suspected change to api: port changed (by ada …). Another problem: "Disk is full" in db.' },
   ],
+  ['deliveries that could not be read', escalated({ webhook: 'w' }), commands('mendgate alerts dead-letters')],
   [
     'pods that are still starting',
     escalated({ diagnosis: { evidenceGaps: [], findings: [], starting: [{}] } }),

@@ -5,7 +5,7 @@ import { awsKinds, formatAwsRef } from '../../../../contracts/aws/resources.ts';
 import { describeFieldDiff, formatFieldName } from '../../../../contracts/changes/change.ts';
 import { likelySuspect } from '../../../../contracts/changes/suspect.ts';
 import { copyAsJson } from '../../../../contracts/common/json.ts';
-import { addSeconds, type Instant } from '../../../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../../contracts/diagnosis/evidence.ts';
 import { foldName } from '../../../alerts/labels.ts';
@@ -127,11 +127,17 @@ function listStarts(components: readonly Component[]): Component[] {
 }
 
 /** Describes the state and history of each alarm. */
-export const describeAlarms = ({ alarms }: AwsEvidence): CitedLine[] =>
-  alarms.map(({ name, state, condition, history }) => ({
-    from: `alarm ${name}`,
-    message: `${state} (${condition}): ${formatHistory(history)}`,
-  }));
+export const describeAlarms = ({ alarms, alertedAt }: AwsEvidence): CitedLine[] =>
+  alarms.map(({ name, state, condition, history }) => {
+    const [previous, last] = history.slice(-2).map(({ at }) => at);
+    // An alarm can fire on missing data, and its last values then look healthy.
+    const hasStopped =
+      previous && last && alertedAt && secondsBetween(last, alertedAt) >= 2 * secondsBetween(previous, last);
+    return {
+      from: `alarm ${name}`,
+      message: `${state} (${condition}): ${formatHistory(history)}${hasStopped ? ', then no data' : ''}`,
+    };
+  });
 
 /** Returns the first rule that applies to a resource, and says which others found a problem that was always there. */
 function runRules(component: Component, onset: Onset): { detected?: Detected; unrelated: CitedLine[] } {

@@ -19,6 +19,7 @@ const args = (text: string) => ({ args: text.split(' ') });
 describe('diffObjects', () => {
   it.each([
     [env('A=1 B=2'), env('A=1 B=3'), ['env[B].value changed from "2" to "3"']],
+    [env('A=secret:0a1b2c3d'), env('A=secret:4e5f6a7b'), ['env[A].value changed (the values are masked)']],
     [{}, { labels: { a: 'b' } }, ['labels.a was added as "b"']],
     [{ env: [], labels: {} }, {}, []],
     [
