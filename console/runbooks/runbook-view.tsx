@@ -6,6 +6,7 @@ import type { ReactNode } from 'react';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
 import {
   formatRunbookProblem,
+  listRunbookSections,
   type RunbookProblem,
   type RunbookStep,
 } from '../../src/contracts/runbooks/definition.ts';
@@ -58,18 +59,14 @@ export function ProblemList({ problems }: { problems: readonly RunbookProblem[] 
 /** Shows every field of a version, with the sources of each step. The children follow the steps. */
 export function RunbookView({ version, children }: { version: RunbookVersion; children: ReactNode }): ReactNode {
   const { definition, citations } = version;
-  const { description, prerequisites, steps, verification, match, parameters, connection, risk } = definition;
-  const rollback = steps
-    .toReversed()
-    .flatMap((step) => (step.rollback ? { name: `Undo: ${step.name}`, ...step.rollback } : []));
-  const parts = { Prerequisites: prerequisites, Steps: steps, Verification: verification, Rollback: rollback };
+  const { description, match, parameters, connection, risk } = definition;
   return (
     <SpaceBetween size="l">
       <Section title="Overview">
         {description && <Paragraph text={description} format="message" />}
         <Fields fields={{ ...match, risk, connection, ...(Object.keys(parameters).length > 0 && { parameters }) }} />
       </Section>
-      {Object.entries(parts).map(([title, items]) => (
+      {listRunbookSections(definition).map(([title, items]) => (
         <Section key={title} title={title}>
           {items.length === 0 && <Box color="text-body-secondary">No commands.</Box>}
           <ol className="mg-evidence mg-spaced">

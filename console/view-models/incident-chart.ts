@@ -115,7 +115,10 @@ function markAttempts({ proposals, remediations, operations }: IncidentDetails):
   const changed = operations.filter(({ outcome }) => ['done', 'already_done', 'failed', 'unknown'].includes(outcome));
   const marks = proposals.flatMap(({ id, plan, remediation }) =>
     (['forward', 'rollback'] as const).flatMap((direction): Mark[] => {
-      const own = changed.filter((item) => item.proposal === id && item.direction === direction);
+      // A final step, such as one that closes a ticket, is not part of the fix.
+      const own = changed.filter(
+        (item) => item.proposal === id && item.direction === direction && item.step < plan.steps.length,
+      );
       if (own.length === 0) return [];
       const time = Math.max(...own.map(({ startedAt, completedAt = startedAt }) => toSeconds(completedAt)));
       const isUndo = remediations.some((item) => item.id === remediation && item.source.type === 'undo');

@@ -169,6 +169,22 @@ export const listRunbookSteps = ({ steps, onRecovery = [], onEscalation = [] }: 
   ...onEscalation,
 ];
 
+/** Lists every command of a runbook under its heading, for a reviewer. */
+export function listRunbookSections(definition: RunbookDefinition): [heading: string, steps: RunbookStep[]][] {
+  const { prerequisites, steps, verification, onRecovery, onEscalation } = definition;
+  const rollback = steps
+    .toReversed()
+    .flatMap((step) => (step.rollback ? { name: `Undo: ${step.name}`, ...step.rollback } : []));
+  return Object.entries<RunbookStep[]>({
+    Prerequisites: prerequisites,
+    Steps: steps,
+    Verification: verification,
+    ...(onRecovery && { 'After recovery': onRecovery }),
+    ...(onEscalation && { 'After escalation': onEscalation }),
+    Rollback: rollback,
+  });
+}
+
 /** Builds the JSON Schema that editors use for completion and checking. */
 export const buildRunbookJsonSchema = (): object => ({
   title: 'Mendgate runbook',

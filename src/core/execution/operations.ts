@@ -263,7 +263,8 @@ function buildEntry(
   now: Instant,
 ) {
   const { kind, name } = getStep(operation).ref;
-  const by = direction === 'forward' ? 'execute-plan' : 'roll-back';
+  const runner = step < operation.proposal.plan.steps.length ? 'execute-plan' : 'run-final-steps';
+  const by = direction === 'forward' ? runner : 'roll-back';
   const detail = { object: `${kind}/${name}`, direction, step, title };
   if (outcome === 'started') return buildSystemEntry(by, now, 'operation_started', id, detail);
   const event = outcome === 'pending' ? 'operation_pending' : 'operation_completed';

@@ -115,7 +115,13 @@ async function addVerification(server: DemoServer): Promise<void> {
     sql: 'SELECT name FROM queues WHERE paused',
     expect: 'result.rowCount == 0',
   };
-  const source = stringify({ ...definition, steps: definition.steps.slice(0, -1), verification: [check] });
+  const onEscalation = [{ name: 'Count the queues', sql: 'SELECT count(*) FROM queues' }];
+  const source = stringify({
+    ...definition,
+    steps: definition.steps.slice(0, -1),
+    verification: [check],
+    onEscalation,
+  });
   expect((await server.send('POST', '/api/v1/runbooks', { source })).status).toBe(200);
 }
 
@@ -172,6 +178,7 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await page.locator('[aria-current="location"]', { hasText: 'SET paused = false' }).waitFor();
   await addVerification(server);
   await page.goto(`${server.address}/runbooks/${name}`);
+  await page.getByRole('region', { name: 'After escalation 1' }).getByText('count(*)').waitFor();
   expect((await server.send('POST', '/api/v1/executions', { runbook: name })).status).toBeGreaterThanOrEqual(400);
   await editAndActivate(page);
 

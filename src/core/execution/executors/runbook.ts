@@ -1,5 +1,5 @@
 import { escapeRegExp, normalizeLine } from '../../../contracts/common/text.ts';
-import type { Plan } from '../../../contracts/remediation/plan.ts';
+import { listAllSteps, type Plan } from '../../../contracts/remediation/plan.ts';
 import { type Confirmation, stopChoices } from '../../../contracts/remediation/remediation.ts';
 import type { RunbookPlanStep } from '../../../contracts/remediation/step.ts';
 import { findSkippers } from '../../approvals/confirmations.ts';
@@ -16,7 +16,8 @@ export const getCheckpointTopic = (index: number): string => `checkpoint of step
  * Whether a confirmation is the checkpoint of a step that the plan can do without. It cannot if something later reads the
  * step's outputs without testing for them. The checkpoint of a catalog action is only a pause before the action's steps.
  */
-export function isSkippable({ steps, verification }: Plan, { topic }: Confirmation): boolean {
+export function isSkippable(plan: Plan, { topic }: Confirmation): boolean {
+  const steps = listAllSteps(plan);
   const index = steps.findIndex((_, at) => getCheckpointTopic(at) === topic);
   const step = steps[index];
   if (step?.type !== 'runbook.step' || step.definition.uses !== undefined) return false;
@@ -28,7 +29,7 @@ export function isSkippable({ steps, verification }: Plan, { topic }: Confirmati
     's',
   );
   const later = steps.slice(index + 1).flatMap((next) => (next.type === 'runbook.step' ? next.definition : []));
-  return !reference.test(JSON.stringify([later.filter((next) => !guard.test(next.if ?? '')), verification]));
+  return !reference.test(JSON.stringify([later.filter((next) => !guard.test(next.if ?? '')), plan.verification]));
 }
 
 /** Runs the commands of a runbook over their connections, and pauses at its checkpoints and manual steps. */

@@ -1,6 +1,6 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff';
 import { stringify } from 'yaml';
-import type { RunbookStep } from '../../../contracts/runbooks/definition.ts';
+import { listRunbookSections, type RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import type { RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
 
 /** Comparing takes time quadratic in the number of changed lines. */
@@ -24,32 +24,15 @@ export function diffVersions(from: Pick<RunbookVersion, 'version' | 'source'>, t
 
 /** Renders a version for reading, such as in a wiki. Only YAML can be imported again. */
 export function renderMarkdown({ definition, version, author, createdAt, citations }: RunbookVersion): string {
-  const {
-    name,
-    title,
-    description,
-    prerequisites,
-    steps,
-    verification,
-    onRecovery = [],
-    onEscalation = [],
-    ...settings
-  } = definition;
-  const rollback = steps
-    .toReversed()
-    .flatMap((step) => (step.rollback ? { name: `Undo: ${step.name}`, ...step.rollback } : []));
+  const { name, title, description, prerequisites, steps, verification, onRecovery, onEscalation, ...settings } =
+    definition;
   const section = (heading: string, blocks: string[]) => (blocks.length === 0 ? [] : [`## ${heading}`, ...blocks]);
   const blocks = [
     `# ${title}`,
     `Version ${version} of \`${name}\`, saved by ${author} at ${createdAt}.`,
     description,
     fence('yaml', stringify(settings)),
-    ...section('Prerequisites', prerequisites.flatMap(renderStep)),
-    ...section('Steps', steps.flatMap(renderStep)),
-    ...section('Verification', verification.flatMap(renderStep)),
-    ...section('After recovery', onRecovery.flatMap(renderStep)),
-    ...section('After escalation', onEscalation.flatMap(renderStep)),
-    ...section('Rollback', rollback.flatMap(renderStep)),
+    ...listRunbookSections(definition).flatMap(([heading, items]) => section(heading, items.flatMap(renderStep))),
     ...section(
       'Sources',
       citations.flatMap(({ id, document, text }) => [`\`${id}\`: ${document.title}`, fence('text', text)]),

@@ -189,6 +189,11 @@ test.each([
 test.each([
   ['a later step', source, 400],
   ['the verification', guardReads('steps["find"].outputs.job == 7'), 400],
+  [
+    'a final step',
+    `${guardReads('result.json.ok')}\nonRecovery: [{ name: Close, http: { url: '/\${{ steps.find.outputs.job }}' } }]`,
+    400,
+  ],
   ['only steps that test for them', guardReads('result.json.ok'), 200],
 ])('skipping a step whose outputs %s reads', async (_, runbook, status) => {
   const { server, fire } = await setUp({ runbook: runbook.replace('name: Find', 'name: Find\n    checkpoint: true') });

@@ -8,6 +8,7 @@ const alert = (source = 'alertmanager') => ({ id: 'a', alert: { source, startedA
 const change = (seconds: number, name: string) => ({ at: at(seconds), object: { kind: 'Deployment', name } });
 const operation = (seconds: number, direction: string, outcome = 'done') => ({
   proposal: 'p',
+  step: 0,
   direction,
   outcome,
   startedAt: at(seconds),
@@ -15,13 +16,22 @@ const operation = (seconds: number, direction: string, outcome = 'done') => ({
 
 function build(records: object, log: object[] = []) {
   const empty = { incident: {}, evidence: [], findings: [], remediations: [], operations: [] };
-  const details = { ...empty, alerts: [alert()], proposals: [{ id: 'p', plan: { title: 'Fix' } }], ...records };
+  const details = {
+    ...empty,
+    alerts: [alert()],
+    proposals: [{ id: 'p', plan: { title: 'Fix', steps: [{}] } }],
+    ...records,
+  };
   return buildIncidentChart(details as unknown as IncidentDetails, log as AuditEntry[], at(10_000));
 }
 
-test('marks each release once, and does not mark an attempt as a change', () => {
+test('marks each release once, and marks neither an attempt as a change nor a final step', () => {
   const items = [change(9300, 'own'), change(8900, 'cart'), change(8890, 'web'), change(100, 'old')];
-  const operations = [operation(9300, 'forward'), operation(9500, 'rollback')];
+  const operations = [
+    operation(9300, 'forward'),
+    operation(9500, 'rollback'),
+    { ...operation(9700, 'forward'), step: 1 },
+  ];
   expect(build({ changes: { items }, operations })?.marks.map(({ time, title }) => `${time} ${title}`)).toEqual([
     '8900 Change to Deployment cart and 1 more',
     '9300 Attempt 1: Fix',
