@@ -1,12 +1,13 @@
-import { useQuery } from '@tanstack/react-query';
+import { queryOptions, useQuery } from '@tanstack/react-query';
 import { api } from './client.ts';
 
+/** The query for the user's clusters and AWS Regions. */
+export const clusterQuery = queryOptions({
+  queryKey: ['clusters'],
+  queryFn: ({ signal }) => api.call('list-clusters', { signal }),
+});
 /** Queries the user's clusters. */
-export const useClusters = () =>
-  useQuery({
-    queryKey: ['clusters'],
-    queryFn: async ({ signal }) => (await api.call('list-clusters', { signal })).items,
-  });
+export const useClusters = () => useQuery({ ...clusterQuery, select: ({ items }) => items });
 /** Queries the user's projects. */
 export const useProjects = () =>
   useQuery({

@@ -6,9 +6,11 @@ import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useSearchParams } from 'wouter';
 import { toChangeReport } from '../../src/contracts/api/changes.ts';
+import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
-import { useClusters } from '../api/tenancy.ts';
+import { clusterQuery } from '../api/tenancy.ts';
 import { refreshIntervalMs } from '../app/event-stream-provider.tsx';
+import { useCurrentUser } from '../app/session.ts';
 import { FilterSelect } from '../components/filter-select.tsx';
 import { EmptyState, QueryContent } from '../components/section.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
@@ -21,25 +23,29 @@ const periods = [
   { value: '168', label: 'Last 7 days' },
 ];
 
-/** Lists the recent changes of a cluster. The filter is stored in the URL. */
+/** Lists the recent changes of a cluster or an AWS Region. The filter is stored in the URL. */
 export function ChangesPage(): ReactNode {
   const [params, setParams] = useSearchParams();
-  const clusters = useClusters();
-  const ids = [...new Set([params.get('cluster') || [], (clusters.data ?? []).map(({ id }) => id)].flat())];
+  const clusters = useQuery(clusterQuery);
+  const { items = [], awsHistories = [] } = clusters.data ?? {};
+  const ids = [...new Set([params.get('cluster') || [], items.map(({ id }) => id), awsHistories].flat())];
   const [cluster] = ids;
-  const namespace = params.get('namespace') ?? '';
+  const isRegion = awsHistories.some((id) => id === cluster);
+  // A project that has only some namespaces cannot list the changes of the whole cluster.
+  const ownNamespace = getProjectLimit(useCurrentUser()) && items.find(({ id }) => id === cluster)?.namespaces?.[0];
+  const namespace = isRegion ? undefined : params.get('namespace') || ownNamespace;
   const hours = periods.find(({ value }) => value === params.get('hours'))?.value ?? '24';
-  const [typed, setTyped] = useState(namespace);
+  const [typed, setTyped] = useState(params.get('namespace') ?? '');
   const set = (name: string) => (value: string) =>
     setParams({ ...Object.fromEntries(params), [name]: value.trim() }, { replace: true });
   const changes = useQuery({
     queryKey: ['changes', cluster, namespace, hours],
     async queryFn({ signal }) {
       const from = new Date(Date.now() - Number(hours) * 3_600_000).toISOString();
-      const query = { cluster, from, ...(namespace !== '' && { namespace }) };
+      const query = { cluster, from, namespace };
       return toChangeReport(await api.call('list-changes', { query, signal }));
     },
-    enabled: cluster !== undefined,
+    enabled: cluster !== undefined && !clusters.isPending,
     refetchInterval: refreshIntervalMs,
   });
   return (
@@ -58,7 +64,7 @@ export function ChangesPage(): ReactNode {
         <SpaceBetween size="m">
           <div className="mg-filter mg-filter-flush">
             <FilterSelect
-              label="Cluster"
+              label={awsHistories.length > 0 ? 'Cluster or Region' : 'Cluster'}
               options={ids.toSorted().map((value) => ({ value, label: toDisplayLine(value, 80) }))}
               value={cluster}
               onSelect={set('cluster')}
@@ -66,9 +72,10 @@ export function ChangesPage(): ReactNode {
             <FilterSelect label="Period" options={periods} value={hours} onSelect={set('hours')} />
             <div className="mg-filter-text">
               <TextFilter
-                filteringText={typed}
+                disabled={isRegion}
+                filteringText={isRegion ? '' : typed}
                 filteringAriaLabel="Namespace"
-                filteringPlaceholder="Any namespace"
+                filteringPlaceholder={ownNamespace ?? 'Any namespace'}
                 onChange={({ detail }) => setTyped(detail.filteringText)}
                 onDelayedChange={({ detail }) => set('namespace')(detail.filteringText)}
               />

@@ -1,4 +1,3 @@
-import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { AlertSource } from '../../src/contracts/alerts/alert.ts';
 import { mappingNames } from '../../src/contracts/alerts/mappings.ts';
@@ -6,6 +5,7 @@ import { alertSources } from '../../src/contracts/alerts/sources.ts';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import type { DeliveryResponse, WebhookCredentials, WebhookView } from '../../src/contracts/api/webhooks.ts';
 import { api } from '../api/client.ts';
+import { useClusters } from '../api/tenancy.ts';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import type { NewSecret } from '../components/secret-alert.tsx';
 
@@ -25,10 +25,7 @@ const signingSecret: Field = {
 };
 
 function useSettingFields(current?: WebhookView): (auth: WebhookView['auth']) => Field[] {
-  const { data: clusters = [] } = useQuery({
-    queryKey: ['cluster-ids'],
-    queryFn: async ({ signal }) => (await api.call('list-clusters', { signal })).items.map(({ id }) => id),
-  });
+  const clusters = (useClusters().data ?? []).map(({ id }) => id);
   return (auth) => [
     {
       name: 'cluster',

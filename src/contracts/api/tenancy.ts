@@ -31,7 +31,11 @@ const TenantList = z.strictObject({ items: z.array(Tenant) });
 nameSchema({ TenantList }, 'The tenants other than the primary one.');
 
 /** The caller's clusters, each with the projects that own it or some of its namespaces. */
-const ClusterList = z.strictObject({ items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })) });
+const ClusterList = z.strictObject({
+  items: z.array(ClusterInfo.extend({ projects: z.array(z.string()) })),
+  /** The AWS Regions whose changes the caller can list, each as `aws:REGION`. */
+  awsHistories: z.array(z.string()).optional(),
+});
 nameSchema({ ClusterList }, 'The clusters that the caller can access.');
 /** Selects the namespace that a connection test reads. */
 const TestClusterRequest = z.strictObject({ namespace: NamespaceName.optional() });

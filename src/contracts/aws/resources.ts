@@ -32,6 +32,11 @@ export const AwsRegion = z.string().regex(/^[a-z]{2,4}(-[a-z]+)+-\d$/, 'must be 
 export const getIamRegion = (region: string): string =>
   region.startsWith('us-gov-') ? 'us-gov-west-1' : region.startsWith('cn-') ? 'cn-north-1' : 'us-east-1';
 
+/** Adds the Regions that have the IAM events of the given ones. */
+export const withIamRegions = (regions: readonly string[]): string[] => [
+  ...new Set([...regions, ...regions.map(getIamRegion)]),
+];
+
 /** A resource within one account and Region. It is named like a `Resource`. */
 export const AwsRef = z.object({ kind: AwsKind, namespace: z.string().optional(), name: z.string() });
 export type AwsRef = z.infer<typeof AwsRef>;

@@ -1,5 +1,5 @@
 import type { User } from '../../contracts/auth/user.ts';
-import { getIamRegion } from '../../contracts/aws/resources.ts';
+import { withIamRegions } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { canAccessProject, findOwningProject, type Location } from '../../contracts/tenancy/project.ts';
@@ -16,9 +16,9 @@ const defaultPeriodSeconds = 86_400;
 /** Handlers for reading the change history and for adding the deployments that CI reports. */
 export const changeHandlers = defineHandlers('changes', {
   'list-changes': async (ports, { user, query }) => {
-    const region = ports.inventory.aws?.regions
-      .flatMap((name) => [name, getIamRegion(name)])
-      .find((name) => getAwsHistory(name) === query.cluster);
+    const region = withIamRegions(ports.inventory.aws?.regions ?? []).find(
+      (name) => getAwsHistory(name) === query.cluster,
+    );
     const { cluster, isOwned } = await (region ? authorizeRegion(user, region) : authorizeCluster(ports, user, query));
     const now = ports.clock.now();
     const to = query.to !== undefined && query.to < now ? query.to : now;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { getIamRegion } from '../../contracts/aws/resources.ts';
+import { withIamRegions } from '../../contracts/aws/resources.ts';
 import type { HistorySettings, Recording } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
@@ -59,7 +59,7 @@ async function findTargets(ports: StepPorts<'record-changes'>, { tenant, setting
   const hasAws = settings.enabled && regions.length > 0 && (await isPrimaryTenant(ports.store, tenant));
   return {
     clusters: await listConnectedClusters(ports, tenant),
-    regions: [...new Set(hasAws ? [...regions, ...regions.map(getIamRegion)] : [])],
+    regions: hasAws ? withIamRegions(regions) : [],
   };
 }
 
