@@ -12,7 +12,7 @@ import { canApprove } from '../app/session.ts';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
-import { InlineText } from '../components/untrusted-text.tsx';
+import { InlineText, Message } from '../components/untrusted-text.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
 import { PlanSummary } from '../plan/plan-summary.tsx';
 import { PlanDetails } from '../plan/plan-view.tsx';
@@ -57,11 +57,11 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
             <dl className="mg-facts">
               <dt>What</dt>
               <dd>
-                <InlineText text={overview.what} />
+                <Message text={overview.what} />
               </dd>
               <dt>Why</dt>
               <dd>
-                <InlineText text={overview.why} maxLength={1000} />
+                <Message text={overview.why} maxLength={1000} />
               </dd>
             </dl>
           )}

@@ -18,7 +18,12 @@ export function useSaveSetting(name: SettingName, version: number) {
         ifMatch: `"${version}"`,
         body: document as RequestBody<'put-setting'>,
       }),
-    onSuccess: (saved) => notify({ type: 'success', header: `Saved: ${name}, version ${saved.version}` }),
+    onSuccess: ({ version: saved, warnings }) =>
+      notify({
+        type: warnings ? 'warning' : 'success',
+        header: `Saved: ${name}, version ${saved}`,
+        content: warnings?.join(' '),
+      }),
     onSettled: () => client.invalidateQueries({ queryKey: queryKeys.setting(name) }),
   });
 }
