@@ -18,6 +18,7 @@ import { followLink } from '../components/router-link.tsx';
 import { ErrorAlert, QueryContent, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
+import { pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 type DeadLetterData = z.infer<typeof DeadLetterDetails>;
@@ -87,7 +88,7 @@ function ReplayForm({ deadLetter, text }: { deadLetter: DeadLetterData; text: st
         body: body === undefined ? undefined : new Blob([body]),
       }),
     onSuccess: ({ alerts }) => {
-      notify({ type: 'success', header: `Replayed ${alerts} alert${alerts === 1 ? '' : 's'}` });
+      notify({ type: 'success', header: `Replayed ${pluralize(alerts, 'alert')}` });
       setDraft(undefined);
       void client.invalidateQueries({ queryKey: queryKeys.deadLetters });
       void client.invalidateQueries({ queryKey: queryKeys.deadLetter(deadLetter.id) });

@@ -11,7 +11,7 @@ import { useNotifications } from '../app/notifications.tsx';
 import { Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, TextBlock } from '../components/untrusted-text.tsx';
-import { formatTimestamp } from '../view-models/format.ts';
+import { formatTimestamp, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 const alertsPerPage = 50;
@@ -37,7 +37,7 @@ export function AlertsSection({ details: { incident, alerts } }: { details: Inci
           <ExpandableSection
             key={id}
             headerText={toDisplayLine(alert.title, 160)}
-            headerDescription={`${alert.source} · seen ${count} time${count === 1 ? '' : 's'} · first ${formatTimestamp(receivedAt)}`}
+            headerDescription={`${alert.source} · seen ${pluralize(count, 'time')} · first ${formatTimestamp(receivedAt)}`}
           >
             <SpaceBetween size="s">
               {resolvedAt !== undefined && (

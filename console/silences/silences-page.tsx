@@ -16,6 +16,7 @@ import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadMore, QueryContent, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
+import { pluralize } from '../view-models/format.ts';
 import { SilenceDialog } from './silence-dialog.tsx';
 
 /** Manages silences and lists the alerts that did not open an incident. */
@@ -152,7 +153,7 @@ function SuppressedItem({ item }: { item: SuppressedAlert }): ReactNode {
         <Badge>{item.kind}</Badge> <InlineText text={item.reason} />
       </span>
       <Box variant="small">
-        {alert.status} · seen {count} time{count === 1 ? '' : 's'} · last <Time at={item.lastSeenAt} />
+        {alert.status} · seen {pluralize(count, 'time')} · last <Time at={item.lastSeenAt} />
       </Box>
       {item.incident && <RouterLink href={`/incidents/${item.incident}`}>Missing: open the incident</RouterLink>}
     </li>

@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import * as z from 'zod';
 import { AlertSource } from '../../contracts/alerts/alert.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
+import { formatCount } from '../../contracts/common/text.ts';
 import {
   parseAlertPayload,
   postToWebhook,
@@ -122,9 +123,7 @@ async function findTarget(session: Session, source: AlertSource, options: Target
 }
 
 function printAccepted(session: Session, count: number): void {
-  printLine(
-    `Accepted ${count} alert${count === 1 ? '' : 's'}. To follow progress: ${session.commandPrefix} incidents watch`,
-  );
+  printLine(`Accepted ${formatCount(count, 'alert')}. To follow progress: ${session.commandPrefix} incidents watch`);
 }
 
 const Simulation = z.object({

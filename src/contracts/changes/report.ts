@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { Json } from '../common/json.ts';
 import { formatResource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { truncateText } from '../common/text.ts';
+import { formatCount, truncateText } from '../common/text.ts';
 import { compareByTime, Instant } from '../common/time.ts';
 import { type Change, type FieldDiff, formatFieldName } from './change.ts';
 import { CommitRange } from './commits.ts';
@@ -166,7 +166,7 @@ export function summarizeChanges({ items, omitted, gaps }: ChangeReport): string
   const lines = items.slice(0, maxSummaryChanges).map(describeChange);
   const others = items.length - lines.length + omitted;
   const note = [
-    ...(others > 0 ? [`${others} more change${others === 1 ? '' : 's'}.`] : []),
+    ...(others > 0 ? [`${formatCount(others, 'more change')}.`] : []),
     ...(gaps[0] === undefined ? [] : [`Changes may be missing: ${gaps[0]}`]),
   ].join(' ');
   if (note !== '') return [...lines, note];

@@ -1,9 +1,8 @@
 import type { Alert } from '../alerts/alert.ts';
+import { foldTitle } from '../common/text.ts';
 import type { Citation } from '../knowledge/citation.ts';
 import type { Reasoning } from '../llm/reasoning.ts';
 import type { Incident } from './incident.ts';
-
-const fold = (text: string): string => text.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
 
 /**
  * Returns the knowledge page to read first: the alert's own page or, if the incident has no finding, one whose title or
@@ -14,12 +13,12 @@ export function findMatchingPage(
   reasoning: Reasoning | undefined,
 ): Citation | undefined {
   if (reasoning?.page !== undefined) return reasoning.page;
-  const name = fold(title);
+  const name = foldTitle(title);
   if (diagnosis?.findings.length !== 0 || name === '') return undefined;
   const pages = (reasoning?.citations ?? []).filter(({ document }) => !['incident', 'ticket'].includes(document.type));
-  const isNamed = (text: string) => fold(text).includes(name);
+  const isNamed = (text: string) => foldTitle(text).includes(name);
   // An alert's title often adds a host or a value to the name that the page has.
-  const isPartOfName = (text: string) => fold(text).length >= 10 && name.includes(fold(text));
+  const isPartOfName = (text: string) => foldTitle(text).length >= 10 && name.includes(foldTitle(text));
   return (
     pages.find(({ document }) => isNamed(document.title) || isPartOfName(document.title)) ??
     pages.find((page) => isNamed(page.title) || isNamed(page.text))

@@ -1,7 +1,7 @@
 import type { Severity } from '../alerts/alert.ts';
 import type { ReversedChange } from '../changes/revert.ts';
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
-import { toSentence } from '../common/text.ts';
+import { formatCount, toSentence } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan } from './plan.ts';
@@ -117,7 +117,7 @@ function describeImpact({ blastRadius: { workloads, replicas, services }, steps,
   // Other plans count connections or instances in these fields.
   const counts = runbook === undefined && steps.some(isInCluster) ? { workload: workloads, replica: replicas } : {};
   return [
-    ...Object.entries(counts).flatMap(([noun, count]) => (count > 0 ? `${count} ${noun}${count > 1 ? 's' : ''}` : [])),
+    ...Object.entries(counts).flatMap(([noun, count]) => (count > 0 ? formatCount(count, noun) : [])),
     ...(services.length > 0 ? [`service ${services.join(', ')}`] : []),
   ].join(', ');
 }

@@ -5,7 +5,7 @@ import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';
 import { redactPlan } from '../platform/common/masking.ts';
-import type { Site } from '../platform/ports/configuration.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { listItems, loadItem } from '../platform/store/read.ts';
@@ -20,7 +20,7 @@ type Readers = Parameters<typeof loadOverview>[2];
  * @param options.roster - Saves reading the approvers again for each request of a list.
  */
 export async function loadApprovalDetails(
-  { store, site }: { store: Store; site?: Site },
+  { store, site }: Pick<Ports, 'store' | 'site'>,
   request: ApprovalRequest,
   { roster, readers = 'users' }: { roster?: Roster | undefined; readers?: Readers } = {},
 ): Promise<ApprovalDetails> {

@@ -1,5 +1,6 @@
 import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatCount } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
@@ -104,7 +105,7 @@ async function buildMoveWrites(
   const moved = await Promise.all(records.map((record) => buildRecordMove(store, move, record)));
   const entries = await logInBoth(store, move, 'alerts_moved', {
     alerts: records.map(({ value }) => value.id),
-    message: `moved ${records.length} alert${records.length === 1 ? '' : 's'} from ${move.source} to ${move.target}`,
+    message: `moved ${formatCount(records.length, 'alert')} from ${move.source} to ${move.target}`,
   });
   return [adjustCounts(source, -1), adjustCounts(target, 1), ...moved.flat(), ...entries];
 }

@@ -45,7 +45,7 @@ export async function sendApprovalEmail(
   const [templates, storedIncident, details] = await Promise.all([
     ports.settings.read(tenant, 'emails'),
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
-    loadApprovalDetails({ store }, approvalRequest),
+    loadApprovalDetails(ports, approvalRequest),
   ]);
   const context = {
     templates: templates.value,

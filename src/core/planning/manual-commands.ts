@@ -2,16 +2,14 @@ import { isRecord, type Json } from '../../contracts/common/json.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { formatKubectl } from '../actions/action.ts';
 import type { ResourceManager } from '../evidence/cluster/resource-manager.ts';
-import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
+import { isLongRunning } from '../evidence/cluster/workloads/kinds.ts';
+import { asStrings } from '../evidence/state/parse.ts';
 import { hasPlaceholder } from '../platform/common/redaction.ts';
 
 type Params = Readonly<Record<string, Json>>;
 type ArgsBuilder = (object: Target, params: Params) => string[] | undefined;
 
 const formatRef = ({ kind, name }: Target): string => `${kind.toLowerCase()}/${name}`;
-const isLongRunning = ({ kind }: Target): boolean => longRunningKinds.some((item) => item === kind);
-const toStrings = (value: Json | undefined): string[] =>
-  Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 const buildPatchArgs = (object: Target, spec: Params): string[] => [
   'patch',
   formatRef(object),
@@ -48,7 +46,7 @@ const argsBuilders: Readonly<Record<string, ArgsBuilder>> = {
   'cron.suspend': (object) => buildPatchArgs(object, { suspend: true }),
   'node.cordon': ({ kind, name }) => (kind === 'Node' ? ['cordon', name] : undefined),
   'node.uncordon': (_, { nodes, taint }) => {
-    const nodeNames = toStrings(nodes);
+    const nodeNames = asStrings(nodes);
     if (nodeNames.length === 0) return undefined;
     return typeof taint === 'string' ? ['taint', 'nodes', ...nodeNames, `${taint}-`] : ['uncordon', ...nodeNames];
   },

@@ -90,7 +90,7 @@ export const approvalHandlers = defineHandlers('approvals', {
     const open = page.items.filter(({ expiresAt }) => expiresAt > now);
     const roster = open.length > 0 ? await loadRoster(store, caller.tenant, site) : undefined;
     const details = await Promise.all(
-      open.map((item) => loadApprovalDetails({ store }, item, { roster }).catch(skipUnreadable)),
+      open.map((item) => loadApprovalDetails({ store, site }, item, { roster }).catch(skipUnreadable)),
     );
     return ok({ ...page, items: details.filter((item) => item !== undefined) });
   },

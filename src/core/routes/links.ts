@@ -12,6 +12,7 @@ import {
   parseApprovalLink,
 } from '../approvals/link.ts';
 import { getNotificationKey } from '../approvals/notification-records.ts';
+import { isOpen } from '../approvals/requests.ts';
 import { loadApprovalDetails } from '../incidents/approval-details.ts';
 import { loadOverview } from '../incidents/details.ts';
 import { requiresSso } from '../platform/access/auth/email-sign-in.ts';
@@ -61,7 +62,7 @@ async function loadLinkDetails(
   const pk = incidentPartition(tenant, incident);
   const [storedIncident, details, remediation, notification, decisions] = await Promise.all([
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
-    loadApprovalDetails({ store }, approvalRequest),
+    loadApprovalDetails({ store, site }, approvalRequest),
     requireItem(
       store,
       schemas.remediation,
@@ -79,9 +80,7 @@ async function loadLinkDetails(
   const requestDecisions = decisions
     .map(({ value }) => value)
     .filter((item) => item.approvalRequest === approvalRequest.id);
-  const open =
-    (approvalRequest.status === 'pending' || approvalRequest.status === 'info_needed') &&
-    approvalRequest.expiresAt > now;
+  const open = isOpen(approvalRequest) && approvalRequest.expiresAt > now;
   const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
   const { status: remediationStatus, outcome, reason: remediationReason, attempt } = remediation.value;
   const { what, why } = await loadOverview(store, storedIncident.value, 'users');

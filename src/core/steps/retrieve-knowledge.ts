@@ -1,4 +1,5 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import { formatCount } from '../../contracts/common/text.ts';
 import type { Reasoning } from '../../contracts/llm/reasoning.ts';
 import { emptyReasoning, listCauses, listCitations, retrieveCitations } from '../incidents/proposals/citations.ts';
 import { hasExecutableFix } from '../incidents/relevant-findings.ts';
@@ -43,7 +44,7 @@ export const retrieveKnowledge = defineStep({
     );
     const reasoning: Reasoning = { ...retrieved, solutions: solutions.flat() };
     const chunks = listCitations(reasoning).map(({ chunk }) => chunk);
-    const detail = { chunks, message: `found ${chunks.length} related passage${chunks.length === 1 ? '' : 's'}` };
+    const detail = { chunks, message: `found ${formatCount(chunks.length, 'related passage')}` };
     const key = keys.reasoning(tenant, incident);
     return commit(
       store,

@@ -62,8 +62,7 @@ function summarizeAlerts(alerts: readonly Alert[], activeCount: number): string 
   const locations = [...new Set(alerts.map(formatLocation).filter((location) => location !== ''))].sort();
   const where =
     locations.length === 0 ? '' : ` in ${locations.slice(0, 3).join(', ')}${formatRemainder(locations.length - 3)}`;
-  const headline =
-    activeCount === 0 ? 'No active alerts' : `${activeCount} alert${activeCount === 1 ? '' : 's'} firing`;
+  const headline = activeCount === 0 ? 'No active alerts' : `${formatCount(activeCount, 'alert')} firing`;
   const description = alerts.find((alert) => alert.description !== undefined)?.description;
   return [`${headline}${where}${listed === '' ? '' : `: ${listed}`}.`, description?.replaceAll('\n', ' ') ?? '']
     .join(' ')

@@ -80,14 +80,19 @@ function parseAction({ action_id: action, value }: Action): Confirmable {
   return { vote: { name: first, planHash: second, verdict: action } };
 }
 
-async function askToConfirm({ store, clock }: ClickPorts, user: User, vote: Vote, code: string): Promise<SlackReply> {
+async function askToConfirm(
+  { store, clock, site }: ClickPorts,
+  user: User,
+  vote: Vote,
+  code: string,
+): Promise<SlackReply> {
   await requireApprover(store, user);
   const { value: approvalRequest } = await getApprovalRequest(store, user.tenant, vote.name);
   if (!canAccessProject(user, approvalRequest.project))
     throw new MendgateError('Forbidden', 'the request is outside your projects', 'Ask an owner for access.');
   const { value: proposal } = await requireProposal(store, approvalRequest);
   assertDecidable({ approvalRequest, proposal, planHash: vote.planHash, now: clock.now() });
-  const details = await loadApprovalDetails({ store }, approvalRequest, { readers: 'channel' });
+  const details = await loadApprovalDetails({ store, site }, approvalRequest, { readers: 'channel' });
   const { plan, singleApprover } = details;
   const choice = listChoices(details).find(({ verdict }) => verdict === vote.verdict);
   if (choice === undefined)

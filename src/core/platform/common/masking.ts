@@ -1,9 +1,9 @@
-import type { Plan } from '../../../contracts/remediation/plan.ts';
 // Masks what a workload's configuration and output may disclose, beyond the credentials that ./redaction.ts recognizes.
 // It also hides harmless values, so code that refuses credentials uses ./redaction.ts instead.
 
 import { type Json, mapChildren, type PatchOp } from '../../../contracts/common/json.ts';
 import { mergeSpans, replaceSpans, type Span } from '../../../contracts/common/spans.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts';
 import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
 import { blankIgnoredText } from './secrets/find-secrets.ts';

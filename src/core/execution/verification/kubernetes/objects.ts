@@ -6,7 +6,7 @@ import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
 import { getCustomWorkload } from '../../../diagnosis/revalidate.ts';
 import { isWorkloadKind } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
-import { asRecord, parsePods } from '../../../evidence/state/parse.ts';
+import { asRecord, asRecords, parsePods } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { RecoveryCheck } from '../verifier.ts';
 import { countReadyEndpoints } from './namespace-health.ts';
@@ -52,7 +52,6 @@ const toUnknown = ({ source, reason }: { source: string; reason: string }): Reco
   message: `${source}: ${reason}`,
 });
 const toCount = (value: unknown): number => (typeof value === 'number' ? value : 0);
-const toRecords = (value: unknown) => (Array.isArray(value) ? value.map(asRecord) : []);
 
 const Conditions = z.array(Condition).catch([]);
 const getCondition = (object: KubeObject, type: string) =>
@@ -136,7 +135,7 @@ function checkService(service: KubeObject, { clusterState }: ObjectContext): Rec
 
 function checkIngress(ingress: KubeObject, context: ObjectContext): RecoveryCheck {
   const spec = asRecord(ingress.spec);
-  const paths = toRecords(spec.rules).flatMap((rule) => toRecords(asRecord(rule.http).paths));
+  const paths = asRecords(spec.rules).flatMap((rule) => asRecords(asRecord(rule.http).paths));
   for (const backend of [spec.defaultBackend, ...paths.map((path) => path.backend)]) {
     const { name, port } = asRecord(asRecord(backend).service);
     // The AWS Load Balancer Controller uses this port name for actions that have no Service.

@@ -1,13 +1,10 @@
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../actions/patch.ts';
-import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
+import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { isSameObject } from '../../executors/kubernetes/client.ts';
-
-/** Whether the object is a Deployment, StatefulSet or DaemonSet. */
-export const isLongRunning = ({ kind }: Target): boolean => longRunningKinds.some((item) => item === kind);
 
 /** Lists the objects that a plan names: its target, the objects of its findings and those that it changes. */
 export const listPlanObjects = (plan: Plan): Target[] => [

@@ -20,6 +20,7 @@ import {
   revalidatePrecondition,
 } from '../../../diagnosis/revalidate.ts';
 import { revalidateRule } from '../../../diagnosis/sources/user-rules.ts';
+import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import { keys } from '../../../platform/store/keys.ts';
@@ -36,7 +37,6 @@ import {
   changesSelector,
   createsRevision,
   findPlannedValue,
-  isLongRunning,
   listPlanObjects,
   listRemovedPods,
   listSubjects,
