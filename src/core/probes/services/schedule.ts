@@ -2,6 +2,7 @@ import pMap from 'p-map';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { ProbeRunRecord, ScheduleState, StoredManifest } from '../../../contracts/probes/schedule.ts';
+import { isSuspended } from '../../platform/access/tenancy/tenants.ts';
 import { isJobOverdue } from '../../platform/common/job-timeout.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { keys, prefixes } from '../../platform/store/keys.ts';
@@ -15,7 +16,10 @@ type RequestPorts = Pick<Ports, 'clock' | 'ids' | 'store' | 'probeJobs'>;
 /** Half the time between sweeps. Without it, a sweep that is slightly early would delay a run by a minute. */
 const toleranceSeconds = 30;
 
-/** Queues the runs that are due, and the deletion of expired reports. One failing manifest does not block the rest. */
+/**
+ * Queues the runs that are due, unless the tenant is suspended, and the deletion of expired reports. One failing
+ * manifest does not block the rest.
+ */
 export async function queueDueProbes(ports: RequestPorts & Pick<Ports, 'settings'>, tenant: string): Promise<void> {
   const { store } = ports;
   const manifests = new Map((await listManifests(store, tenant)).map((stored) => [stored.manifest.name, stored]));
@@ -23,7 +27,8 @@ export async function queueDueProbes(ports: RequestPorts & Pick<Ports, 'settings
   const states = new Map(items.map(({ value }) => [value.manifest, value]));
   const queue = async (manifest: string) => {
     const [ref, stored, state] = [{ tenant, manifest }, manifests.get(manifest), states.get(manifest)];
-    if (stored && isDue(stored, state, ports.clock.now())) await requestRun(ports, ref);
+    const isRunDue = stored && isDue(stored, state, ports.clock.now());
+    if (isRunDue && !(await isSuspended(store, tenant))) await requestRun(ports, ref);
     else if (!stored || (await hasExpiredRuns(ports, ref))) await ports.probeJobs.send(JSON.stringify(ref));
   };
   await pMap(new Set([...manifests.keys(), ...states.keys()]), queue, { concurrency: 4, stopOnError: false });
