@@ -83,3 +83,15 @@ test("members see no other project's changes, and no values of cluster-scoped ob
   expect(listValues(all)).toEqual(['n-value']);
   expect(JSON.stringify(all.body.gaps)).toContain('outside of your projects');
 });
+
+test('AWS Regions are offered only to tenant-wide users of the primary tenant', async () => {
+  const aws = { regions: ['eu-west-1'] };
+  const server = await startTestServer({
+    wrapPorts: (ports) => ({ ...ports, inventory: { ...ports.inventory, aws } }),
+  });
+  expect((await administer(server, 'GET', '/clusters')).awsHistories).toEqual(['aws:eu-west-1', 'aws:us-east-1']);
+  await administer(server, 'GET', '/changes?cluster=aws:us-east-1');
+  await administer(server, 'POST', '/tenants', { id: 'acme', owner: { id: 'ana' } });
+  for (const [id, fields] of Object.entries({ fay: { projects: ['SHOP'] }, olga: { tenant: 'acme' } }))
+    expect((await (await addClient(server, id, fields))('GET', '/clusters')).body).toEqual({ items: [] });
+});
