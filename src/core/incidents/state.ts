@@ -4,7 +4,7 @@ import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { IncidentState, type PendingAction, StateStep } from '../../contracts/incidents/state.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
-import { formatApprovalName } from '../approvals/requests.ts';
+import { formatApprovalName, isOpen } from '../approvals/requests.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems, parseList } from '../platform/store/read.ts';
@@ -87,13 +87,11 @@ function getProgress(step: StateStep): number {
 
 function listPendingActions({ status, review }: Incident, requests: readonly ApprovalRequest[]): PendingAction[] {
   if (status === 'waiting' && review) return [{ name: 'review_triage', expiresAt: review.expiresAt }];
-  return requests
-    .filter((request) => request.status === 'pending' || request.status === 'info_needed')
-    .map((request) => ({
-      name: getActionName(request),
-      approvalRequest: formatApprovalName(request),
-      expiresAt: request.expiresAt,
-    }));
+  return requests.filter(isOpen).map((request) => ({
+    name: getActionName(request),
+    approvalRequest: formatApprovalName(request),
+    expiresAt: request.expiresAt,
+  }));
 }
 
 function toLogLine({ seq, at, event, detail }: AuditEntry): IncidentState['log'][number] {

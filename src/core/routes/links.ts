@@ -134,10 +134,7 @@ async function loadOutcome(
   approvalRequest: ApprovalRequest,
   requestDecisions: readonly Decision[],
 ): Promise<NonNullable<OpenLinkResponse['ended']>> {
-  const status =
-    approvalRequest.status === 'pending' || approvalRequest.status === 'info_needed'
-      ? 'expired'
-      : approvalRequest.status;
+  const status = isOpen(approvalRequest) ? 'expired' : approvalRequest.status;
   const verdicts = requestDecisions
     .filter(({ verdict }) => verdict !== 'need_more_info')
     .toSorted((a, b) => (a.at < b.at ? -1 : 1));

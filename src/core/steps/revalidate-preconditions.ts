@@ -4,7 +4,7 @@ import type { ApprovalRequest, Proposal } from '../../contracts/remediation/reme
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import { findNewObjection } from '../actions/safety/check-safety.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
-import { deriveApprovalId } from '../approvals/requests.ts';
+import { deriveApprovalId, isOpen } from '../approvals/requests.ts';
 import { findApprovalLapse } from '../execution/authorization.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { getPollDelay } from '../execution/operations.ts';
@@ -193,7 +193,7 @@ async function retireIfObsolete(
   const writes = [
     updateItem(schemas.proposal, proposal, { ...proposal.value, status, ...(hasLapsed && { lapse: message }) }),
   ];
-  if (request?.value.status === 'pending' || request?.value.status === 'info_needed') {
+  if (request && isOpen(request.value)) {
     const closed = { status: verdict === 'gone' ? 'withdrawn' : 'superseded', acknowledged: true } as const;
     writes.push(
       updateItem(schemas.approvalRequest, request, { ...request.value, ...closed }),

@@ -6,7 +6,7 @@ import { deriveCurrentRequestId } from '../approvals/confirmations.ts';
 import { planDeadlines } from '../approvals/follow-ups.ts';
 import { queueApprovalEmails, queueFollowUpEmails } from '../approvals/outbox.ts';
 import { findOnlyApprover } from '../approvals/quorum.ts';
-import { deriveCallbackId, deriveShortCode } from '../approvals/requests.ts';
+import { deriveCallbackId, deriveShortCode, isOpen } from '../approvals/requests.ts';
 import { isSkippable } from '../execution/executors/runbook.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
@@ -119,7 +119,7 @@ export const waitForApproval = defineStep({
         generation: existing.value.generation + 1,
         encryptedToken,
       });
-      if (existing.value.status === 'pending' || existing.value.status === 'info_needed')
+      if (isOpen(existing.value))
         return {
           output: { approvalRequest: id },
           writes: [tokenUpdate, ...(await queueFollowUpEmails(store, existing.value, now, 'renewed'))],
