@@ -1,4 +1,4 @@
-import type { LogPeriod } from '../../core/platform/ports/cluster.ts';
+import type { Cluster } from '../../core/platform/ports/cluster.ts';
 import { getApiPath } from './api-paths.ts';
 import type { CallerInfo } from './connection.ts';
 import type { HttpResponse } from './request.ts';
@@ -11,15 +11,7 @@ const maxLogChars = 1024 * 1024;
 // The API has no end time. For a period that has ended, its start is read with timestamps and cut here.
 const pastLimitBytes = 256 * 1024;
 
-interface LogRequest {
-  namespace: string;
-  pod: string;
-  container: string;
-  previous: boolean;
-  lines: number;
-  period?: LogPeriod | undefined;
-  timestamps?: true;
-}
+type LogRequest = Parameters<Cluster['logs']>[0];
 
 /** Returns the last lines of a container log, up to about 1 MB, or undefined if the log does not exist. */
 export async function readLogs(

@@ -4,9 +4,10 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { queueStart } from '../platform/store/outbox.ts';
 import { listItems } from '../platform/store/read.ts';
-import { createItem, type Stored, schemas } from '../platform/store/schemas.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
 
 /** A final step of a plan. `earlier` has the records of the steps before it that run after the same ending. */
 export interface DueStep {
@@ -32,10 +33,7 @@ export async function queueFinalSteps(
   const proposals = await listItems(store, schemas.proposal, incidentPartition(tenant, incident), prefixes.proposal);
   if (!proposals.some(({ value }) => hasFinalSteps(value, ending))) return [];
   const id = deriveId(incident, 'final steps', rev);
-  const row = { kind: 'start', id, tenant, incident, at, machine: 'remediation', name: id } as const;
-  return [
-    createItem(schemas.outbox, keys.outbox(tenant, incident, id), { ...row, input: { tenant, incident, ending } }),
-  ];
+  return [queueStart({ id, tenant, incident, at, machine: 'remediation', input: { ending } })];
 }
 
 /** Returns the final step that has started and has no result, or else the next one for the incident's status. */

@@ -4,6 +4,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
+import { queueStart } from '../platform/store/outbox.ts';
 import { createItem, schemas } from '../platform/store/schemas.ts';
 
 /**
@@ -27,14 +28,6 @@ export function queueRemediation(
   input: Record<string, Json> = {},
 ): Write {
   const id = deriveId(remediation, 'remediation');
-  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), {
-    kind: 'start',
-    id,
-    tenant,
-    incident,
-    at,
-    machine: 'remediation',
-    name: remediation,
-    input: { ...input, tenant, incident, remediation },
-  });
+  const name = remediation;
+  return queueStart({ id, tenant, incident, at, machine: 'remediation', name, input: { ...input, remediation } });
 }

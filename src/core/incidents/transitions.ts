@@ -10,9 +10,9 @@ import { cancelApprovalRequest } from '../approvals/outbox.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
-import { queueAnnouncement } from '../platform/store/outbox.ts';
+import { queueAnnouncement, queueStart } from '../platform/store/outbox.ts';
 import { listItems, loadItem, loadItems, requireItem } from '../platform/store/read.ts';
-import { createItem, deleteItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
+import { deleteItem, type Stored, schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { buildEscalation, type Escalation } from './escalation.ts';
 import { queueFinalSteps } from './final-steps.ts';
 import { buildFollowUpRow } from './past-incidents.ts';
@@ -186,17 +186,7 @@ async function loadAlertSeverity(store: Store, { tenant, id }: Incident): Promis
 /** An incident that closes after an escalation was probably fixed by a human. The remediation workflow finds out how. */
 function queueManualFixCheck({ tenant, id: incident, updatedAt: at }: Incident, revision: number): Write {
   const id = deriveId(incident, 'manual fix', revision);
-  const input = { tenant, incident, closedAt: at };
-  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), {
-    kind: 'start',
-    id,
-    tenant,
-    incident,
-    at,
-    machine: 'remediation',
-    name: id,
-    input,
-  });
+  return queueStart({ id, tenant, incident, at, machine: 'remediation', input: { closedAt: at } });
 }
 
 /** Withdraws pending plans and closes the incident. Throws like `buildCancellation`. */
@@ -276,20 +266,19 @@ export async function buildNextInvestigation(
 
 /** Builds the outbox row that starts the incident's current investigation. */
 export function queueInvestigation(
-  { tenant, id: incident, investigation, updatedAt }: Incident,
+  { tenant, id: incident, investigation, updatedAt: at }: Incident,
   groupWaitSeconds: number,
   input: Record<string, Json> = {},
 ): Write {
   const name = investigation?.execution ?? incident;
   const id = deriveId(name, 'investigation');
-  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), {
-    kind: 'start',
+  return queueStart({
     id,
     tenant,
     incident,
-    at: updatedAt,
+    at,
     machine: 'investigation',
     name,
-    input: { ...input, tenant, incident, groupWaitSeconds },
+    input: { ...input, groupWaitSeconds },
   });
 }

@@ -1,12 +1,9 @@
 import * as z from 'zod';
-import type { OutboxRow } from '../../contracts/store/items.ts';
 import { hasLlm, InvestigationState, type LlmHandover } from '../incidents/llm-state.ts';
+import { queueRemediation } from '../incidents/planned-incident.ts';
 import { requireInvestigatedIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
-import { deriveId } from '../platform/store/hash.ts';
-import { keys } from '../platform/store/keys.ts';
-import { createItem, schemas } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** Queues one independent workflow execution per remediation through the outbox. */
@@ -21,27 +18,14 @@ export const startRemediations = defineStep({
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('start-remediations', input) },
       async () => {
-        const storedIncident = await requireInvestigatedIncident(store, input);
-        const starts = storedIncident.value.remediations.map(
-          (remediation): OutboxRow => ({
-            kind: 'start',
-            id: deriveId(remediation, 'remediation'),
-            tenant,
-            incident,
-            at: now,
-            machine: 'remediation',
-            name: remediation,
-            input: { tenant, incident, remediation, ...(hasLlm(state) && { llm }) },
-          }),
-        );
+        const record = (await requireInvestigatedIncident(store, input)).value;
+        const started = record.remediations;
         return {
-          output: { started: starts.length },
-          writes: starts.map((start) => createItem(schemas.outbox, keys.outbox(tenant, incident, start.id), start)),
-          log: [
-            buildSystemEntry('start-remediations', now, 'remediations_started', incident, {
-              started: starts.map((start) => (start.kind === 'start' ? start.name : '')),
-            }),
-          ],
+          output: { started: started.length },
+          writes: started.map((remediation) =>
+            queueRemediation(record, remediation, now, hasLlm(state) ? { llm } : {}),
+          ),
+          log: [buildSystemEntry('start-remediations', now, 'remediations_started', incident, { started })],
         };
       },
     );

@@ -7,8 +7,9 @@ import { findLatestChange } from '../../evidence/history/list-changes.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Item, Store, Write } from '../../platform/ports/storage.ts';
 import { indexes, keys } from '../../platform/store/keys.ts';
+import { queueStart } from '../../platform/store/outbox.ts';
 import { iterateIndex, loadItem, parseList } from '../../platform/store/read.ts';
-import { createItem, type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
+import { type Stored, schemas, updateItem, upsertItem } from '../../platform/store/schemas.ts';
 import { isWaitingForUser } from '../reconcile.ts';
 import { requireIncident } from '../transitions.ts';
 
@@ -95,16 +96,8 @@ async function queueCheck(
     : { round: round + 1 };
   const next = scheduleNext({ ...stored.value, ...progress, checks: checks + 1 }, now);
   const id = `${incident}-check-${next.checks}`;
-  const start = createItem(schemas.outbox, keys.outbox(tenant, incident, id), {
-    kind: 'start',
-    id,
-    tenant,
-    incident,
-    at: now,
-    machine: 'investigation',
-    name: id,
-    input: { tenant, incident, groupWaitSeconds: 0, check: { since: now, sharedBy } },
-  });
+  const input = { groupWaitSeconds: 0, check: { since: now, sharedBy } };
+  const start = queueStart({ id, tenant, incident, at: now, machine: 'investigation', input });
   const starts = (await isWaitingForUser(ports, current)) ? [start] : [];
   await store.write([updateItem(schemas.rediagnosis, stored, next), ...starts]);
 }

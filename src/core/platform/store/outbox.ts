@@ -42,6 +42,15 @@ export function queueAnnouncement(
   return createItem(schemas.outbox, keys.outbox(tenant, incident, id), row);
 }
 
+type Start = Omit<Extract<OutboxRow, { kind: 'start' }>, 'kind' | 'name'> & { name?: string };
+
+/** Builds the outbox row that starts a workflow execution, by default named after the row. Its input gets the incident. */
+export function queueStart({ name, input, ...row }: Start): Write {
+  const { id, tenant, incident } = row;
+  const start: OutboxRow = { kind: 'start', ...row, name: name ?? id, input: { ...input, tenant, incident } };
+  return createItem(schemas.outbox, keys.outbox(tenant, incident, id), start);
+}
+
 /** Builds the outbox write that closes, reopens or reinvestigates an incident if its alerts call for it. */
 export async function queueReconciliation(
   store: Store,
