@@ -110,10 +110,18 @@ export function createProgressBar() {
   };
 }
 
-/** Collapses whitespace and wraps text to `width` columns. A word is split only if it is wider than a line. */
+const longCommand = /(?<=^| )(`[^` ][^`]{40,400}`\S?)/;
+
+/**
+ * Collapses whitespace and wraps text to `width` columns. A word is split only if it is wider than a line. A long
+ * command in backticks gets a line of its own, so that it can be copied.
+ */
 export function wrap(text: string, width: number): string[] {
-  const paragraph = text.trim().replaceAll(/\s+/g, ' ');
-  return paragraph === '' ? [] : wrapAnsi(paragraph, width, { hard: true }).split('\n');
+  const parts = text.replaceAll(/\s+/g, ' ').split(longCommand);
+  return parts.flatMap((part, index) => {
+    if (index % 2 === 1) return part;
+    return part.trim() === '' ? [] : wrapAnsi(part.trim(), width, { hard: true }).split('\n');
+  });
 }
 
 /** Returns the terminal width clamped to 60-120 columns. For a pipe, uses `COLUMNS` or 80. */

@@ -30,7 +30,7 @@ export const IncidentOverview = z.strictObject({
   confidence: z.number().min(0).max(1).optional(),
   /** One entry for each attempt or decision, oldest first. */
   done: z.array(z.string()),
-  /** `commands` are read-only, and their arguments are quoted for a POSIX shell. */
+  /** No command changes the target without an approval. Their arguments are quoted for a POSIX shell. */
   next: z.strictObject({ text: z.string(), commands: z.array(z.string()) }),
   /** What changed before the incident. Like `ruledOut` and `notChecked`, it is filled only if a user has to take over. */
   changes: z.array(z.string()),

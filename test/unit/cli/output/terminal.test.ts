@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { printJson, printLine } from '../../../../src/cli/output/terminal.ts';
+import { printJson, printLine, wrap } from '../../../../src/cli/output/terminal.ts';
 
 function captureStdout(write: () => void): string {
   const chunks: string[] = [];
@@ -25,4 +25,14 @@ test('escapes control characters in JSON without losing data', () => {
   const text = captureStdout(() => printJson(value));
   expect(JSON.parse(text)).toEqual(value);
   expect([...text].filter((character) => /[^\P{Cc}\n]|\u202e/u.test(character))).toEqual([]);
+});
+
+test('wraps text around a long command, so that it can be copied', () => {
+  const command = '`kubectl -n shop set resources deployment/cart --limits=memory=128Mi`.';
+  expect(wrap(`Change \`a\` yourself with ${command} Or grant access.`, 20)).toEqual([
+    'Change `a` yourself',
+    'with',
+    command,
+    'Or grant access.',
+  ]);
 });

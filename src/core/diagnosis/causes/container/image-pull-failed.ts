@@ -147,7 +147,7 @@ const rules: readonly Rule[] = [
     recommend: ({ image, pod: { metadata } }, { earlier }) => [
       {
         id: 'escalate',
-        message: `Check the name, tag and pull credentials of ${image}. The registry's error is in the events: kubectl describe pod ${metadata.name} -n ${metadata.namespace ?? 'default'}`,
+        message: `Check the name, tag and pull credentials of ${image}. The registry's error is in the events: \`kubectl describe pod ${metadata.name} -n ${metadata.namespace ?? 'default'}\``,
       },
       // Planning replaces this with a warning if that revision is seen to fail.
       ...(earlier.length > 0 && !findLastGoodRevision(earlier)

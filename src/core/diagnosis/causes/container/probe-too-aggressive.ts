@@ -164,11 +164,11 @@ export const probeNeverPassed = defineCause({
       recommendations: [
         {
           id: 'escalate',
-          message: `Find out whether the ${failure.probe} has a wrong port (connection refused) or a wrong path (status 404): kubectl describe pod ${flags}`,
+          message: `Find out whether the ${failure.probe} has a wrong port (connection refused) or a wrong path (status 404): \`kubectl describe pod ${flags}\``,
         },
         {
           id: 'workload.set-probe',
-          message: `Correct the probe. Allow more time only if the log shows a slow start: kubectl logs ${flags} -c ${spec.name} --previous`,
+          message: `Correct the probe. Allow more time only if the log shows a slow start: \`kubectl logs ${flags} -c ${spec.name} --previous\``,
         },
       ],
       pods: [pod],

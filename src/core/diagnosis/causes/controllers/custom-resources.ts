@@ -66,7 +66,7 @@ const reconcileFailed = defineCause({
       recommendations: [
         {
           id: 'escalate',
-          message: `Resolve the reported ${first.reason}: kubectl describe ${kind.toLowerCase()} ${metadata.name}${scope}`,
+          message: `Resolve the reported ${first.reason}: \`kubectl describe ${kind.toLowerCase()} ${metadata.name}${scope}\``,
         },
       ],
     });

@@ -131,8 +131,8 @@ export function suggestLogs(cluster: ClusterState, { pod, symptom }: PodProblem,
   if (log === undefined || hasNotStarted || symptom === 'image' || symptom === 'config') return suggestDescribe(pod);
   const advice =
     cluster.logs(log).is === 'found' ? 'Read the full log' : 'The cause may be in a log that was not collected';
-  return `${advice}: kubectl logs ${log.pod} -n ${log.namespace || 'default'} -c ${log.container}${log.previous ? ' --previous' : ''}`;
+  return `${advice}: \`kubectl logs ${log.pod} -n ${log.namespace || 'default'} -c ${log.container}${log.previous ? ' --previous' : ''}\``;
 }
 
 const suggestDescribe = ({ kind, metadata }: KubeObject): string =>
-  `Check its status and events: kubectl describe ${kind.toLowerCase()} ${metadata.name} -n ${metadata.namespace ?? 'default'}`;
+  `Check its status and events: \`kubectl describe ${kind.toLowerCase()} ${metadata.name} -n ${metadata.namespace ?? 'default'}\``;

@@ -48,7 +48,7 @@ export const autoscalerNoMetrics = defineCause({
       facts: { reason: active.reason ?? '', errorType: errorType ?? 'unknown' },
       recommendations: [
         errorType === 'source-unavailable'
-          ? { id: 'escalate', message: `Restore the backend of ${api}: kubectl get apiservice ${api}` }
+          ? { id: 'escalate', message: `Restore the backend of ${api}: \`kubectl get apiservice ${api}\`` }
           : {
               id: 'escalate',
               message: `Check that the pods of ${kind.toLowerCase()}/${name} are ready and have resource requests`,
