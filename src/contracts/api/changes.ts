@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { Change } from '../changes/change.ts';
-import { describeGap, HistoryGap } from '../changes/history.ts';
+import { describeGaps, HistoryGap } from '../changes/history.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant, PlatformTime } from '../common/time.ts';
@@ -32,7 +32,7 @@ nameSchema({ ChangeList }, 'Changes, newest first, and the periods in which some
 /** Converts a list for display. `maxLength` limits the characters of JSON that its changes take. */
 export const toChangeReport = ({ to, items, gaps }: ChangeList, maxLength = Infinity): ChangeReport =>
   buildChangeReport(
-    { until: to, changes: items.map(toChangeView), gaps: gaps.map(describeGap) },
+    { until: to, changes: items.map(toChangeView), gaps: describeGaps(gaps) },
     { items: items.length, length: maxLength },
   );
 

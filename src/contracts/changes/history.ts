@@ -37,19 +37,35 @@ nameSchema({ HistoryGap }, 'A period in which changes may be missing from the hi
 
 const formatMinute = (at: Instant): string => at.slice(0, 16).replace('T', ' ');
 
-/** Describes a gap in one line, such as `Role in shop, 2026-03-01 09:00 to 09:30 UTC: the read took too long`. */
-export function describeGap({ from, to, namespace, kind, name, reason }: HistoryGap): string {
-  const subject = [kind ?? 'All kinds', name, namespace && `in ${namespace}`].filter(Boolean).join(' ');
+function formatPeriod({ from, to }: HistoryGap): string {
   const end = formatMinute(to).slice(from.slice(0, 10) === to.slice(0, 10) ? 11 : 0);
-  return `${subject}, ${formatMinute(from)} to ${end} UTC: ${reason}`;
+  return `${formatMinute(from)} to ${end} UTC`;
 }
 
-const maxNamedGaps = 3;
+const maxNames = 3;
+
+function formatNames(names: readonly string[]): string {
+  const distinct = [...new Set(names)];
+  const more = distinct.length > maxNames ? ` and ${distinct.length - maxNames} more` : '';
+  return `${distinct.slice(0, maxNames).join(', ')}${more}`;
+}
+
+/**
+ * Describes gaps in lines such as `Role in shop, 2026-03-01 09:00 to 09:30 UTC: the read took too long`. One failed read
+ * leaves a gap for each kind and namespace, so those with the same period and reason share a line.
+ */
+export const describeGaps = (gaps: readonly HistoryGap[]): string[] =>
+  [...Map.groupBy(gaps, (gap) => `${formatPeriod(gap)}: ${gap.reason}`)].map(([detail, group]) => {
+    const kinds = formatNames(group.map(({ kind = 'All kinds', name }) => (name ? `${kind} ${name}` : kind)));
+    const namespaces = group.flatMap(({ namespace }) => namespace || []);
+    return `${kinds}${namespaces.length === group.length ? ` in ${formatNames(namespaces)}` : ''}, ${detail}`;
+  });
 
 /** Describes the first few gaps in sentences. Returns undefined if there are none. */
 export function summarizeGaps(gaps: readonly HistoryGap[]): string | undefined {
-  const more = gaps.length > maxNamedGaps ? [`And ${gaps.length - maxNamedGaps} more`] : [];
-  return gaps.length === 0 ? undefined : `${[...gaps.slice(0, maxNamedGaps).map(describeGap), ...more].join('. ')}.`;
+  const lines = describeGaps(gaps);
+  const more = lines.length > maxNames ? [`And ${lines.length - maxNames} more`] : [];
+  return lines.length === 0 ? undefined : `${[...lines.slice(0, maxNames), ...more].join('. ')}.`;
 }
 
 /** A change in the store. `cluster` is the cluster's ID, or `aws:REGION`. */

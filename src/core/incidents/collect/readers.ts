@@ -165,18 +165,20 @@ function shareLists(client: Cluster, scope: string | undefined): Cluster {
   return {
     ...client,
     list: (kind, namespace, options) => lists.get(toKey(kind, namespace)) ?? remember(kind, namespace, options),
-    ...(listObjects && {
-      async listObjects(type, query) {
-        const { namespace, name } = query;
-        const kind = [...collectedKinds].find((item) => item === type.kind && kinds[item].group === type.group);
-        const exceedsScope = type.namespaced && namespace === undefined && scope !== undefined;
-        if (kind === undefined || exceedsScope || name !== undefined) return listObjects(type, query);
-        // The metadata of a list that is too large may still fit.
-        return remember(kind, namespace).catch((error: unknown) => {
-          if (toMendgateError(error).code === 'TooLarge' && query.metadataOnly) return listObjects(type, query);
-          throw error;
-        });
-      },
-    }),
+    // The demo cluster refuses `list` for kinds that it does not simulate, while its history has none of them.
+    ...(listObjects &&
+      !client.demo && {
+        async listObjects(type, query) {
+          const { namespace, name } = query;
+          const kind = [...collectedKinds].find((item) => item === type.kind && kinds[item].group === type.group);
+          const exceedsScope = type.namespaced && namespace === undefined && scope !== undefined;
+          if (kind === undefined || exceedsScope || name !== undefined) return listObjects(type, query);
+          // The metadata of a list that is too large may still fit.
+          return remember(kind, namespace).catch((error: unknown) => {
+            if (toMendgateError(error).code === 'TooLarge' && query.metadataOnly) return listObjects(type, query);
+            throw error;
+          });
+        },
+      }),
   };
 }

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { formatRequest } from '../../../../src/cli/output/plan.ts';
 import { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
+import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
@@ -91,6 +92,8 @@ test('only the harmful one of five changes is reverted, also when the outage is 
   // The other scenarios now have a change history too.
   for (const scenario of ['image', 'memory', 'image'] as const)
     expect(await runOutage(server, scenario), scenario).toEqual(recovered);
+  const { body } = await server.send('GET', '/api/v1/changes?cluster=demo', { as: 'ada' });
+  expect(ChangeList.parse(body).gaps.filter(({ kind }) => kind !== undefined)).toEqual([]);
 });
 
 test('the fix for the leak is rolled back and its alerts keep firing', async () => {

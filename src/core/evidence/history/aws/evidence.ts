@@ -1,7 +1,7 @@
 import type { AwsEvidence, AwsResourceEvidence } from '../../../../contracts/aws/evidence.ts';
 import { type AwsRef, formatAwsRef, getIamRegion } from '../../../../contracts/aws/resources.ts';
 import type { Change } from '../../../../contracts/changes/change.ts';
-import { describeGap } from '../../../../contracts/changes/history.ts';
+import { describeGaps } from '../../../../contracts/changes/history.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import { addSeconds, compareByTime, formatUtcMinute, type Instant } from '../../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
@@ -129,7 +129,7 @@ async function describeSearch(store: Store, query: ChangeQuery, refs: readonly A
       : refs.some((ref) => formatAwsRef(ref) === namespace),
   );
   const search = `CloudTrail was searched in ${cluster} up to ${formatUtcMinute(readAt)}, and its events arrive minutes late`;
-  return [search, ...gaps.slice(0, 3).map(describeGap)];
+  return [search, ...describeGaps(gaps).slice(0, 3)];
 }
 
 /** Lists the changes in a Region, each once. */
