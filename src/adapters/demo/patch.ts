@@ -55,17 +55,26 @@ const isAbsenceTest = (op: PatchOp, failure: Error): boolean =>
 
 type Fields = { [key: string]: Fields };
 
+function formatElementKey(index: string, element: unknown): string {
+  const { name } = Object(element);
+  return name === undefined ? `i:${index}` : `k:${JSON.stringify({ name })}`;
+}
+
 /**
  * Returns `managedFields` with the entry of `manager` rebuilt from the patched paths. A real API server also removes
- * the fields from other managers and keys list elements by name.
+ * the fields from other managers.
  */
 function updateManagedFields(object: KubeObject, manager: string, ops: readonly PatchOp[], time: string): unknown[] {
   const fields: Fields = {};
   for (const op of ops) {
     if (op.op === 'test') continue;
     let level = fields;
-    for (const key of op.path.split('/').slice(1)) {
-      const name = /^(\d+|-)$/.test(key) ? `i:${key}` : `f:${unescapeToken(key)}`;
+    let value: unknown = object;
+    const keys = op.path.split('/').slice(1).map(unescapeToken);
+    for (const [index, key] of keys.entries()) {
+      const isElement = Array.isArray(value);
+      value = index === keys.length - 1 && 'value' in op ? op.value : Object(value)[key];
+      const name = isElement ? formatElementKey(key, value) : `f:${key}`;
       level[name] ??= {};
       level = level[name];
     }

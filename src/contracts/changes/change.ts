@@ -110,3 +110,9 @@ export function summarizeDiff(diff: readonly FieldDiff[]): string {
   const [first = ''] = diff.slice(0, 1).map(describeFieldDiff);
   return diff.length <= 1 ? first : `${first}, and ${diff.length - 1} more`;
 }
+
+/** Returns the field manager with which Mendgate runs a proposal and its rollback. */
+export const formatOwnManager = (proposal: string): string => `mendgate-${proposal}`;
+
+/** Whether a name is from `formatOwnManager`. Other tools can have the same prefix, such as `mendgate-ci`. */
+export const isOwnManager = (name = ''): boolean => /^mendgate-[\da-f]{20}$/.test(name);

@@ -4,7 +4,7 @@ import { formatResource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { truncateText } from '../common/text.ts';
 import { compareByTime, Instant } from '../common/time.ts';
-import { type Change, type FieldDiff, formatFieldName } from './change.ts';
+import { type Change, type FieldDiff, formatFieldName, isOwnManager } from './change.ts';
 import { CommitRange } from './commits.ts';
 
 /** A field's values as text. One is absent if the field did not exist, and both if the source reports no values. */
@@ -135,7 +135,7 @@ export function formatChangeTime({ at, notBefore }: ChangeView): string {
 
 /** Lists what is known about a change's circumstances: its author, its revision and the health before it. */
 export const listChangeFacts = ({ by, revision, wasHealthy }: ChangeView): string[] => [
-  ...(by === undefined ? [] : [`by ${by}`]),
+  ...(by === undefined ? [] : [`by ${isOwnManager(by) ? 'Mendgate' : by}`]),
   ...(revision === undefined ? [] : [revision]),
   ...(wasHealthy === undefined ? [] : [wasHealthy ? 'healthy before' : 'already unhealthy before']),
 ];

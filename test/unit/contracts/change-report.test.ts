@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Change, FieldDiff } from '../../../src/contracts/changes/change.ts';
+import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
+import { describeGaps } from '../../../src/contracts/changes/history.ts';
 import { buildChangeReport, summarizeChanges, toChangeView } from '../../../src/contracts/changes/report.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
@@ -11,6 +12,22 @@ test('says that nothing changed only if the history has no gap', () => {
   expect(summarizeChanges(report([]))).toEqual(['No changes were recorded.']);
   expect(summarizeChanges(report([], [`not read since ${at}`]))).toEqual([
     'Changes may be missing: not read since 2026-03-01 12:00:00 UTC',
+  ]);
+});
+
+test('names Mendgate as the author of its own changes', () => {
+  const changes = [formatOwnManager('0'.repeat(20)), 'mendgate-ci'].map((by) => ({ ...edit(), by }));
+  expect(summarizeChanges(report(changes)).join()).toMatch(/by Mendgate\).*by mendgate-ci\)/);
+});
+
+test('gaps with the same period and reason share a line', () => {
+  const gap = { from: at, to: '2026-03-01T12:01:00.000Z', reason: 'the read took too long' };
+  const gaps = ['Role', 'Service', 'Job', 'CronJob'].flatMap((kind) =>
+    ['a', 'b'].map((namespace) => ({ ...gap, kind, namespace })),
+  );
+  expect(describeGaps([...gaps, { ...gap, reason: 'recording had not begun' }])).toEqual([
+    'Role, Service, Job and 1 more in a, b, 2026-03-01 12:00 to 12:01 UTC: the read took too long',
+    'All kinds, 2026-03-01 12:00 to 12:01 UTC: recording had not begun',
   ]);
 });
 

@@ -1,5 +1,6 @@
 import canonicalize from 'canonicalize';
 import type { Change, FieldDiff } from '../../../contracts/changes/change.ts';
+import { isOwnManager } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { Kind, type KubeObject, type PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -12,7 +13,6 @@ import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts
 import type { Revision } from '../../evidence/cluster/workloads/revisions.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
-import { isOwnManager } from '../../evidence/history/authors.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import type { Change } from '../../../contracts/changes/change.ts';
+import { isOwnManager } from '../../../contracts/changes/change.ts';
 import { type Instant, parseInstant, secondsBetween } from '../../../contracts/common/time.ts';
 import { type EvidenceQuery, formatQuery, type RecordedQuery } from '../../../contracts/diagnosis/cluster-state.ts';
 import { formatObjectRef, type KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { isOwnManager } from '../../evidence/history/authors.ts';
 
 /** Source: Kubernetes API, ManagedFieldsEntry v1 of meta/v1. */
 const ManagedFieldsEntry = z.looseObject({

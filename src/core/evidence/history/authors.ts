@@ -23,12 +23,6 @@ interface Manager {
   fields: unknown;
 }
 
-/** Returns the field manager with which Mendgate runs a proposal and its rollback. */
-export const formatOwnManager = (proposal: string): string => `mendgate-${proposal}`;
-
-/** Whether a name is from `formatOwnManager`. Other tools can have the same prefix, such as `mendgate-ci`. */
-export const isOwnManager = (name = ''): boolean => /^mendgate-[\da-f]{20}$/.test(name);
-
 const autoscalers = /^kube-controller-manager$|keda|autoscal|rollouts-controller/i;
 const maxManagers = 16;
 

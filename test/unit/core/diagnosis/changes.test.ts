@@ -4,6 +4,7 @@ import { formatPlan } from '../../../../src/cli/output/plan.ts';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { Change } from '../../../../src/contracts/changes/change.ts';
+import { formatOwnManager } from '../../../../src/contracts/changes/change.ts';
 import { changeCause, isRevertAction } from '../../../../src/contracts/changes/revert.ts';
 import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
@@ -19,7 +20,6 @@ import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidat
 import { getDesiredState } from '../../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
-import { formatOwnManager } from '../../../../src/core/evidence/history/authors.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { kubernetesVerifier } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import type { CheckContext, RecoveryContext } from '../../../../src/core/execution/verification/verifier.ts';

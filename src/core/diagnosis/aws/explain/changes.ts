@@ -4,12 +4,12 @@ import type { AwsResourceChange } from '../../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
 import type { Setting } from '../../../../contracts/aws/resource-types/resource-type.ts';
 import type { FieldDiff } from '../../../../contracts/changes/change.ts';
+import { isOwnManager } from '../../../../contracts/changes/change.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { addSeconds, toMillis } from '../../../../contracts/common/time.ts';
 import { toVersionSuffix } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, getRecent, isViewOf } from '../../../evidence/aws/view.ts';
 import { getField } from '../../../evidence/changes/revert.ts';
-import { isOwnManager } from '../../../evidence/history/authors.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 
 /** Returns the definition of the setting that a field is in. It has `limits` only if that field is a limit. */

@@ -4,13 +4,13 @@ import type { AwsWrite } from '../../../../contracts/aws/evidence.ts';
 import { awsResourceTypes, findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
 import type { AwsRef } from '../../../../contracts/aws/resources.ts';
 import type { Change, FieldDiff } from '../../../../contracts/changes/change.ts';
+import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import { sanitizeLine } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { AwsStep } from '../../../../contracts/remediation/step.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import type { Write } from '../../../platform/ports/storage.ts';
-import { formatOwnManager } from '../authors.ts';
 import { createChangeItem, getAwsHistory } from '../list-changes.ts';
 
 /** An account and one of its Regions. */

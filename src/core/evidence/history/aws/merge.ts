@@ -3,11 +3,16 @@
 
 import type { AwsResourceChange, AwsResourceEvidence, AwsSettings } from '../../../../contracts/aws/evidence.ts';
 import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
-import { type Change, type FieldDiff, summarizeDiff } from '../../../../contracts/changes/change.ts';
+import {
+  type Change,
+  type FieldDiff,
+  formatOwnManager,
+  isOwnManager,
+  summarizeDiff,
+} from '../../../../contracts/changes/change.ts';
 import { addSeconds, compareByTime, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { diffSettings } from '../../aws/settings.ts';
-import { formatOwnManager, isOwnManager } from '../authors.ts';
 import { skewSeconds } from './compare.ts';
 
 /** What is known about one resource. */

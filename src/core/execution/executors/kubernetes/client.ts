@@ -1,6 +1,6 @@
+import { formatOwnManager } from '../../../../contracts/changes/change.ts';
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { PlanStep } from '../../../../contracts/remediation/step.ts';
-import { formatOwnManager } from '../../../evidence/history/authors.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import type { Cluster, WriteOptions } from '../../../platform/ports/cluster.ts';
 import type { DryRunContext, ExecutionContext } from '../executor.ts';
