@@ -100,7 +100,12 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
 
 /** Shows the first plan that has not ended, or else one whose change is in effect or is left to the user. */
 function listCurrentPlanBlocks(details: IncidentDetails, options: FormatOptions): Block[] {
-  const current = details.remediations.filter(({ id }) => details.incident.remediations.includes(id));
+  const undone = details.remediations.flatMap(({ source, outcome }) =>
+    source.type === 'undo' && outcome === 'unverified' ? source.proposal : [],
+  );
+  const current = details.remediations.filter(
+    ({ id, proposal }) => details.incident.remediations.includes(id) && !undone.includes(proposal),
+  );
   const remediation =
     current.find(({ status }) => status !== 'ended') ??
     current.find(({ outcome }) => ['recovered', 'unverified', 'kept', 'refused'].includes(outcome));

@@ -2,6 +2,7 @@ import { Json } from '../../contracts/common/json.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasOutage } from '../alerts/incoming.ts';
+import { isTemporary } from '../planning/mitigation.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
@@ -36,8 +37,8 @@ export async function buildOutcome(
   const origin = fromStep('close-remediation', now);
   const reconciliation = await queueReconciliation(store, { tenant: incident.tenant, incident: incident.id, now });
   const previous = ended.source.type === 'undo' ? ended.source.previous : undefined;
-  // An undo that was not approved has changed nothing, but an alert that fired meanwhile must be investigated.
-  if (previous && ['rejected', 'expired'].includes(ended.outcome) && !incident.dirty) {
+  // An alert that fired during an undo must be investigated.
+  if (previous && !incident.dirty && (await needsNoFollowUp(store, ended))) {
     const { remediations, ...ending } = previous;
     const restored = await buildEnding(store, withChanges(stored, { remediations }), ending, origin);
     return combine({ writes: [reconciliation] }, restored);
@@ -79,6 +80,14 @@ export async function buildOutcome(
   const writes = [buildFollowUpRow('index', incident, now), buildFollowUpRow('summarize', incident, now)];
   if (end.status === 'escalated') writes.push(reconciliation);
   return combine({ writes }, await buildEnding(store, stored, { ...end, outcome: ended.outcome }, origin));
+}
+
+/** Whether an undo changed nothing, or only removed a temporary fix. Users are told to do that, so it must not page them. */
+async function needsNoFollowUp(store: Store, { tenant, incident, source, outcome }: Remediation): Promise<boolean> {
+  if (outcome === 'rejected' || outcome === 'expired') return true;
+  if (source.type !== 'undo' || outcome !== 'unverified' || source.previous?.status !== 'recovered') return false;
+  const fix = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, source.proposal));
+  return fix !== undefined && isTemporary(fix.value.plan);
 }
 
 /** Lists the submitted plans that passed their checks and had no symptom to end. */

@@ -179,7 +179,7 @@ test.for([
   await page.getByText(status, { exact: true }).waitFor();
 });
 
-test('a mitigation is undone from the page, and the incident is closed and erased', { timeout: 600_000 }, async () => {
+test('a mitigation is undone from the page, and the incident is erased', { timeout: 600_000 }, async () => {
   const server = await startTestServer();
   await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'traffic' } });
   await decide(server, 'approved');
@@ -192,20 +192,14 @@ test('a mitigation is undone from the page, and the incident is closed and erase
   await page.getByText('recovered: mitigated', { exact: true }).waitFor();
 
   await page.getByRole('button', { name: 'Undo this fix' }).click();
-  await submitDialog(page, 'Undo this fix');
+  await submitDialog(page, 'Undo this fix', { Reason: 'The campaign is over' });
   await decide(server, 'approved');
   await server.until('the undo', () => findEndedIncident(server));
-  await expectAnswers(id, 'escalated', 'undone');
-  await page.getByText('escalated: fix undone', { exact: true }).waitFor();
+  await expectAnswers(id, 'recovered', 'undone');
+  await page.getByText('Applied "Undo: Scale cart').first().waitFor();
 
-  const choose = async (name: string) => {
-    await page.getByRole('button', { name: 'Actions' }).click();
-    await page.getByRole('menuitem', { name }).click();
-  };
-  await choose('Close incident');
-  await submitDialog(page, 'Close incident', { Reason: 'The campaign is over' });
-  await expectAnswers(id, 'closed');
-  await choose('Erase content');
+  await page.getByRole('button', { name: 'Actions' }).click();
+  await page.getByRole('menuitem', { name: 'Erase content' }).click();
   await inspect('erase');
   await submitDialog(page, 'Erase content');
   await page.getByRole('button', { name: 'Actions' }).waitFor({ state: 'detached' });

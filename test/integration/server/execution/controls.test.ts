@@ -23,7 +23,7 @@ const withHistory: TestServerOptions = {
 };
 
 /** Starts a server with one incident: that of `cart`, or a demo outage. */
-async function start(options: TestServerOptions = {}, outage?: 'config' | 'leak') {
+async function start(options: TestServerOptions = {}, outage?: 'config' | 'leak' | 'traffic') {
   const server = await startLifecycleServer(options);
   await server.ports.secretWriter.put(redactionSecretName, 'key');
   await (outage ? server.monitor.start(outage) : server.fire(cart));
@@ -208,6 +208,23 @@ describe('an undo', () => {
       controls: [],
     });
     expectProblem(await server.ask('undo'), 409, 'Conflict');
+  });
+
+  test('of extra replicas does not escalate the incident', async () => {
+    const server = await start({}, 'traffic');
+    await server.approve();
+    await server.until('recovery', async () => {
+      await server.monitor.evaluate();
+      return (await server.incidents()).find(({ status }) => status === 'recovered');
+    });
+    await server.ask('undo');
+    await server.approve();
+    await server.pass(120);
+    expect(await server.details()).toMatchObject({
+      incident: { status: 'recovered' },
+      overview: { done: [expect.anything(), expect.stringContaining('Applied "Undo: Scale cart')] },
+      controls: [],
+    });
   });
 
   test.each(['rejected', 'expired'])('that is %s leaves the incident as it was', async (result) => {
