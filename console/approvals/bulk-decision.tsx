@@ -7,7 +7,7 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { type ApprovalDetails, isCompletePlan } from '../../src/contracts/api/approvals.ts';
+import { type ApprovalDetails, isDecidableInBulk } from '../../src/contracts/api/approvals.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
@@ -23,7 +23,7 @@ type BulkVerdict = 'approved' | 'rejected';
  */
 export function BulkDecisionButtons({ requests: pending }: { requests: readonly ApprovalDetails[] }): ReactNode {
   const [dialog, setDialog] = useState<{ verdict: BulkVerdict; requests: readonly ApprovalDetails[] }>();
-  const requests = pending.filter(isCompletePlan);
+  const requests = pending.filter(isDecidableInBulk);
   if (requests.length === 0 && dialog === undefined) return null;
   return (
     <SpaceBetween direction="horizontal" size="xs">
@@ -47,8 +47,8 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
   const mutation = useMutation({
     mutationFn: async () => {
       const results: BulkDecisionResult[] = [];
-      for (const approvalRequest of requests)
-        results.push(await submitDecision(approvalRequest, verdict, reason.trim()));
+      for (const [incident, batch] of Map.groupBy(requests, (request) => request.incident))
+        results.push(...(await submitBatch(incident, batch, verdict, reason.trim())));
       return results;
     },
     onSuccess: (results) => {
@@ -100,20 +100,25 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
   );
 }
 
-async function submitDecision(
-  approvalRequest: ApprovalDetails,
+async function submitBatch(
+  incident: string,
+  requests: readonly ApprovalDetails[],
   verdict: BulkVerdict,
   reason: string,
-): Promise<BulkDecisionResult> {
-  const title = toDisplayLine(approvalRequest.plan.title, 120);
+): Promise<BulkDecisionResult[]> {
+  const titles = new Map(requests.map(({ name, plan }) => [name, toDisplayLine(plan.title, 120)]));
+  const getTitle = (name: string) => titles.get(name) ?? name;
+  const approvalRequests = requests.map(({ name, planHash }) => ({ approvalRequest: name, planHash }));
   try {
-    const { status } = await api.call('submit-decision', {
-      params: { approvalRequest: approvalRequest.name },
-      idempotencyKey: crypto.randomUUID(),
-      body: { verdict, planHash: approvalRequest.planHash, ...(reason !== '' && { reason }) },
+    const { decided, skipped } = await api.call('submit-batch-decision', {
+      params: { incident },
+      body: { verdict, approvalRequests, ...(reason !== '' && { reason }) },
     });
-    return { title, status };
+    return [
+      ...decided.map(({ approvalRequest, status }) => ({ title: getTitle(approvalRequest), status })),
+      ...skipped.map((item) => ({ title: getTitle(item.approvalRequest), error: toDisplayLine(item.reason, 160) })),
+    ];
   } catch (error) {
-    return { title, error: toDisplayLine(toApiError(error).message, 160) };
+    return [...titles.values()].map((title) => ({ title, error: toDisplayLine(toApiError(error).message, 160) }));
   }
 }

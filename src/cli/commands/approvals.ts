@@ -3,7 +3,7 @@ import {
   type ApprovalDetails,
   type DecisionRequest,
   type DecisionResponse,
-  isCompletePlan,
+  isDecidableInBulk,
   listUnconfirmed,
 } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -37,7 +37,10 @@ interface DecisionOptions {
 }
 
 const decisionOptions = [
-  new Option('--all', 'Select all pending plans, except those that need a value or a confirmation, or have started'),
+  new Option(
+    '--all',
+    'Select all pending plans, except those that need a value, a confirmation or an answer, or have started',
+  ),
   new Option('--reason <text>', 'Reason or question to record in the audit log'),
 ];
 
@@ -66,7 +69,7 @@ export const approvalsCommand = defineCommand({
             request.code,
             colorize(riskStyle[request.plan.action.risk] ?? 'reset', request.plan.action.risk),
             request.severity ?? '-',
-            describePlan(request).location || '-',
+            [describePlan(request).location, request.plan.target.namespace].filter(Boolean).join('/') || '-',
             formatAge(request.openedAt, now),
             request.expiresAt.slice(0, 16).replace('T', ' '),
             shortenIncidentId(request.incident),
@@ -241,9 +244,9 @@ async function selectRequests(client: ApiClient, ids: readonly string[], all: bo
   if (ids.length > 0) return Promise.all(ids.map((id) => findApprovalRequest(client, id)));
   const items = await client.listAll('list-approvals');
   if (all) {
-    const skipped = items.filter((request) => !isCompletePlan(request)).map(({ code }) => code);
+    const skipped = items.filter((request) => !isDecidableInBulk(request)).map(({ code }) => code);
     if (skipped.length > 0) printStderr(`--all leaves out ${skipped.join(', ')}. Decide on each by its code.`);
-    return items.filter(isCompletePlan);
+    return items.filter(isDecidableInBulk);
   }
   const [only] = items;
   if (items.length === 1 && only !== undefined) return [only];

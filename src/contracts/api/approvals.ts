@@ -208,9 +208,13 @@ export const toApprovalDetails = (
   policy: policy ?? null,
 });
 
-/** Whether a request can be decided in bulk. One that asks a question or needs a value cannot. */
+/** Whether a request is for a plan that has not started, and needs neither a value nor a confirmation. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>
   kind === 'plan_approval' && plan.inputs === undefined && plan.toConfirm === undefined;
+
+/** Whether a request can be decided in bulk. A summary of its plan would not show an approver's open question. */
+export const isDecidableInBulk = (request: ApprovalDetails): boolean =>
+  isCompletePlan(request) && request.status !== 'info_needed';
 
 /** Lists what each approver of a request must confirm separately. */
 export const listUnconfirmed = ({ kind, plan }: Pick<ApprovalDetails, 'kind' | 'plan'>): string[] =>

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ApprovalList } from '../../../src/contracts/api/approvals.ts';
 import { signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
 import { runCli } from '../../support/process/server-process.ts';
-import { allowPageErrors, failedRequest, findAccessibilityViolations, setUpBrowser } from './browser.ts';
+import { findAccessibilityViolations, setUpBrowser } from './browser.ts';
 
 const browser = setUpBrowser();
 
@@ -12,7 +12,6 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   const view = await browser.open();
   const { page } = view;
   await signInToConsole(page, server);
-  allowPageErrors(page, failedRequest(412));
   await runCli(['--data', server.data, 'approvals', 'submit', 'examples/proposals.yaml']);
   await page.goto(`${server.address}/approvals`);
   const own = page.getByRole('region', { name: 'Pending approval' }).filter({ hasText: 'submitted by owner' });
@@ -20,17 +19,19 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   expect(await own.getByRole('button', { name: 'Approve' }).count()).toBe(0);
   await runCli(['--data', server.data, 'config', 'set', 'workflow', 'singleApprover=true']);
 
-  // Add a plan whose hash does not match the server's.
+  // Add a plan whose hash does not match the server's, and one with an open question.
+  const asked = { ...approvalRequest, id: 'asked', status: 'info_needed', question: 'Is it a leak?' };
   const changed = {
     ...approvalRequest,
     id: 'changed',
+    name: approvalRequest.id,
     planHash: 'f'.repeat(64),
     plan: { ...approvalRequest.plan, title: 'Outdated plan' },
   };
   await page.route('**/api/v1/approvals?*', async (route) => {
     const response = await route.fetch();
     const body = (await response.json()) as ApprovalList;
-    await route.fulfill({ response, json: { ...body, items: [changed, ...body.items] } });
+    await route.fulfill({ response, json: { ...body, items: [changed, asked, ...body.items] } });
   });
   await page.reload();
   await own.getByText('Single-approver mode').waitFor();
@@ -43,7 +44,7 @@ test('one user approves all plans in single-approver mode, and a changed plan is
   await dialog.getByRole('button', { name: 'Approve 3 plans' }).click();
   await page.getByText('Approved: 2 of 3').waitFor();
   await page.getByText('Skipped: Outdated plan (the plan has changed since you reviewed it)').waitFor();
-  expect(view.writeRequests.filter(({ path }) => path.endsWith('/decision'))).toHaveLength(3);
+  expect(view.writeRequests.filter(({ path }) => path.endsWith('/decisions'))).toHaveLength(2);
   const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
   expect(decisions).toEqual([expect.objectContaining({ verdict: 'approved', planHash: approvalRequest.planHash })]);
 });
