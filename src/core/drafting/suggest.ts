@@ -92,6 +92,8 @@ export async function suggestRunbook(ports: DraftPorts, incident: Incident): Pro
 function isDue(incident: Incident, job: DraftJob | undefined, { automatic }: DraftingSettings): boolean {
   if (job?.result.status === 'pending') return job.suggestion === undefined;
   if (!automatic || incident.status !== 'escalated' || incident.runbook !== undefined) return false;
+  // A draft matches an alert's name. The title of a requested runbook or submitted plan is none.
+  if (incident.alerts === 0) return false;
   return (
     job === undefined || (job.result.status === 'skipped' && job.result.at < (incident.investigation?.startedAt ?? ''))
   );

@@ -20,6 +20,7 @@ import {
 } from '../../../support/server/reasoning.ts';
 import { manualRunbook } from '../../../support/server/runbooks.ts';
 import { findEndedIncident, findPendingApproval, tenant, tokenFor } from '../../../support/server/test-server.ts';
+import { propose } from '../../../support/submitted-plans.ts';
 
 const page = {
   path: 'runbooks/invoices.md',
@@ -186,6 +187,19 @@ test('an alert with a similar meaning adds a version and leaves the active one',
   const { runbook, version } = await show(server, 'mail-queue');
   expect(runbook.active).toMatchObject({ version: 1, match: { alerts: ['MailQueueBacklogGrowing'] } });
   expect(version.source).toBe(manualRunbook.replace(']', ', SMTP spool is filling]'));
+});
+
+test('an escalated incident without an alert gets no draft', async () => {
+  const server = await startTestServer();
+  const body = { cluster: 'demo', namespace: 'shop', proposals: [propose('workload.restart', 'web')] };
+  await server.send('POST', '/api/v1/proposals', { as: 'ada', body });
+  await server.until('an approval request', () => findPendingApproval(server));
+  server.advance(5 * 3600);
+  await server.until('the request to expire', () => findEndedIncident(server));
+  await server.drain();
+  const [incident] = await server.incidents();
+  expect(incident?.status).toBe('escalated');
+  expect(await read(server, `incidents/${incident?.id}/runbook-draft`)).toEqual({ draft: null });
 });
 
 const check = { source: 'K1', quote: 'Check the disk', phase: 'step', text: 'Check it.', command: 'df -h /var' };
