@@ -84,10 +84,10 @@ export async function retrieveCitations(
     ...causes.map((cause) => search({ text: query([cause]), profile: 'planning' })),
   ]);
   const page = found && isAboutAnotherCause(found, causes) ? undefined : found;
-  const similarFixes = keepBestPerDocument(keepRelatedToCauses(similar.items, incident, causes.slice(0, 1))).slice(
-    0,
-    maxSimilarFixes,
-  );
+  // A page that lists the alert ranks first by that name alone, even if it is about another cause.
+  const keepRelated = (hits: SearchHit[], selected: Finding['cause'][]) =>
+    keepRelatedToCauses(hits, incident, selected).filter(({ document }) => page || document.id !== found?.document.id);
+  const similarFixes = keepBestPerDocument(keepRelated(similar.items, causes.slice(0, 1))).slice(0, maxSimilarFixes);
   const labels = new Map<string, string>();
   const cite = (hit: SearchHit): Citation => {
     const label = labels.get(hit.id) ?? `K${labels.size + 1}`;
@@ -95,10 +95,10 @@ export async function retrieveCitations(
     return toCitation(hit, label);
   };
   const planCitations = causes.map((cause, index) => {
-    const passages = keepRelatedToCauses(planning[index]?.items ?? [], incident, [cause]);
+    const passages = keepRelated(planning[index]?.items ?? [], [cause]);
     return [cause.id, selectPlanCitations(index === 0 ? similarFixes : [], passages).map(cite)] as const;
   });
-  const related = keepRelatedToCauses(triage.items, incident, causes);
+  const related = keepRelated(triage.items, causes);
   const own = related.filter(({ id }) => page?.chunks.some((chunk) => chunk.id === id));
   const first = own.length > 0 ? own : (page?.chunks.slice(0, 1).map((chunk) => ({ ...chunk, score: 1 })) ?? []);
   const citations = [...new Set([...first, ...related])].slice(0, maxTriageCitations).map(cite);
@@ -155,7 +155,9 @@ const areKnown = (causes: readonly Finding['cause'][]): boolean =>
   causes.length > 0 && causes.every(({ id }) => getCause(id)?.category !== 'unknown');
 
 const isAboutAnotherCause = ({ isOnlyListed, document, chunks }: AlertPage, causes: readonly Finding['cause'][]) =>
-  isOnlyListed && areKnown(causes) && !causes.some(({ title }) => measurePhraseOverlap(title, chunks).get(document.id));
+  isOnlyListed &&
+  areKnown(causes) &&
+  !causes.some(({ title }) => (measurePhraseOverlap(title, chunks).get(document.id) ?? 0) >= minCauseOverlap);
 
 /**
  * One alert can have many causes, so its name also finds unrelated incidents. If the causes are known, this keeps the

@@ -73,7 +73,8 @@ describe('retrieval', () => {
     });
 
     const incident = await server.incident();
-    const cause = { id: 'pod.configuration-invalid', title: 'Application configuration is invalid' };
+    // The page about memory has the word "set".
+    const cause = { id: 'pod.variable-missing', title: 'Required environment variable is not set' };
     const diagnosis = incident.diagnosis && {
       ...incident.diagnosis,
       findings: incident.diagnosis.findings.map((finding) => ({ ...finding, cause })),
