@@ -65,8 +65,7 @@ async function startInvestigation(
   const usageError = (message: string) =>
     new MendgateError('InvalidInput', message, `See the examples: ${client.commandPrefix} investigate --help`);
   if (pod !== undefined) {
-    if (!symptom || !cluster || !namespace)
-      throw usageError('--pod needs --cluster, --namespace and a symptom such as ImagePullBackOff');
+    if (!symptom || !namespace) throw usageError('--pod needs --namespace and a symptom such as ImagePullBackOff');
     const body = { cluster, namespace, pod, errorType: symptom, thread };
     return { incident: (await client.call('process-error', { body })).id };
   }

@@ -13,7 +13,7 @@ const Token = z.string().regex(/^[\w.:-]{1,200}$/, 'must be 1 to 200 letters, di
 
 /** A failing pod to investigate and fix. */
 export const ProcessRequest = z.strictObject({
-  cluster: CreateIncidentRequest.shape.cluster.unwrap(),
+  cluster: CreateIncidentRequest.shape.cluster,
   namespace: KubernetesName,
   pod: KubernetesName,
   /** What the caller saw, such as `ImagePullBackOff`. It names the incident; the cause comes from the diagnosis. */

@@ -127,7 +127,7 @@ describe('exit code 2: usage error', () => {
     [['alerts', 'parse', '--source', 'alertmanager', 'no-such-file'], /no-such-file/],
     [['catalog', 'weather'], /unknown catalog: weather/],
     [['investigate', '--workload', 'cart', '-n', 'shop'], /say what is wrong/],
-    [['investigate', 'OOMKilled', '--pod', 'cart-7d'], /--pod needs --cluster/],
+    [['investigate', 'OOMKilled', '--pod', 'cart-7d'], /--pod needs --namespace/],
     [['--format', 'yaml', 'incidents'], /--format yaml/],
     [['--server', 'nonsense', 'incidents'], /nonsense is not an HTTP or HTTPS URL/],
     [['audit', 'verify', 'no-such-file'], /no-such-file/],
