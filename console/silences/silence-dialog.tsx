@@ -3,11 +3,14 @@ import type { ReactNode } from 'react';
 import type { Alert } from '../../src/contracts/alerts/alert.ts';
 import { parseMatcher } from '../../src/contracts/alerts/suppression.ts';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
+import { maxSilenceSeconds } from '../../src/contracts/api/lifecycle.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
+
+const maxHours = maxSilenceSeconds / 3600;
 
 const parseLines = (text: string) => parseMatcher(text.trim().split(/\n+/));
 
@@ -38,7 +41,8 @@ function listFields(alerts: readonly Alert[], edits: FormValues): Field[] {
       label: 'Duration in hours',
       initial: '2',
       required: true,
-      validate: (text) => (Number(text) > 0 ? undefined : 'Enter a positive number.'),
+      validate: (text) =>
+        Number(text) > 0 && Number(text) <= maxHours ? undefined : `Enter a positive number up to ${maxHours}.`,
     },
     { name: 'startsAt', label: 'Start', description: 'Such as 2030-01-31T22:00:00Z. Leave it empty to start now.' },
     { name: 'comment', label: 'Comment', required: true },

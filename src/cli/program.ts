@@ -18,7 +18,7 @@ function createRoot(): Command {
     .option('--yes', 'Skip confirmation prompts')
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     .exitOverride()
-    .showHelpAfterError('Run `mendgate --help` for usage.');
+    .showHelpAfterError('Add --help for usage.');
 }
 
 /**

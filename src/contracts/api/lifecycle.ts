@@ -50,12 +50,15 @@ export const TriageFeedback = z.strictObject({
 export type TriageFeedback = z.infer<typeof TriageFeedback>;
 nameSchema({ TriageFeedback }, 'A correction or confirmation of the triage.');
 
-/** A new silence. It starts immediately unless `startsAt` is set, and lasts at most a year. */
+/** A silence lasts at most a year. */
+export const maxSilenceSeconds = 31_536_000;
+
+/** A new silence. It starts immediately unless `startsAt` is set. */
 export const CreateSilenceRequest = z.strictObject({
   match: AlertMatcher,
   comment: Note.max(500),
   startsAt: z.iso.datetime({ offset: true }).optional(),
-  durationSeconds: z.int().min(1).max(31_536_000),
+  durationSeconds: z.int().min(1).max(maxSilenceSeconds),
 });
 export type CreateSilenceRequest = z.infer<typeof CreateSilenceRequest>;
 nameSchema({ CreateSilenceRequest }, 'A new silence.');

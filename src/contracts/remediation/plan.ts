@@ -68,7 +68,7 @@ export function describeInput({ description, type = 'string', suggestions = [], 
 
 /** Lists a plan's numbered steps, or the values that it still needs. */
 export const describeSteps = (plan: Plan): string[] =>
-  plan.inputs?.map((input) => `Needs a value for ${input.name}: ${describeInput(input)}`) ??
+  plan.inputs?.map((input) => `Enter "${input.name}": ${describeInput(input)}`) ??
   listAllSteps(plan).map((step, index) => `${index + 1}. ${describeStep(step)}`);
 
 /** Lists a plan's steps and then its final steps. Operations refer to them by these positions. */

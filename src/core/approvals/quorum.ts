@@ -90,9 +90,12 @@ export async function assessQuorum(
     available === 0
       ? 'Nobody can approve this plan.'
       : `This plan needs ${terms.requiredApprovals} approvals, but only ${available} can be given.`;
-  const authors = [...new Set(listAuthors(proposal))].join(', ');
+  const authors = [...new Set(listAuthors(proposal))];
+  const verb = proposal.submission ? 'submitted' : 'asked for';
   const exclusion =
-    authors && `${authors} ${proposal.submission ? 'submitted' : 'asked for'} it and cannot approve it.`;
+    authors.length > 1
+      ? `${authors.join(' and ')} count as having ${verb} it and cannot approve it.`
+      : authors[0] && `${authors[0]} ${verb} it and cannot approve it.`;
   return { blocker: [problem, exclusion, suggestRemedy(roster, terms, proposal, available)].filter(Boolean).join(' ') };
 }
 

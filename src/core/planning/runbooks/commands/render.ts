@@ -46,7 +46,14 @@ export function renderCommand(
   const { request, text, equivalent } = render(command, type, rejectRedacted(resolve));
   if (text.length > maxTextLength)
     throw createRunbookError(`the command is too long: found ${text.length} characters, max ${maxTextLength}`);
-  return { request, text, guard: guard(equivalent) };
+  const result = guard(equivalent);
+  // The reason of this rule would name curl, which the runbook does not use.
+  const isHttpWrite = request.type === 'http' && result.verdict === 'review' && result.rule.startsWith('curl -X');
+  return {
+    request,
+    text,
+    guard: isHttpWrite ? { ...result, reason: `A ${request.method} request can make changes.` } : result,
+  };
 }
 
 /** Throws if the guard refuses a command or, with `isReadOnly`, if it does not find it read-only. */

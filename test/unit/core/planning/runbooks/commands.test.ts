@@ -125,6 +125,13 @@ test.each([
   expect(listErrors(`${withStep('run: ls')}verification: [{ name: Check, ${fields} }]`)).toHaveLength(errors);
 });
 
+test('names the method of an HTTP request that needs review', () => {
+  expect(render({ http: { method: 'PUT', url: '/tickets/§' } }, '1').guard).toMatchObject({
+    verdict: 'review',
+    reason: 'A PUT request can make changes.',
+  });
+});
+
 test('guards an AWS call with its values', () => {
   const aws = { service: 'ec2', operation: 'DescribeInstanceAttribute', input: { Attribute: '§' } };
   expect(['instanceType', 'userData'].map((value) => render({ aws }, value).guard.verdict)).toEqual([
