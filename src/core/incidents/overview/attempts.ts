@@ -2,6 +2,7 @@ import { outcomeLabels } from '../../../contracts/api/executions.ts';
 import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
+import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import {
   compareOperations,
   getAnswer,
@@ -96,10 +97,13 @@ function describeRun(attempt: Attempt): Sentences {
     plan.steps.length > 1 && !isComplete && `${completed.length} of ${plan.steps.length} steps completed.`;
   const skipped = describeSkips(attempt);
   const applied = `${isComplete ? 'Applied' : 'Started'} ${name}, ${origin}.`;
-  if (remediation?.outcome === 'recovered')
-    return remediation.recovery === 'unrelated'
-      ? [applied, skipped, 'The failure did not end when it took effect.']
-      : [`${remediation.recovery === 'mitigated' ? 'Mitigated' : 'Fixed'} by ${name}, ${origin}.`, skipped];
+  if (remediation?.outcome === 'recovered') {
+    if (remediation.recovery === 'unrelated') return [applied, skipped, 'The failure did not end when it took effect.'];
+    // The incident has been opened again since.
+    if (!hasEnded(facts.incident.status) && !facts.incident.remediations.includes(remediation.id))
+      return [applied, skipped, 'Its checks passed at the time.'];
+    return [`${remediation.recovery === 'mitigated' ? 'Mitigated' : 'Fixed'} by ${name}, ${origin}.`, skipped];
+  }
   if (remediation?.outcome === 'kept') return [applied, 'It was not enough, and stays in effect.'];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
   if (remediation?.outcome === 'unverified')

@@ -113,6 +113,11 @@ test.for<[string, Parts, object]>([
     }),
     { why: 'Calls fail. Suspected change to api: port changed (by ada …). Another problem: "Disk is full" in db.' },
   ],
+  [
+    'a fix from before the incident was opened again',
+    { ...recovered, incident: { status: 'open', remediations: [] } },
+    { done: [expect.stringMatching(/^Applied "Fix".* Its checks passed at the time\.$/)] },
+  ],
   ['deliveries that could not be read', escalated({ webhook: 'w' }), commands('mendgate alerts dead-letters')],
   [
     'pods that are still starting',
