@@ -21,7 +21,7 @@ export const conditionVariables = {
 
 const compiled = new LRUCache<string, Predicate>({
   // The largest policy must fit, or every evaluation would compile it again.
-  maxSize: 128_000_000,
+  maxSize: 82_000_000,
   sizeCalculation: (_, source) => estimateCompiledBytes(source),
   memoMethod: (source) => compilePredicate(source, conditionVariables),
 });

@@ -30,7 +30,7 @@ const maxSearchLength = 250;
 export type Expression = (variables: Readonly<Record<string, unknown>>) => Json;
 
 /** Estimates the memory of a compiled expression in bytes. It is several hundred times that of the source. */
-export const estimateCompiledBytes = (source: string): number => 40_000 + 450 * source.length;
+export const estimateCompiledBytes = (source: string): number => 40_000 + 250 * source.length;
 
 const cache = new LRUCache<string, Expression>({
   maxSize: 24_000_000,
@@ -222,26 +222,38 @@ function instrument(node: ASTNode, meter: CostMeter, isSelectedFrom = false): vo
   const isSelection = ['.', '.?', '[]', '[?]'].includes(node.op);
   for (const [index, child] of listOperands(node).entries()) instrument(child, meter, isSelection && index === 0);
 
-  let { evaluate } = node as unknown as { evaluate: Evaluate };
-  const metered: Evaluate = (...args) => {
-    meter.charge(stepCost);
-    try {
-      const value = evaluate.apply(node, args);
-      // Selecting a field does not read the rest of the object.
-      if (!isSelectedFrom) meter.chargeValue(value);
-      return value;
-    } catch (error) {
-      meter.charge(errorCost);
-      throw error;
-    }
-  };
+  const { evaluate } = node as unknown as { evaluate: Evaluate };
+  Object.assign(node, { meter, isSelectedFrom, unmetered: evaluate } satisfies MeteredNode);
+  Object.defineProperty(node, 'evaluate', meteredProperty);
+}
+
+interface MeteredNode {
+  meter: CostMeter;
+  isSelectedFrom: boolean;
+  unmetered: Evaluate;
+}
+
+/** All nodes share these functions. With functions of its own, a node takes several times the memory. */
+const meteredProperty = {
+  get: () => evaluateMetered,
   // A node replaces its own `evaluate` on first use.
-  Object.defineProperty(node, 'evaluate', {
-    get: () => metered,
-    set(replacement: Evaluate) {
-      evaluate = replacement;
-    },
-  });
+  set(this: MeteredNode, replacement: Evaluate) {
+    this.unmetered = replacement;
+  },
+};
+
+function evaluateMetered(this: MeteredNode, ...args: unknown[]): unknown {
+  const { meter } = this;
+  meter.charge(stepCost);
+  try {
+    const value = this.unmetered(...args);
+    // Selecting a field does not read the rest of the object.
+    if (!this.isSelectedFrom) meter.chargeValue(value);
+    return value;
+  } catch (error) {
+    meter.charge(errorCost);
+    throw error;
+  }
 }
 
 function translateErrors<T>(run: () => T): T {
