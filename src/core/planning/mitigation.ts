@@ -7,6 +7,7 @@ import type { ActionDraft, Write } from '../actions/action.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { isWorker } from '../evidence/graph/dependency-path.ts';
+import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { isIncrease } from './llm/classify-edit.ts';
 import { type FieldEdit, listFieldEdits } from './llm/field-edits.ts';
@@ -29,13 +30,14 @@ export function addsConsumers(cluster: ClusterState, target: Target, draft: Acti
   return isCapacity && found?.is === 'found' && isWorker(cluster, found.object);
 }
 
-function classifyWrite(write: Write): (Relief | undefined)[] {
+/** Building one plan asks several times, and each answer compares the whole object. */
+const classifyWrite = memoizeByObject((write: Write): readonly (Relief | undefined)[] => {
   const { kind } = write.object;
   if (write.verb === 'evict') return [kind === 'Node' ? 'drain' : 'restart'];
   if (write.verb !== 'patch') return [write.verb === 'delete' && kind === 'Pod' ? 'restart' : undefined];
   const edits = listFieldEdits(write.object, getWrittenObject(write));
   return edits.length === 0 ? ['restart'] : edits.map((edit) => classifyFieldEdit(kind, edit));
-}
+});
 
 function classifyFieldEdit(kind: string, edit: FieldEdit): Relief | undefined {
   const { schema, before, after } = edit;
