@@ -35,12 +35,13 @@ export function createKubernetesCluster(
     return parseResponse(KubeObject, response, formatObjectRef(ref));
   };
 
-  const sendJson = (method: 'POST' | 'DELETE', path: string, value: object) =>
+  const sendJson = (method: 'POST' | 'DELETE', path: string, value: object, { dryRun }: WriteOptions) =>
     transport.write({
       method,
       path,
       body: { type: 'application/json', text: JSON.stringify(value) },
       maxBytes: maxObjectBytes,
+      isRepeatable: dryRun,
     });
 
   return {
@@ -88,7 +89,7 @@ export function createKubernetesCluster(
       const path = `${getApiPath(ref.kind, ref.namespace, ref.name)}?${buildWriteQuery(options)}`;
       const send = (operations: readonly PatchOp[]) => {
         const body = { type: 'application/json-patch+json', text: encodePatch(operations) };
-        return transport.write({ method: 'PATCH', path, body, maxBytes: maxObjectBytes });
+        return transport.write({ method: 'PATCH', path, body, maxBytes: maxObjectBytes, isRepeatable: options.dryRun });
       };
       let response = await send(ops);
       // A rejected patch has changed nothing, so it is safe to send again.
@@ -113,7 +114,7 @@ export function createKubernetesCluster(
       const { namespace, name } = object.metadata;
       const path = `${getApiPath(kind.data, namespace)}?${buildWriteQuery(options)}`;
       const resource = formatObjectRef({ kind: kind.data, name, ...(namespace !== undefined && { namespace }) });
-      const response = await sendJson('POST', path, object);
+      const response = await sendJson('POST', path, object, options);
       if (!isAccepted(response)) throw mapApiError(response, { verb: 'create', resource, caller });
       return {
         object: parseResponse(KubeObject, response, resource),
@@ -124,7 +125,7 @@ export function createKubernetesCluster(
     async delete(ref, uid, options) {
       // Without a propagation policy, deleting a Job would orphan its pods.
       const body = { ...buildDeleteOptions(uid, options), propagationPolicy: 'Background' };
-      const response = await sendJson('DELETE', getApiPath(ref.kind, ref.namespace, ref.name), body);
+      const response = await sendJson('DELETE', getApiPath(ref.kind, ref.namespace, ref.name), body, options);
       if (isAccepted(response)) return 'deleted';
       if (isObjectNotFound(response)) return 'absent';
       if (response.status === 409 && (await get(ref))?.metadata.uid !== uid) return 'absent';
@@ -142,6 +143,7 @@ export function createKubernetesCluster(
           metadata: { namespace, name },
           deleteOptions: buildDeleteOptions(uid, options),
         },
+        options,
       );
       if (isAccepted(response) || isObjectNotFound(response)) return {};
       if (response.status === 409 && (await get(ref))?.metadata.uid !== uid) return {};

@@ -9,7 +9,10 @@ import type { Connection, RequestLimits } from './connection.ts';
 import { type HttpResponse, type HttpRequest as Request, type RequestOutcome, sendRequest } from './request.ts';
 
 /** A request to the API server. The transport decides whether to use compression. */
-export type ApiRequest = Omit<Request, 'compress'>;
+export type ApiRequest = Omit<Request, 'compress'> & {
+  /** Set for a write that has no effect, which is a dry run. It may use a pooled connection. */
+  isRepeatable?: boolean;
+};
 /** Smaller responses measure server latency more than network throughput. */
 const minThroughputSampleBytes = 100_000;
 
@@ -75,7 +78,7 @@ export function createTransport(connection: Connection, limits: RequestLimits): 
         connection.description,
       );
       // Writes use a new connection. If a pooled one had been closed, the result of the write would be unknown.
-      const agent = tls.agent ?? (request.method === 'GET' ? keepAliveAgent : singleUseAgent);
+      const agent = tls.agent ?? (request.method === 'GET' || request.isRepeatable ? keepAliveAgent : singleUseAgent);
       const options = { ...tls, agent, ...(!isPlainHttp && { secureContext: getSecureContext(tls) }) };
       const outcome = await sendRequest(connection.server, { ...request, compress }, options, limits);
       recordThroughput(outcome);
@@ -103,7 +106,10 @@ export function createTransport(connection: Connection, limits: RequestLimits): 
       }
     },
     async write(request) {
-      return unwrapResponse(await send(request), connection, request);
+      const outcome = await send(request);
+      const wasClosed = outcome.is === 'failed' && ['ECONNRESET', 'EPIPE'].includes(outcome.code);
+      const final = request.isRepeatable && wasClosed ? await send({ ...request, isRepeatable: false }) : outcome;
+      return unwrapResponse(final, connection, request);
     },
   };
 }

@@ -150,14 +150,21 @@ test('does not retry a write', async () => {
   expect(requests).toHaveLength(1);
 });
 
-test('reuses connections for reads but not for writes', async () => {
+test('reuses connections for reads and dry runs, but not for writes', async () => {
   const { cluster, requests } = await connectToFakeServer(() => ({ body: deployment }));
   await cluster.get(cart);
   await cluster.get(cart);
   await cluster.patch(cart, [], { dryRun: true, manager: 'm' });
-  const [first, second, write] = requests.map(({ port }) => port);
-  expect(second).toBe(first);
-  expect(write).not.toBe(first);
+  await cluster.patch(cart, [], { dryRun: false, manager: 'm' });
+  expect(requests.map(({ port }) => port === requests[0]?.port)).toEqual([true, true, true, false]);
+});
+
+test('repeats a dry run whose connection was closed', async () => {
+  const { cluster, requests } = await connectToFakeServer((_request, requestNumber, response) =>
+    requestNumber === 1 ? void response.destroy() : { body: deployment },
+  );
+  await cluster.patch(cart, [], { dryRun: true, manager: 'm' });
+  expect(requests.map(({ url }) => url.searchParams.get('dryRun'))).toEqual(['All', 'All']);
 });
 
 test('times out a stalled response without retrying', async () => {
