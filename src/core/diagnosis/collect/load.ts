@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
 import { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
@@ -19,17 +20,16 @@ export async function loadClusterState(objects: Pick<ObjectStore, 'get'>, sha256
   return ClusterStateRecord.parse(parseTrustedJson(new TextDecoder().decode(bytes)));
 }
 
-/** A weak reference, so that an idle server does not hold the state of a large cluster. */
-let latest: { sha256: string; record: WeakRef<Promise<ClusterStateRecord>> } | undefined;
+/**
+ * Dropped after ten seconds without use, so that an idle server does not hold the state of a large cluster. A weak
+ * reference would be lost between the steps of a storm, at any full garbage collection.
+ */
+const latest = new LRUCache<string, Promise<ClusterStateRecord>>({ max: 1, ttl: 10_000, ttlAutopurge: true });
 
 /** Like `loadClusterState`, but incidents that share a read get the same object, and so share its survey. */
 export function loadSharedState(objects: Pick<ObjectStore, 'get'>, sha256: string): Promise<ClusterStateRecord> {
-  const cached = latest?.sha256 === sha256 ? latest.record.deref() : undefined;
-  if (cached !== undefined) return cached;
-  const record = loadClusterState(objects, sha256);
-  latest = { sha256, record: new WeakRef(record) };
-  record.catch(() => {
-    latest = undefined;
-  });
+  const record = latest.get(sha256) ?? loadClusterState(objects, sha256);
+  latest.set(sha256, record);
+  record.catch(() => latest.delete(sha256));
   return record;
 }
