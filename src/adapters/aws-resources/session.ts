@@ -120,7 +120,7 @@ export function ignoreNotFound(error: unknown): undefined {
 /** Maps an SDK error. Only `Unavailable` leaves open whether a write took effect. */
 export function mapError(error: unknown, subject: string): MendgateError {
   const action = error instanceof Error ? failedActions.get(error) : undefined;
-  const mapped = mapAwsError(error, action === undefined ? subject : `${subject} (${action})`);
+  const mapped = mapAwsError(error, action === undefined || action === subject ? subject : `${subject} (${action})`);
   if (error instanceof MendgateError || mapped.code === 'Throttled') return mapped;
   const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode ?? 0;
   if (status === 403 || /AccessDenied|CredentialsProvider/.test(getAwsErrorName(error)))

@@ -117,7 +117,7 @@ async function compareCollected(
   return { unstored, notes };
 }
 
-/** CloudTrail is late, so there is always something to say. */
+/** CloudTrail is late, so there is always something to say. A summary shows only the first line. */
 async function describeSearch(store: Store, query: ChangeQuery, refs: readonly AwsRef[]): Promise<string[]> {
   const { tenant, cluster } = query;
   const recording = (await loadItem(store, schemas.recording, keys.recording(tenant, cluster)))?.value;
@@ -128,8 +128,12 @@ async function describeSearch(store: Store, query: ChangeQuery, refs: readonly A
       ? !kind?.startsWith('AWS::') || refs.some((ref) => ref.kind === kind)
       : refs.some((ref) => formatAwsRef(ref) === namespace),
   );
-  const search = `CloudTrail was searched in ${cluster} up to ${formatUtcMinute(readAt)}, and its events arrive minutes late`;
-  return [search, ...gaps.slice(0, 3).map(describeGap)];
+  const failure = recording?.openGaps.find(({ kind }) => kind === trailLabel);
+  const search = failure
+    ? `CloudTrail could not be read in ${cluster} since ${formatUtcMinute(failure.from)}: ${failure.reason}`
+    : `CloudTrail was searched in ${cluster} up to ${formatUtcMinute(readAt)}, and its events arrive minutes late`;
+  const others = gaps.filter(({ reason }) => reason !== failure?.reason);
+  return [search, ...others.slice(0, 3).map(describeGap)];
 }
 
 /** Lists the changes in a Region, each once. */

@@ -204,7 +204,7 @@ test('reads a bounded number of resources in turn, and reports what it cannot re
   delete resources.get(orders)?.settings;
   for (const seconds of [600, 600]) await record(seconds);
   expect((await investigate(orders)).gaps?.join('\n')).toMatch(
-    /up to .*09:10 UTC(?=.*was denied)(?=.*could not be read)/s,
+    /^CloudTrail could not be read .* 09:10 UTC: \S+ was denied\n.*could not be read/s,
   );
 });
 
