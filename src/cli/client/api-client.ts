@@ -33,11 +33,21 @@ export function createApiClient(options: ServerOptions): ApiClient {
       ...init,
       headers: { authorization: `Bearer ${options.token ?? token}`, ...init.headers },
     }).catch((error: unknown) => {
+      if (error instanceof Error && error.name === 'TimeoutError')
+        throw new MendgateError(
+          'Unavailable',
+          `${address} did not answer in time`,
+          'The request may still take effect. Check that before you repeat a change.',
+        );
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
+      const remedy =
+        options.server === undefined
+          ? `Start the server with \`${commandPrefix} start\``
+          : 'Check that the server is running and reachable';
       throw new MendgateError(
         'Unavailable',
         `cannot connect to ${address}: ${cause}`,
-        `Start the server with \`${options.server === undefined ? commandPrefix : 'mendgate'} start\`, or select another one with --server.`,
+        `${remedy}, or select another one with --server.`,
       );
     });
     if (!response.ok) throw await parseErrorResponse(response, commandPrefix);
