@@ -82,7 +82,8 @@ function readNotification(payload: Fields): SourceEvent {
     state: state ?? 'firing',
     oneShot: state === undefined,
     title: title.name,
-    description: body.replaceAll('%%%', ''),
+    // The message has Markdown delimiters, and the handle that sent it here.
+    description: body.replace(/%%%|(?<!\S)@webhook-[\w-]+/g, ''),
     severity: readSeverity(fields, title, labels.severity),
     labels,
     // A host's tags name the services on it, but a system metric is about the host itself.

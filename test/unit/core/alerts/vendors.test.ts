@@ -80,6 +80,11 @@ test('the groups of a Datadog monitor are separate alerts', () => {
   expect(new Set(ids).size).toBe(2);
 });
 
+test("a Datadog alert's description omits the webhook's handle", () => {
+  const alert = parseDatadog({ title: 'Load', body: '@service:cart is slow. @webhook-mendgate' });
+  expect(alert?.description).toBe('@service:cart is slow.');
+});
+
 test('a Datadog monitor on a database is not about the service that it is tagged with', () => {
   const alert = parseDatadog({ title: '[Warn on {dbinstanceidentifier:cart}] Disk', tags: ['service:cart'] });
   expect(alert?.resource).toEqual({ kind: 'AWS::RDS::DBInstance', name: 'cart' });
