@@ -46,7 +46,12 @@ export function renderCommand(
   const { request, text, equivalent } = render(command, type, rejectRedacted(resolve));
   if (text.length > maxTextLength)
     throw createRunbookError(`the command is too long: found ${text.length} characters, max ${maxTextLength}`);
-  return { request, text, guard: guard(equivalent) };
+  const result = guard(equivalent);
+  // The author of an HTTP or AWS step did not write the command that the reason is about.
+  const isTranslated = command.http !== undefined || command.aws !== undefined;
+  const program = equivalent.command.split(' ', 1)[0];
+  const reason = isTranslated ? `The step is checked like a call of ${program}. ${result.reason}` : result.reason;
+  return { request, text, guard: result.verdict === 'allow' ? result : { ...result, reason } };
 }
 
 /** Throws if the guard refuses a command or, with `isReadOnly`, if it does not find it read-only. */
