@@ -363,7 +363,12 @@ export function importConfigFile(path: string): unknown {
     return createRequire(import.meta.url)(resolve(path)).default;
   } catch (cause) {
     const [reason] = String(cause).split('\n');
-    throw new InvalidContextError(`Cannot load ${path}. ${reason}\nSee deployments/example.ts.`, { cause });
+    // Only the stack of a syntax error has its location.
+    const line = cause instanceof SyntaxError ? /^.*:(\d+)\n/.exec(cause.stack ?? '')?.[1] : undefined;
+    throw new InvalidContextError(
+      `Cannot load ${path}${line ? `:${line}` : ''}. ${reason}\nSee deployments/example.ts.`,
+      { cause },
+    );
   }
 }
 
@@ -396,7 +401,7 @@ export function readContext(cdkContext: Readonly<Record<string, unknown>>): Depl
       : [`${prefix}${formatPath(issue.path)}: ${issue.message}`],
   );
   throw new InvalidContextError(
-    `Invalid CDK context:\n${lines.map((line) => `  ${line}`).join('\n')}\nSet values with -c ${prefix}NAME=VALUE or in ${config ?? 'a configuration file'}. See docs/reference/aws-deployment.md.`,
+    `Invalid deployment options:\n${lines.map((line) => `  ${line}`).join('\n')}\nSet values with -c ${prefix}NAME=VALUE or in ${config ?? 'a configuration file'}. See docs/reference/aws-deployment.md.`,
   );
 }
 

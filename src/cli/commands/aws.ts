@@ -1,5 +1,4 @@
 import { Option } from 'commander';
-import { AwsActionId } from '../../contracts/aws/changes.ts';
 import { AwsActionResources, buildExecutorPolicy, defaultLogGroups } from '../../contracts/aws/permissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { defineCommand } from '../define-command.ts';
@@ -44,9 +43,5 @@ function parseAllowed(values: readonly string[]): AwsActionResources {
   const entries = [...byAction].map(([id, pairs]) => [id, pairs.map((pair) => pair.slice(id.length + 1))]);
   const parsed = AwsActionResources.safeParse(Object.fromEntries(entries));
   if (parsed.success) return parsed.data;
-  throw new MendgateError(
-    'InvalidInput',
-    `--allow: ${formatIssues(parsed.error)}`,
-    `Use ACTION=ARN with one of ${AwsActionId.options.join(', ')}.`,
-  );
+  throw new MendgateError('InvalidInput', `--allow: ${formatIssues(parsed.error)}`, 'Use ACTION=ARN.');
 }

@@ -37,7 +37,10 @@ const ActionArn = z
   );
 /** The enabled actions, each with the resources that it may change. `ecs.roll-back` also has the roles of the tasks. */
 export const AwsActionResources = z
-  .partialRecord(AwsActionId, z.array(ActionArn).min(1).max(20))
+  .partialRecord(AwsActionId, z.array(ActionArn).min(1).max(20), {
+    error: ({ code }) =>
+      code === 'invalid_type' ? undefined : `has an unknown action; valid actions: ${AwsActionId.options.join(', ')}`,
+  })
   .refine(
     (actions) =>
       Object.entries(actions).every(([id, arns]) =>
