@@ -48,6 +48,8 @@ export interface RenderOptions {
 }
 
 const maxSubjectLength = 200;
+/** The label that a line of a template starts with, such as `Why:`. */
+const leadingLabel = /^[\p{L} ]{1,30}:(?= |$)/u;
 /** Precedes the summary of an incident's changes. */
 export const changesLabel = 'What changed';
 
@@ -91,13 +93,17 @@ function renderEmail(options: RenderOptions): RenderedEmail {
     if (paragraph === '{overview}') return overview?.html;
     if (paragraph === '{diff}') return `<pre style="white-space:pre-wrap;font-size:13px">${escapeHtml(diff)}</pre>`;
     if (paragraph === '{evidence}') return formatHtmlList(evidence);
-    if (paragraph === '{changes}') return `<p>${changesLabel}:</p>${formatHtmlList(changes)}`;
+    if (paragraph === '{changes}') return `<p><b>${changesLabel}:</b></p>${formatHtmlList(changes)}`;
     if (lines.has(paragraph)) return `<p>${lines.get(paragraph)?.map(escapeHtml).join('<br>')}</p>`;
     if (paragraph === '{link}')
       return link
         ? `<p><a href="${escapeHtml(link.url)}" style="${buttonStyle}">${escapeHtml(link.label)}</a></p>`
         : '';
-    return `<p>${fill(paragraph, escapeHtml).replaceAll('\n', '<br>')}</p>`;
+    const rows = paragraph.split('\n').map((row) => {
+      const label = leadingLabel.exec(row)?.[0] ?? '';
+      return (label && `<b>${escapeHtml(label)}</b>`) + fill(row.slice(label.length), escapeHtml);
+    });
+    return `<p>${rows.join('<br>')}</p>`;
   });
   text.splice(firstBlock, 0, ...notices.map((notice) => `${notice.title}: ${notice.text}`));
   html.splice(

@@ -124,6 +124,7 @@ describe('request email', () => {
     expect(
       [...email.html.matchAll(/<a href="([^"]*)"[^>]*>([^<]*)</g)].map(([, href, label]) => [href, label]),
     ).toEqual([[url, 'Review the plan']]);
+    expect(email.html).toContain('<br><b>Why:</b> ');
     expect(email.html).not.toMatch(/<(script|img|iframe|form|style|link)\b/);
   });
 
