@@ -3,7 +3,7 @@ import { isIPv4 } from 'node:net';
 import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { openDemoCluster } from '../../src/adapters/demo/index.ts';
-import { createDemoMonitor } from '../../src/adapters/demo/monitor.ts';
+import { createDemoMonitor, getScenario } from '../../src/adapters/demo/monitor.ts';
 import { systemClock } from '../../src/adapters/shared/system-clock.ts';
 import { DemoScenario } from '../../src/contracts/api/demo.ts';
 import { connectDemoCluster } from './demo/cluster-api.ts';
@@ -68,8 +68,10 @@ async function start(options: Options): Promise<void> {
   const { url, webhook, sendAlert, recordChanges } = await deployDemo(target, served, context, cleanup);
   const send = options.alerts ? sendAlert : async () => {};
   const monitor = createDemoMonitor({ demo, clock: systemClock, send });
-  for (const name of scenario)
-    console.log(`Started the ${name} outage in namespace ${await monitor.start(name)} of cluster demo.`);
+  for (const name of scenario) {
+    const workload = `${await monitor.start(name)}/${getScenario(name).alert?.workload}`;
+    console.log(`Started the ${name} outage of Deployment ${workload} in cluster demo.`);
+  }
   repeat('resolve alerts', 2, monitor.evaluate, cleanup);
   // A change can be undone only if the state before it was recorded.
   if (own !== undefined || context.awsRegions !== undefined) await recordChanges();
@@ -80,7 +82,8 @@ Mailbox  ${url}${mailboxPath}
 CLI      npx mendgate access login ${url}
 Webhook  ${webhook.url} (bearer token ${webhook.secret})
 AWS API  ${emulator.endpoint} (${region})
-Config   ${getConfigPath(emulator)}
+Host     ${host.name} (this machine, for connections and channels)
+Config   ${getConfigPath(emulator)} (for npm run aws)
 
 ${isAlerting ? 'A fix will be ready for approval in about 30 seconds.' : 'Send an alert to begin.'} Ctrl+C stops the command.`);
 }

@@ -30,7 +30,7 @@ export interface DemoMonitorOptions {
 }
 
 /** Each outage has its own namespace, so that several can run at once. */
-function getScenario(name: DemoScenario): Scenario {
+export function getScenario(name: DemoScenario): Scenario {
   const { namespace, alert, ...objects }: Scenario = scenarios[`demo-${name}`];
   return {
     namespace: name === 'memory' ? namespace : `${namespace}-${name}`,

@@ -10,20 +10,22 @@ export interface Email {
 
 export const mailboxPath = '/mailbox';
 
-/** Returns a page with the emails, newest first. Each is in a sandboxed frame, and its links open a new tab. */
+/** Returns a page with the emails, newest first. The HTML is in a sandboxed frame whose links open a new tab, above the plain text. */
 export function renderMailbox(emails: readonly Email[]): Response {
   const items = emails.toReversed().map(
-    ({ to, subject, html }, index) => `<details ${index === 0 ? 'open' : ''}>
+    ({ to, subject, text, html }, index) => `<details ${index === 0 ? 'open' : ''}>
   <summary>${escapeHtml(subject)} <small>to ${escapeHtml(to)}</small></summary>
   <iframe title="${escapeHtml(subject)}" sandbox="allow-popups allow-popups-to-escape-sandbox"
     srcdoc="${escapeHtml(`<base target="_blank">${html}`)}"></iframe>
+  <pre aria-label="Plain text">${escapeHtml(text)}</pre>
 </details>`,
   );
   const page = `<!doctype html>
 <html lang="en">
 <title>Mendgate mailbox</title>
 <style>
-  body { font-family: sans-serif; max-width: 60rem; margin: 2rem auto }
+  body { font-family: sans-serif; max-width: 60rem; margin: 2rem auto; padding: 0 0.5rem }
+  pre { white-space: pre-wrap; overflow-wrap: anywhere }
   summary { padding: 0.5rem 0; cursor: pointer }
   iframe { width: 100%; height: 70vh; border: 1px solid #ccc }
 </style>
