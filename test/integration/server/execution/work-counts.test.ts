@@ -23,6 +23,8 @@ async function startCountingServer() {
       list: track(cluster.list, (kind) => `list ${kind}`),
       get: track(cluster.get, ({ kind }) => `get ${kind}`),
       logs: track(cluster.logs, ({ pod }) => `logs ${pod.split('-')[0]}`),
+      // Lists are shared only for real clusters.
+      demo: false,
       // The scheduled recording of changes lists all namespaces.
       ...(cluster.listObjects && {
         listObjects: track(

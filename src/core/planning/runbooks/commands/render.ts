@@ -47,13 +47,11 @@ export function renderCommand(
   if (text.length > maxTextLength)
     throw createRunbookError(`the command is too long: found ${text.length} characters, max ${maxTextLength}`);
   const result = guard(equivalent);
-  // The reason of this rule would name curl, which the runbook does not use.
-  const isHttpWrite = request.type === 'http' && result.verdict === 'review' && result.rule.startsWith('curl -X');
-  return {
-    request,
-    text,
-    guard: isHttpWrite ? { ...result, reason: `A ${request.method} request can make changes.` } : result,
-  };
+  // The author of an HTTP or AWS step did not write the command that the reason is about.
+  const isTranslated = command.http !== undefined || command.aws !== undefined;
+  const program = equivalent.command.split(' ', 1)[0];
+  const reason = isTranslated ? `The step is checked like a call of ${program}. ${result.reason}` : result.reason;
+  return { request, text, guard: result.verdict === 'allow' ? result : { ...result, reason } };
 }
 
 /** Throws if the guard refuses a command or, with `isReadOnly`, if it does not find it read-only. */
