@@ -157,7 +157,7 @@ describe('exit code 2: usage error', () => {
   ])('%j prints usage help to stderr', async (args) => {
     const { code, stdout, stderr } = await mendgate(...args);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toMatch(/mendgate --help|Usage: mendgate/);
+    expect(stderr).toMatch(/Add --help|Usage: mendgate/);
   });
 
   test('hints mention only options that the command supports', async () => {
