@@ -33,7 +33,7 @@ export async function startDemo(args: readonly string[]): Promise<Demo> {
   return {
     url,
     webhook: { url: webhookUrl, secret },
-    config: String(/^Config +(.+)/m.exec(output)?.[1]),
+    config: String(/^Config +(.+) \(/m.exec(output)?.[1]),
     call: async (path, body) =>
       fetchJson(`${url}/api/v1${path}`, {
         headers: { authorization: `Bearer ${await getIdToken(url, signIn)}`, 'content-type': 'application/json' },
