@@ -44,7 +44,7 @@ const products: Readonly<Record<string, { port: number; words: RegExp }>> = {
   cassandra: { port: 9042, words: /cassandra|keyspace|scylla|cql/i },
   memcached: { port: 11211, words: /memcache/i },
   nats: { port: 4222, words: /\bnats\b|jetstream/i },
-  sqlserver: { port: 1433, words: /sqlclient|mssql|sql server|Login failed for user|requested by the login/i },
+  sqlserver: { port: 1433, words: /sqlclient|mssql|sql server|Login failed for user \\?["']|requested by the login/i },
   oracle: { port: 1521, words: /\bORA-\d{5}|oracle\.jdbc/i },
   zookeeper: { port: 2181, words: /zookeeper/i },
   // S3-compatible servers have no standard port.

@@ -4,7 +4,7 @@ import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../../evidence/cluster/network/dns.ts';
-import { resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
+import { isHeadless, resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
 import { listServicePods, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
 import { listEgressPolicyTargets } from '../../../evidence/cluster/network-policies/egress.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -170,7 +170,18 @@ function findForwardingLoop(cluster: ClusterState, service: Service): Evidence |
 const isCurrent = ({ lastSeen, persistent, finalLevel }: PodLogSignal): boolean =>
   lastSeen !== undefined || persistent === true || finalLevel !== undefined;
 
-/** Finds workloads that log DNS failures, or NXDOMAIN for an existing Service. */
+/**
+ * A headless Service has DNS records only for its ready pods. Without any, the resolver goes on to the upstream
+ * servers, so the lookup can end with any error.
+ *
+ * @see https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
+ */
+function lacksRecords(cluster: ClusterState, service: Service): boolean {
+  const selected = isHeadless(service) ? listServicePods(cluster, service) : undefined;
+  return selected?.is === 'found' && !selected.pods.some(isReady);
+}
+
+/** Finds workloads that log DNS failures, or NXDOMAIN for a Service that should have a record. */
 const findLookupFailures = memoizeByObject(
   (cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] =>
     listWorkloadSummaries(cluster, collectedNamespaces).flatMap(({ object }) => {
@@ -183,12 +194,10 @@ const findLookupFailures = memoizeByObject(
         ...getLogSignals(cluster, viewResult.view, { kinds }).signals,
         ...getLogSignals(cluster, viewResult.view, { kinds, healthy: true }).signals.filter(isCurrent),
       ].filter((signal) => !isStaleSignal(cluster, signal));
-      const signal = signals.find(
-        ({ kind, host }) =>
-          kind === 'lookup-failed' ||
-          (host !== undefined &&
-            resolveAddress(cluster, { text: host, host }, object.metadata.namespace).to === 'service'),
-      );
+      const signal = signals.find(({ kind, host }) => {
+        const destination = host ? resolveAddress(cluster, { text: host, host }, object.metadata.namespace) : undefined;
+        return destination?.to === 'service' ? !lacksRecords(cluster, destination.service) : kind === 'lookup-failed';
+      });
       return signal === undefined ? [] : [{ workload: object, evidence: { from: signal.from, message: signal.line } }];
     }),
 );

@@ -90,7 +90,8 @@ function resolveServiceName(
   return { to: 'missing', namespace, name, missing: 'namespace' };
 }
 
-const isHeadless = ({ spec }: Service): boolean => (spec as { clusterIP?: unknown }).clusterIP === 'None';
+/** Whether a Service has no cluster IP, so that its name resolves to its pods. */
+export const isHeadless = ({ spec }: Service): boolean => (spec as { clusterIP?: unknown }).clusterIP === 'None';
 
 function toServiceDestination(service: Service, port: number | undefined): Destination {
   const { ports, type } = service.spec;

@@ -64,6 +64,24 @@ describeScenarios('misleading log errors', {
       ...workloadFixtures('ops/records', { logs: repeatEveryMinute(lookup) }),
     ],
   },
+  'does not blame the cluster DNS for a headless Service without pods': {
+    expected: ['Deployment/db workload.scaled-to-zero'],
+    fixtures: [
+      ...coreDnsFixtures(),
+      ...workloadFixtures('shop/db', { nodes: [] }),
+      serviceFixture('shop/db', 5432, 5432, { clusterIP: 'None' }),
+      ...['shop/api', 'shop/reports'].flatMap((name) =>
+        workloadFixtures(name, { env: { DB_HOST: 'db' }, logs: repeatEveryMinute('ERROR getaddrinfo EAI_AGAIN db') }),
+      ),
+    ],
+  },
+  "does not take a user's failed login for that of a database client": {
+    expected: [],
+    fixtures: workloadFixtures('shop/web', {
+      env: { DB_HOST: 'db.example.com:6432' },
+      logs: repeatEveryMinute('ERROR login failed for user guest: invalid password'),
+    }),
+  },
   'accepts a policy that allows the second declared port of the DNS server': {
     expected: ['Deployment/cart pod.variable-missing'],
     fixtures: [
