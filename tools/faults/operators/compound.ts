@@ -74,7 +74,12 @@ export const releaseWithRename: CaseOperator = (application, random) => {
   const workload = random.pick(listDeployments(application));
   const images = random.pick([knownFaults.buggyImage, knownFaults.crashingImage])(application);
   const image = drawFor([workload], images, random);
-  const configMap = random.shuffle(listParts(application, workload)).find((part) => part !== workload);
+  // Renaming what another workload reads would be a second fault.
+  const isShared = (part: Manifest) =>
+    application.manifests.some((other) => other !== workload && listReferences(other, getId(part)).length > 0);
+  const configMap = random
+    .shuffle(listParts(application, workload))
+    .find((part) => part !== workload && !isShared(part));
   const during = configMap ? random.pick([renameKeys, renameConfigMap])(workload, configMap) : [];
   return image && during.length > 0 ? { faults: [image], during, timing: 'bundled' } : undefined;
 };
