@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
+import { truncateText } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
 
@@ -91,6 +92,26 @@ function formatValue(value: Json, other: Json = ''): string {
   return typeof value === 'string' ? `"${short}"` : short;
 }
 
+/** A list of up to this many items is shown in full. */
+const maxListItems = 3;
+
+/** Shows only the items of a long list, such as `args`, that differ from `other`, after the item that leads to them. */
+function formatChangedValue(value: Json, other: Json): string {
+  if (!Array.isArray(value) || !Array.isArray(other) || Math.max(value.length, other.length) <= maxListItems)
+    return formatValue(value, other);
+  const [items, otherItems] = [value, other].map((list) => list.map((item) => JSON.stringify(item))) as [
+    string[],
+    string[],
+  ];
+  const shortest = Math.min(items.length, otherItems.length);
+  let [head, tail] = [0, 0];
+  while (head < shortest && items[head] === otherItems[head]) head++;
+  while (head + tail < shortest && items.at(-1 - tail) === otherItems.at(-1 - tail)) tail++;
+  const start = Math.max(head - 1, 0);
+  const shown = truncateText(items.slice(start, items.length - tail).join(','), maxValueLength);
+  return `[${[start > 0 && '…', shown, tail > 0 && '…'].filter(Boolean).join(',')}]`;
+}
+
 const isMasked = (value: Json): boolean => typeof value === 'string' && /^secret:\w{8}$/.test(value);
 
 /** Names a field briefly, without the way to the pod's spec: `containers[app].image`. */
@@ -105,7 +126,7 @@ export function describeFieldDiff({ path, before, after, context }: FieldDiff): 
   if (after === undefined) return `${name} was removed (it was ${formatValue(before ?? null)})`;
   if (before === undefined) return `${name} was added as ${formatValue(after)}`;
   if ([before, after].every(isMasked)) return `${name} changed (the values are masked)`;
-  return `${name} changed from ${formatValue(before, after)} to ${formatValue(after, before)}`;
+  return `${name} changed from ${formatChangedValue(before, after)} to ${formatChangedValue(after, before)}`;
 }
 
 /** Describes the first difference, and counts the others. */

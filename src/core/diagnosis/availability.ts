@@ -54,11 +54,13 @@ function describePods({ name, object, pods, unready, olderPods, problems }: Work
   const count = `${ready} of ${Math.max(desired, ready)} pods ready`;
   if (ready === 0) return `${name} was down (${count})`;
   if (ready < desired) return `${name} was degraded (${count})`;
+  if (problems.length === 0 && unready.length > 0)
+    return `${name} had ${ready} of ${ready + unready.length} pods ready`;
   if (problems.length === 0)
-    return unready.length > 0 ? `${name} had ${ready} of ${ready + unready.length} pods ready` : undefined;
+    return older > 0 ? `${name} was rolling out (ready pods: ${ready - older} new, ${older} old)` : undefined;
   return older > 0
     ? `${name} could not roll out, and ${older === 1 ? '1 old pod was' : `${older} old pods were`} still ready`
-    : `${name} was unstable (${count}, ${new Set(problems.map(({ pod }) => pod)).size} failing)`;
+    : `${name} was unstable (${count}, but ${new Set(problems.map(({ pod }) => pod)).size} with recent failures)`;
 }
 
 function describeRequests(cluster: ClusterState, view: WorkloadView): string | undefined {
@@ -70,12 +72,12 @@ function describeRequests(cluster: ClusterState, view: WorkloadView): string | u
   return changes.join('; ') || undefined;
 }
 
-/** A value that restates the status of an object, such as 1 for a pod that is not ready, adds nothing. */
+/** A value that restates its threshold or the status of an object, such as 1 for a pod that is not ready, adds nothing. */
 function describeAlertValue({ firing }: Alerting): string | undefined {
   for (const { query } of firing) {
     const { rule, violation } = query?.result ?? {};
     const threshold = rule?.measures[0]?.threshold;
-    if (violation?.value !== undefined && threshold && !rule?.isObjectStatus)
+    if (violation?.value !== undefined && threshold && threshold.operator !== '==' && !rule?.isObjectStatus)
       return `the alert measured ${formatValue(violation.value)} (it fires if ${formatThreshold(threshold)})`;
   }
   return undefined;

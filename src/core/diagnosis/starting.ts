@@ -32,7 +32,9 @@ export function describeStarting({ candidate, view }: CandidateReport, at: Insta
 
   const pods = [...view.pods, ...view.olderPods];
   const ready = pods.filter(isReady).length;
-  const count = ready === 0 ? 'no ready pod' : `${ready} of ${pods.length} pods ready`;
+  const unready = pods.length - ready;
+  const count =
+    ready === 0 ? 'no ready pod' : `${unready} ${unready === 1 ? 'pod that is' : 'pods that are'} not ready yet`;
   const minutes = Math.round((ageSeconds(pod.metadata.creationTimestamp, at) ?? 0) / 60);
   const details = [`pod age ${minutes} min`, stage].filter(Boolean).join(', ');
   return {

@@ -131,7 +131,7 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   if (refusal !== undefined) return { refused: refusal.message, unsafe: draft.title };
   const widening = warnings.find(({ rule }) => rule === 'access');
   if (widening && (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden)
-    return { refused: 'it would widen access, and the change is only a possible cause', unsafe: draft.title };
+    return { refused: 'it would widen access, and the change is not certain to be the cause', unsafe: draft.title };
   const check = checkGuardrails(assembled, guardrails);
   if (!check.ok) return { refused: check.message };
   // An LLM may have been told to restore a weaker setting.

@@ -119,7 +119,7 @@ function listManualAdvice(context: FindingContext): SuggestedAction[] {
   const { object, analyzer, recommendations = [], suspects: [suspect] = [] } = context.analysis;
   if (suspect?.stopReason !== undefined) {
     const refusal = `${suspect.object.name} was stopped on purpose: "${suspect.stopReason}"`;
-    const message = `Ask its owner before you start it, because ${refusal}`;
+    const message = `Ask the owner of ${suspect.object.name} before you start it again`;
     return [{ id: 'escalate', params: {}, risk: 'low', message, refusal, executable: false }];
   }
   const manager = findTargetManager(context.cluster, object);

@@ -61,6 +61,7 @@ export const planRemediation = defineStep({
     // A recorded refusal keeps an incident from ending as recovered, which a misled model must not be able to cause.
     const hasPlan = all.some(({ draft }) => 'proposal' in draft);
     const drafts = all.filter((item) => !(hasPlan && isLlmDraft(item) && 'refused' in item.draft));
+    const hasSeveralObjects = new Set(drafts.map(({ finding }) => formatObject(finding))).size > 1;
     return commit<Output>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('plan-remediation', input) },
@@ -77,7 +78,7 @@ export const planRemediation = defineStep({
           if ('refused' in draft) {
             const object = formatObject(finding);
             const reason = `${object}: ${draft.refused}`;
-            refusals.push(drafts.length > 1 ? reason : draft.refused);
+            refusals.push(hasSeveralObjects ? reason : draft.refused);
             changes.push(
               refuseRemediation(origin, { id: remediation, incident, tenant, source: planSource, reason }, object),
             );
@@ -90,7 +91,7 @@ export const planRemediation = defineStep({
         const planned = opened.length > 0;
         const reason = planned
           ? storedIncident.value.reason
-          : `no plan: ${refusals.join('; ') || describeNoFix(storedIncident.value)}`;
+          : `no plan: ${[...new Set(refusals)].join('; ') || describeNoFix(storedIncident.value)}`;
         if (!planned) changes.push({ log: [buildEntry(origin, 'plan_invalidated', incident, { refusals })] });
         const next = { ...storedIncident.value, reason, remediations: opened, updatedAt: now };
         changes.push({ writes: [updateItem(schemas.incident, storedIncident, next)] });

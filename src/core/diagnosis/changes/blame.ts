@@ -15,7 +15,7 @@ import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-pa
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { findLastHealthyTime } from '../alert-query/series.ts';
-import { suspectChange } from '../causes/changes/suspect-change.ts';
+import { suspectChange, unlinkedChangesTitle } from '../causes/changes/suspect-change.ts';
 import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../causes/derive.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
@@ -30,7 +30,6 @@ import { findStoppedTraffic } from './stopped-traffic.ts';
 import { toSuspects } from './suspects.ts';
 
 const maxSuspects = 3;
-const contextTitle = 'Cause unknown: nothing links the recent changes to the failure';
 /** Hypotheses after these are not examined, which bounds the work when a whole cluster fails. */
 const maxHypotheses = 200;
 /** Below this, a rule's cause may be an effect of a change that it does not know. */
@@ -292,7 +291,7 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     analyzer: id,
     version,
     object: difference.target,
-    cause: { id, title: confidence >= likelySuspect ? title : contextTitle },
+    cause: { id, title: confidence >= likelySuspect ? title : unlinkedChangesTitle },
     confidence,
     evidence: [
       ...changes.slice(0, 1),
@@ -308,7 +307,9 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
 
 const maxFields = 4;
 
-function describeChanges(cluster: ClusterState, { changes }: Explanation): CitedLine[] {
+function describeChanges(cluster: ClusterState, { changes, failing }: Explanation): CitedLine[] {
+  // A rule's own description of an object also counts as a mention, but it is not an error.
+  const errors = failing.map(({ object }) => object && describeFailure(cluster, object)?.text).join('\n');
   return changes.map((change) => {
     const { difference, mention, onset, confidence, reason } = change;
     const fields = change.fields.flatMap((field) => [
@@ -330,7 +331,7 @@ function describeChanges(cluster: ClusterState, { changes }: Explanation): Cited
       by && `by ${by}`,
       revision,
       describeDelay(notBefore ?? at, onset),
-      mention && `errors mention "${mention}"`,
+      mention && errors.includes(mention) && `errors mention "${mention}"`,
       reason === 'dangling' && type === 'updated' && 'no Service has the new address',
       suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,
       change.hasServed && 'it worked until the failure began',

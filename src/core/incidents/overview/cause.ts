@@ -2,6 +2,7 @@ import { addPeriod, toSentence, truncateMiddle, truncateText } from '../../../co
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import { unlinkedChangesTitle } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { requestCauses } from '../../diagnosis/causes/requests/registry.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
@@ -13,9 +14,14 @@ const instant = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 const logHeader = /^(?:\[?\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z| UTC| GMT)?\]?(?: -)?\s){1,2}(?:[\da-f-]{36}\s)?/;
 /** A line about one of these is about the workload, whose name the overview has already. */
 const podKinds = ['Pod', 'Event', 'ReplicaSet', 'ControllerRevision', 'PodMetrics'];
+/** Two references to one repository, which is too long to show twice. */
+const imageTags = /(?<=image changed from )"([^"]{1,300}):([^":/]{1,128})" to "\1:([^":/]{1,128})"/g;
+
+const roundTimes = (text: string): string =>
+  text.replace(instant, formatUtcMinute).replace(/between ([\d :-]{16} UTC) and \1/g, 'at $1');
 
 /** Shortens a quoted text for an overview. */
-export const excerpt = (text: string): string => truncateMiddle(text.replace(instant, formatUtcMinute), maxQuoteLength);
+export const excerpt = (text: string): string => truncateMiddle(roundTimes(text), maxQuoteLength);
 
 /** Names the first finding and quotes what decided it. Returns undefined without a finding or plan. */
 export function describeCause(facts: OverviewFacts): string | undefined {
@@ -31,7 +37,7 @@ export function describeCause(facts: OverviewFacts): string | undefined {
     ...(facts.canQuote
       ? selectEvidence(finding, facts.incident.availability).map((line) => quoteLine(line, finding))
       : []),
-    ...describeOthers(others),
+    ...describeOthers(others.filter(({ cause }) => cause.title !== unlinkedChangesTitle)),
   ].join(' ');
 }
 
@@ -49,21 +55,25 @@ function selectEvidence({ evidence }: Finding, alreadyShown = ''): CitedLine[] {
   const lesson = evidence.find(({ from }) => from === earlierFixes);
   if (lesson) return [lesson];
   const suspect = evidence.find(({ role }) => role === 'suspect');
-  const [first, ...others] = evidence.filter(({ role }) => role === undefined);
+  const observed = evidence.filter(({ role, message }) => role === undefined && !alreadyShown.includes(message));
+  const [first = evidence[0], ...others] = observed;
   // Replicas report the same thing, with their own counts and times.
-  const isNew = ({ message }: CitedLine) =>
-    removeNumbers(message) !== removeNumbers(first?.message ?? '') && !alreadyShown.includes(message);
+  const isNew = ({ message }: CitedLine) => removeNumbers(message) !== removeNumbers(first?.message ?? '');
   const second = suspect ?? others.find(isNew);
-  const lines = evidence.filter((line) => line === first || line === second);
-  return lines.length > 0 ? lines : evidence.slice(0, 1);
+  return evidence.filter((line) => line === first || line === second);
 }
 
-function quoteLine({ from, ref, role, message }: CitedLine, { object }: Finding): string {
+function quoteLine({ from, ref, role, message }: CitedLine, { object, cause }: Finding): string {
   const isNamed = ref?.type === 'object' && !podKinds.includes(ref.kind);
   const subject = isNamed ? `${ref.kind} ${ref.name}` : from;
-  if (role === 'suspect') {
-    const change = cutAtClause(message.replace(instant, formatUtcMinute));
-    return addPeriod(`Suspected change${message.startsWith(subject) ? '' : ` to ${subject}`}: ${change}`);
+  if (role === 'suspect' || (role === 'context' && cause.title === unlinkedChangesTitle)) {
+    const change = cutAtClause(
+      roundTimes(message)
+        .replace(imageTags, 'tag "$2" to "$3"')
+        .replace(/^also changed: /, ''),
+    );
+    const label = role === 'suspect' ? 'Suspected change' : 'Recent change';
+    return addPeriod(`${label}${change.startsWith(subject) ? '' : ` to ${subject}`}: ${change}`);
   }
   if (ref?.type === 'log') {
     const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? '' : ` of ${ref.name}`;

@@ -738,7 +738,7 @@ it('starts a workload that was stopped for a stated reason only on request', () 
   ];
   const { finding, plan, optional } = investigate({ objects: [...callers, ...stopped], changes });
   expect(plan).toBeUndefined();
-  expect(finding?.actions[0]?.message).toContain('stopped on purpose: "compromised"');
+  expect(finding?.actions[0]?.refusal).toContain('stopped on purpose: "compromised"');
   expect(optional).toEqual(['Revert spec.replicas of Deployment prices']);
 });
 

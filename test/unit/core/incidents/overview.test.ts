@@ -114,6 +114,35 @@ test.for<[string, Parts, object]>([
     { why: 'Calls fail. Suspected change to api: port changed (by ada …). Another problem: "Disk is full" in db.' },
   ],
   [
+    'a new tag of an image, within one minute',
+    escalated({
+      diagnosis: {
+        evidenceGaps: [],
+        findings: [
+          {
+            ...lambdaFinding,
+            evidence: [
+              { role: 'context', message: 'began with revision 2' },
+              {
+                from: 'api',
+                role: 'suspect',
+                message: `image changed from "example.com:5000/api:1" to "example.com:5000/api:2" (between ${at} and ${at})`,
+              },
+            ],
+          },
+        ],
+      },
+    }),
+    {
+      why: 'Calls fail. Began with revision 2. Suspected change to api: image changed from tag "1" to "2" (at 2026-03-01 12:00 UTC).',
+    },
+  ],
+  [
+    'an alarm whose metric stopped',
+    escalated({}, { alerts: [{ noData: true, alert: { title: 'Errors' } }] }),
+    { what: 'Alert Errors fired and then had no data.' },
+  ],
+  [
     'a fix from before the incident was opened again',
     { ...recovered, incident: { status: 'open', remediations: [] } },
     { done: [expect.stringMatching(/^Applied "Fix".* Its checks passed at the time\.$/)] },

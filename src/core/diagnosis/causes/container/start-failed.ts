@@ -85,7 +85,7 @@ const startErrorRules: readonly StartErrorRule[] = [
   },
   {
     id: 'pod.command-not-found',
-    title: 'Container command not found or not executable',
+    title: 'Command or script not found or not executable',
     includesShellErrors: true,
     pattern:
       /exec: \\?"(?<name>[^"\\]{1,300})\\?": (?:executable file not found|stat |permission denied|is a directory|no such file|not a directory)|executable file `(?<name2>[^`]{1,300})` not found|exec (?<name3>\/\S{1,300}): (?:no such file|permission denied)|no command specified|chdir to cwd \(\\?"(?<name4>[^"\\]{1,300})|open executable/i,

@@ -128,5 +128,5 @@ function measureWork({ cluster, onset }: Trail, { view }: Component): Evidence |
   const work = compareRates(logs, onset, isWork) ?? compareRates(logs, { ...onset, earliest: onset.latest }, isWork);
   const from = logs[0]?.from;
   if (from === undefined || work === undefined || getFactor(work) < minWorkFactor) return undefined;
-  return { from, message: `its work rose to ${formatRates(work)}, counted in log lines, and it logs no errors` };
+  return { from, message: `no errors, but its work rose (lines of log: ${formatRates(work)})` };
 }
