@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { truncateText } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
 
@@ -95,21 +94,16 @@ function formatValue(value: Json, other: Json = ''): string {
 /** A list of up to this many items is shown in full. */
 const maxListItems = 3;
 
-/** Shows only the items of a long list, such as `args`, that differ from `other`, after the item that leads to them. */
-function formatChangedValue(value: Json, other: Json): string {
-  if (!Array.isArray(value) || !Array.isArray(other) || Math.max(value.length, other.length) <= maxListItems)
-    return formatValue(value, other);
-  const [items, otherItems] = [value, other].map((list) => list.map((item) => JSON.stringify(item))) as [
-    string[],
-    string[],
-  ];
-  const shortest = Math.min(items.length, otherItems.length);
+/** Shortens a long list, such as `args`, to the items that differ from `other`, after the item that leads to them. */
+function trimList(list: Json, other: Json): Json {
+  if (!Array.isArray(list) || !Array.isArray(other) || Math.max(list.length, other.length) <= maxListItems) return list;
+  const isShared = (index: number) => JSON.stringify(list.at(index)) === JSON.stringify(other.at(index));
+  const shortest = Math.min(list.length, other.length);
   let [head, tail] = [0, 0];
-  while (head < shortest && items[head] === otherItems[head]) head++;
-  while (head + tail < shortest && items.at(-1 - tail) === otherItems.at(-1 - tail)) tail++;
-  const start = Math.max(head - 1, 0);
-  const shown = truncateText(items.slice(start, items.length - tail).join(','), maxValueLength);
-  return `[${[start > 0 && '…', shown, tail > 0 && '…'].filter(Boolean).join(',')}]`;
+  while (head < shortest && isShared(head)) head++;
+  while (head + tail < shortest && isShared(-1 - tail)) tail++;
+  const kept = list.slice(Math.max(head - 1, 0), list.length - tail);
+  return [...(head > 1 ? ['…'] : []), ...kept, ...(tail > 0 ? ['…'] : [])];
 }
 
 const isMasked = (value: Json): boolean => typeof value === 'string' && /^secret:\w{8}$/.test(value);
@@ -126,7 +120,8 @@ export function describeFieldDiff({ path, before, after, context }: FieldDiff): 
   if (after === undefined) return `${name} was removed (it was ${formatValue(before ?? null)})`;
   if (before === undefined) return `${name} was added as ${formatValue(after)}`;
   if ([before, after].every(isMasked)) return `${name} changed (the values are masked)`;
-  return `${name} changed from ${formatChangedValue(before, after)} to ${formatChangedValue(after, before)}`;
+  const [older, newer] = [trimList(before, after), trimList(after, before)];
+  return `${name} changed from ${formatValue(older, newer)} to ${formatValue(newer, older)}`;
 }
 
 /** Describes the first difference, and counts the others. */

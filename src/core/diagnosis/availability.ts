@@ -18,7 +18,7 @@ const maxTargets = 5;
  * Describes the state of the workload that alerts are about, and what they measured. It is in the past tense, because
  * it is shown until the next diagnosis.
  *
- * @returns Undefined if no pods fail and nothing was measured.
+ * @returns Undefined if no pods fail, none are outdated and nothing was measured.
  */
 export function describeAvailability(
   cluster: ClusterState,
@@ -35,8 +35,9 @@ export function describeAvailability(
   const requests = view && describeRequests(cluster, view);
   const text = requests
     ? `${describePods(view) ?? `${view.name} was degraded, although its pods were ready`}: ${requests}`
-    : (views.map(describePods).find(Boolean) ?? describeAlertValue(alerting));
-  return text && `At ${formatUtcMinute(cluster.at)}, ${text}.`;
+    : (views.map(describePods).find(Boolean) ??
+      [describeAlertValue(alerting), view && describeRollout(view)].filter(Boolean).join(', while '));
+  return text ? `At ${formatUtcMinute(cluster.at)}, ${text}.` : undefined;
 }
 
 function findView(cluster: ClusterState, { kind: name, ...identity }: Target): WorkloadView | undefined {
@@ -54,13 +55,16 @@ function describePods({ name, object, pods, unready, olderPods, problems }: Work
   const count = `${ready} of ${Math.max(desired, ready)} pods ready`;
   if (ready === 0) return `${name} was down (${count})`;
   if (ready < desired) return `${name} was degraded (${count})`;
-  if (problems.length === 0 && unready.length > 0)
-    return `${name} had ${ready} of ${ready + unready.length} pods ready`;
   if (problems.length === 0)
-    return older > 0 ? `${name} was rolling out (ready pods: ${ready - older} new, ${older} old)` : undefined;
+    return unready.length > 0 ? `${name} had enough ready pods (${ready}), and ${unready.length} not ready` : undefined;
   return older > 0
     ? `${name} could not roll out, and ${older === 1 ? '1 old pod was' : `${older} old pods were`} still ready`
     : `${name} was unstable (${count}, but ${new Set(problems.map(({ pod }) => pod)).size} with recent failures)`;
+}
+
+function describeRollout({ name, pods, olderPods }: WorkloadView): string | undefined {
+  const [newer, older] = [pods.filter(isReady).length, olderPods.filter(isReady).length];
+  return older > 0 ? `${name} had not finished its rollout (ready pods: ${newer} new, ${older} old)` : undefined;
 }
 
 function describeRequests(cluster: ClusterState, view: WorkloadView): string | undefined {

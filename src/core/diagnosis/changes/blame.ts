@@ -23,6 +23,7 @@ import { orderHypotheses } from '../order.ts';
 import { type Alerting, isLinked } from '../symptoms.ts';
 import { listReaders } from './exposure.ts';
 import { describeFailure, hasStarted } from './failures.ts';
+import { hasWord } from './field-weight.ts';
 import { type AlertClues, type Clues, type RankedRelease, rankReleases, showsFailure } from './rank-releases.ts';
 import { routingKinds } from './reasons.ts';
 import { compareReplacedConfigMap, type Release } from './releases.ts';
@@ -329,14 +330,15 @@ function describeChanges(cluster: ClusterState, { changes, failing }: Explanatio
     const notes = [
       notBefore === undefined ? `at ${at}` : `between ${notBefore} and ${at}`,
       by && `by ${by}`,
-      revision,
-      describeDelay(notBefore ?? at, onset),
-      mention && errors.includes(mention) && `errors mention "${mention}"`,
+      mention && hasWord(errors, mention) && `errors mention "${mention}"`,
       reason === 'dangling' && type === 'updated' && 'no Service has the new address',
       suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,
       change.hasServed && 'it worked until the failure began',
-      others && `released with ${others.join(', ')}`,
+      others && `released with ${others.join(' and ')}`,
       suspect === undefined && 'too large for a plan, so undo it manually',
+      // An overview cuts these off first.
+      describeDelay(notBefore ?? at, onset),
+      revision,
     ];
     const doubt = reason ? `possibly (${Math.round(confidence * 100)}%): ` : 'also changed: ';
     const prefix = confidence >= likelySuspect ? '' : doubt;

@@ -73,7 +73,7 @@ function quoteLine({ from, ref, role, message }: CitedLine, { object, cause }: F
         .replace(/^also changed: /, ''),
     );
     const label = role === 'suspect' ? 'Suspected change' : 'Recent change';
-    return addPeriod(`${label}${change.startsWith(subject) ? '' : ` to ${subject}`}: ${change}`);
+    return addPeriod(`${label}${change.includes(`${subject} was `) ? '' : ` to ${subject}`}: ${change}`);
   }
   if (ref?.type === 'log') {
     const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? '' : ` of ${ref.name}`;

@@ -39,7 +39,7 @@ const analyzeMetrics = forDegradedWorkload((cluster, degraded) => {
   // The problem starts at this workload, but its metrics show no specific cause.
   const cause = classifyDegradation(cluster, degraded);
   if (cause !== 'errors' && cause !== 'no-traffic') return { is: 'healthy' };
-  const message = cause === 'errors' ? 'its pods are ready' : 'its pods are ready but receive no requests';
+  const message = cause === 'errors' ? 'its ready pods fail requests' : 'its ready pods receive no requests';
   const logged = findDependencyErrors(cluster, view.object, dependencyErrorKinds);
   const servers = logged === undefined || 'is' in logged ? [] : logged.primary.dependency.workloads;
   return createFinding({

@@ -5,7 +5,11 @@ import type { KubeObject, Service } from '../../../../contracts/kubernetes/core.
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findDnsServiceForWorkload, findDnsSettingsProblem } from '../../../evidence/cluster/network/dns.ts';
 import { isHeadless, resolveAddress } from '../../../evidence/cluster/network/resolve.ts';
-import { listServicePods, listWorkloadSummaries } from '../../../evidence/cluster/network/services.ts';
+import {
+  getServiceSelector,
+  listServicePods,
+  listWorkloadSummaries,
+} from '../../../evidence/cluster/network/services.ts';
 import { listEgressPolicyTargets } from '../../../evidence/cluster/network-policies/egress.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { toCheckEvidence } from '../../../evidence/cluster/probes/checks.ts';
@@ -171,14 +175,15 @@ const isCurrent = ({ lastSeen, persistent, finalLevel }: PodLogSignal): boolean 
   lastSeen !== undefined || persistent === true || finalLevel !== undefined;
 
 /**
- * A headless Service has DNS records only for its ready pods. Without any, the resolver goes on to the upstream
- * servers, so the lookup can end with any error.
+ * A headless Service has DNS records only for its pods. Without any, the resolver goes on to the upstream servers,
+ * so the lookup can end with any error. Unready pods do not count as missing, because DNS may be why they fail.
  *
  * @see https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
  */
 function lacksRecords(cluster: ClusterState, service: Service): boolean {
-  const selected = isHeadless(service) ? listServicePods(cluster, service) : undefined;
-  return selected?.is === 'found' && !selected.pods.some(isReady);
+  if (!isHeadless(service) || getServiceSelector(service).length === 0) return false;
+  const selected = listServicePods(cluster, service);
+  return selected.is === 'found' && selected.pods.length === 0;
 }
 
 /** Finds workloads that log DNS failures, or NXDOMAIN for a Service that should have a record. */

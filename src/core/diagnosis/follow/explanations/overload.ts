@@ -128,5 +128,5 @@ function measureWork({ cluster, onset }: Trail, { view }: Component): Evidence |
   const work = compareRates(logs, onset, isWork) ?? compareRates(logs, { ...onset, earliest: onset.latest }, isWork);
   const from = logs[0]?.from;
   if (from === undefined || work === undefined || getFactor(work) < minWorkFactor) return undefined;
-  return { from, message: `no errors, but its work rose (lines of log: ${formatRates(work)})` };
+  return { from, message: `it has no errors, but its work rose (lines: ${formatRates(work)})` };
 }

@@ -55,7 +55,7 @@ export const explainRefusedLogin: Explainer = (trail) => {
   const [first] = outdated;
   const describeStart = ({ view }: Component) => `${view.name} started at ${view.pods.map(getStartTime).sort().at(-1)}`;
   const conclusion = first
-    ? `${first.view.name} has not read it since before the failure began`
+    ? `${first.view.name} started before the failure, so it may still have an old password`
     : `${client.view.name} has its present value, so ${name} expects another`;
   return {
     cause: credentialsOutdated,

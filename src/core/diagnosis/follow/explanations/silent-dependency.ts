@@ -54,7 +54,7 @@ export const explainBySilentSource: Explainer = (trail) => {
   const names = doubtful.map(({ view }) => view.name).join(', ');
   const doubt = {
     from: citeObject(source.object),
-    message: `may instead be waiting for ${names}, whose work no log or source shows`,
+    message: `may instead be waiting for ${names}. Mendgate cannot see whether that is working`,
   };
   const explanation = toExplanation(source, 'has stopped answering', [silence, ...quoteFailure(trail, source)]);
   return names === '' ? explanation : { ...explanation, confidence: 0.5, evidence: [...explanation.evidence, doubt] };

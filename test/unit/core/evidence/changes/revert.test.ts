@@ -22,8 +22,8 @@ describe('diffObjects', () => {
     [env('A=secret:0a1b2c3d'), env('A=secret:4e5f6a7b'), ['env[A].value changed (the values are masked)']],
     [{}, { labels: { a: 'b' } }, ['labels.a was added as "b"']],
     [{ env: [], labels: {} }, {}, []],
-    [args('a b c d e'), args('a b c x e'), ['args changed from […,"c","d",…] to […,"c","x",…]']],
-    [args('a b c'), args('a b c d'), ['args changed from […,"c"] to […,"c","d"]']],
+    [args('a b c d e'), args('a b c x e'), ['args changed from ["…","c","d","…"] to ["…","c","x","…"]']],
+    [args('a b c'), args('a b c d'), ['args changed from ["…","c"] to ["…","c","d"]']],
     [
       file('a=1|b=2|c=3|'),
       file('a=1|b=4|c=5|'),
