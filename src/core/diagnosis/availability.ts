@@ -82,7 +82,7 @@ function describeAlertValue({ firing }: Alerting): string | undefined {
     const { rule, violation } = query?.result ?? {};
     const threshold = rule?.measures[0]?.threshold;
     if (violation?.value !== undefined && threshold && threshold.operator !== '==' && !rule?.isObjectStatus)
-      return `the alert measured ${formatValue(violation.value)} (it fires if ${formatThreshold(threshold)})`;
+      return `the alert's metric had crossed its threshold (${formatThreshold(threshold)}), with a median of ${formatValue(violation.value)} since then`;
   }
   return undefined;
 }

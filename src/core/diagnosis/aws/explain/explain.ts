@@ -2,7 +2,7 @@
 
 import type { AwsEvidence } from '../../../../contracts/aws/evidence.ts';
 import { awsKinds, formatAwsRef } from '../../../../contracts/aws/resources.ts';
-import { describeFieldDiff, formatFieldName } from '../../../../contracts/changes/change.ts';
+import { describeFieldDiff, formatFieldName, summarizeDiff } from '../../../../contracts/changes/change.ts';
 import { likelySuspect } from '../../../../contracts/changes/suspect.ts';
 import { copyAsJson } from '../../../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
@@ -12,6 +12,7 @@ import { foldName } from '../../../alerts/labels.ts';
 import { formatHistory } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, formatEvent, getEarlierView } from '../../../evidence/aws/view.ts';
 import type { Onset } from '../../../evidence/logs/rates.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { AwsCause } from '../../causes/aws/define.ts';
 import { awsCauses, awsCausesVersion } from '../../causes/aws/registry.ts';
 import type { Cause } from '../../causes/cause.ts';
@@ -219,9 +220,10 @@ const canBeUndone = ({ component, suspect }: RankedChange): boolean =>
 
 function describeChange({ change, suspect, field, why }: RankedChange): CitedLine {
   const { at, notBefore, by, message } = change;
-  const more = (suspect.fields?.length ?? 1) - 1;
+  const others = suspect.fields?.filter(({ path }) => !isJsonEqual(path, field?.path)) ?? [];
+  const more = others.length > 0 ? `; ${summarizeDiff(others)}` : '';
   const [move] = field && change.published?.includes(field) ? (suspect.fields ?? []) : [];
-  const rest = move ? `, and took effect when ${describeFieldDiff(move)}` : more > 0 ? `, and ${more} more` : '';
+  const rest = move ? `, and took effect when ${describeFieldDiff(move)}` : more;
   const what = field ? `${describeFieldDiff(field)}${rest}` : message;
   const when = notBefore ? `between ${notBefore.slice(0, 19)}Z and ${at.slice(0, 19)}Z` : `at ${at.slice(0, 19)}Z`;
   return {
@@ -236,7 +238,10 @@ function explainByChange(trail: readonly Component[], [best]: readonly RankedCha
   if (best === undefined || source === undefined || best.suspect.confidence < likelySuspect) return undefined;
   const { component, suspect, field } = best;
   const { name } = component.view.ref;
-  const changed = field ? `${formatFieldName(field.path)} of ${name}` : formatAwsRef(suspect.object);
+  // Time alone does not say which of several settings is at fault.
+  const count = suspect.reason === 'onset' ? (suspect.fields?.length ?? 1) : 1;
+  const setting = count > 1 ? `${count} settings` : field && formatFieldName(field.path);
+  const changed = setting ? `${setting} of ${name}` : formatAwsRef(suspect.object);
   const failing = trail.filter((item) => item === source || listSymptoms(item).length > 0);
   return toAnalysis(component, suspectChange, {
     title: `A change to ${changed} probably caused the failure`,

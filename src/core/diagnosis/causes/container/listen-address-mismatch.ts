@@ -39,7 +39,7 @@ interface ListenMismatch {
 /** Detects an application that logs an unexpected listen port or binds only to loopback. */
 export const listenAddressMismatch = defineCause({
   id: 'pod.listen-address-mismatch',
-  title: 'Application listens on the wrong port or address',
+  title: 'Application does not listen on the expected port or address',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), expectedPort: z.number(), actualPort: z.number() },
