@@ -85,10 +85,7 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
   // How reverts of other changes went says nothing about whether this one is the cause.
   const evidence = isRevertAction(plan.action.id) ? [] : listEvidence(records, settings);
   const inherited = estimateSuccess(prior, evidence, now, settings);
-  const balance = getBalance(records.fix);
-  // A fix that has mostly worked on this resource is not made less likely by failures on others, or of other values.
-  const start = balance > 0 ? Math.max(prior, inherited) : inherited;
-  const estimate = records.fix ? refineEstimate(start, records.fix.weights, now, settings) : start;
+  const estimate = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
   const lastFailure = attempts.findLast(hasFailed);
   const suggestion = lastFailure?.reflection?.suggestions.find(({ strategy }) => strategy === name);
   const record = describeRecord(records);
@@ -103,7 +100,7 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
   // Rounding down keeps an estimate from reaching a threshold that it is below.
   const confidence = strategies.some(hasHistory) ? Math.floor(estimate * 100 + 1e-6) / 100 : plan.confidence;
   const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
-  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, balance };
+  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, balance: getBalance(records.fix) };
 }
 
 /**

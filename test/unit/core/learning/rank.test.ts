@@ -67,25 +67,6 @@ test.each([
   expect(rankAfter(4, id, [id, 0.3])[0]?.confidence).toBe(confidence);
 });
 
-test('failures elsewhere do not lower the confidence of a fix that has worked here', () => {
-  const plan = { ...planImage('cart:3', 'cart:2'), confidence: 0.72 };
-  const now = toInstant(0);
-  const toRecord = (good: number, bad: number) => ({
-    name: plan.action.id,
-    counts: { successes: good, failures: bad, rejections: 0, edits: 0 },
-    weights: { good, bad, at: now },
-  });
-  const fix = { ...toRecord(1, 0), hash: hashFix(plan), last: { worked: true } };
-  const strategies = [
-    { ...toRecord(1, 3), scope: { level: 'cause' }, fixes: [] },
-    { ...toRecord(1, 0), scope: { level: 'namespace' }, fixes: [] },
-    { ...toRecord(1, 0), scope: { level: 'resource' }, fixes: [fix] },
-  ] as unknown as Strategy[];
-  expect(rankPlans([{ plan }], { strategies, attempts: [], earlier: [], settings: learning, now }).plans).toMatchObject(
-    [{ confidence: 0.86, basis: expect.stringContaining('worked 1 of 1 time here') }],
-  );
-});
-
 test('successful reverts elsewhere do not put a less likely suspect first', () => {
   const [first] = rankAfter(4, 'change.revert', ['change.recreate', 0.5], ['change.revert', 0.2]);
   expect(first?.action.id).toBe('change.recreate');
