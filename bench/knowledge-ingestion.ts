@@ -7,7 +7,9 @@ import { launcher } from './support/server.ts';
 
 const logBytes = 200 * 1024 * 1024;
 const lastError = 'ledger checksum mismatch';
-const reportPeakMemory = `data:text/javascript,process.on('exit',()=>console.error('maxRSS',process.resourceUsage().maxRSS))`;
+const reportPeakMemory = `data:text/javascript,${encodeURIComponent(`
+  import { readPeakMegabytes } from ${JSON.stringify(import.meta.resolve('./support/peak-memory.ts'))};
+  process.on('exit', () => console.error('peak MB', readPeakMegabytes()));`)}`;
 
 /** Spells a number with letters, which log grouping does not treat as a variable. */
 const toWord = (value: number): string => String(value).replace(/\d/g, (digit) => 'ghkmnprstv'.charAt(Number(digit)));
@@ -39,7 +41,7 @@ async function runKnowledge(folder: string, ...args: string[]) {
   const { code, wallMs } = await waitForExit(child, 600_000);
   const { stdout, stderr } = child.output();
   if (code !== 0) throw new Error(`knowledge ${args[0]} exited with ${code}: ${stdout}${stderr}`);
-  return { stdout, wallMs, peakMb: Number(/maxRSS (\d+)/.exec(stderr)?.[1]) / 1024 };
+  return { stdout, wallMs, peakMb: Number(/peak MB (\d+)/.exec(stderr)?.[1]) };
 }
 
 /** Measures `knowledge add` of a 200 MB log, and checks that search finds its last line. Target: 500 MB. */

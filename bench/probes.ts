@@ -9,6 +9,7 @@ import { runProbes } from '../src/core/probes/run-probes.ts';
 import { openSettings } from '../src/runtime/local/probes/offline.ts';
 import { createProbePorts } from '../src/runtime/local/probes/ports.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
+import { readPeakMegabytes } from './support/peak-memory.ts';
 
 const serviceCount = 500;
 const runs = 5;
@@ -80,7 +81,7 @@ async function measure() {
   }
   const { concurrency } = config.probes;
   await probe(healthy);
-  const megabytes = process.resourceUsage().maxRSS / 1024;
+  const megabytes = readPeakMegabytes();
   const samples = [];
   for (let run = 0; run < runs; run++)
     samples.push({
