@@ -41,11 +41,17 @@ nameSchema({ EvidenceRef }, 'What evidence was read from, or what a gap is about
 export const CitedLine = z.strictObject({
   from: z.string(),
   ref: EvidenceRef.optional(),
-  /** `suspect` is a change that is blamed, and `context` says nothing about the cause. Absent for other evidence. */
-  role: z.enum(['suspect', 'context']).optional(),
+  /**
+   * A recent change is a `suspect` if it is blamed, a `weak-suspect` if too little links it to the failure, and an
+   * `other-change` if nothing does. `context` says nothing about the cause. Absent for other evidence.
+   */
+  role: z.enum(['suspect', 'weak-suspect', 'other-change', 'context']).optional(),
   message: z.string(),
 });
 export type CitedLine = z.infer<typeof CitedLine>;
+
+/** Starts the message of an `other-change`, for readers who do not see its role. */
+export const otherChangePrefix = 'also changed: ';
 
 /** A numbered piece of evidence. */
 export const EvidenceLine = z.strictObject({ id: z.string(), ...CitedLine.shape, quotation: Quotation.optional() });

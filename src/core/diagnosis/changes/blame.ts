@@ -4,7 +4,7 @@ import { Json } from '../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import { type CitedLine, otherChangePrefix } from '../../../contracts/diagnosis/evidence.ts';
 import { citeObject, isOfKind, toCitedLine } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -15,7 +15,7 @@ import { findDependencyPath, type Hop } from '../../evidence/graph/dependency-pa
 import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { findLastHealthyTime } from '../alert-query/series.ts';
-import { suspectChange, unlinkedChangesTitle } from '../causes/changes/suspect-change.ts';
+import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { deletedPodFact, hasFixes, listDerivableActions, yieldsToChange } from '../causes/derive.ts';
 import { getCause, isSymptom } from '../causes/registry.ts';
 import { addEvidence, type Hypothesis, isCircumstantial, isWeak, listOtherTargets } from '../hypothesis.ts';
@@ -292,7 +292,7 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     analyzer: id,
     version,
     object: difference.target,
-    cause: { id, title: confidence >= likelySuspect ? title : unlinkedChangesTitle },
+    cause: { id, title: confidence >= likelySuspect ? title : 'Cause unknown: no recent change is a likely cause' },
     confidence,
     evidence: [
       ...changes.slice(0, 1),
@@ -340,13 +340,12 @@ function describeChanges(cluster: ClusterState, { changes, failing }: Explanatio
       describeDelay(notBefore ?? at, onset),
       revision,
     ];
-    const doubt = reason ? `possibly (${Math.round(confidence * 100)}%): ` : 'also changed: ';
-    const prefix = confidence >= likelySuspect ? '' : doubt;
-    return toCitedLine({
-      from: citeObject(target),
-      role: confidence >= likelySuspect ? 'suspect' : 'context',
-      message: `${prefix}${what} (${notes.filter(Boolean).join(', ')})`,
-    });
+    const from = citeObject(target);
+    const message = `${what} (${notes.filter(Boolean).join(', ')})`;
+    if (confidence >= likelySuspect) return toCitedLine({ from, role: 'suspect', message });
+    return reason
+      ? toCitedLine({ from, role: 'weak-suspect', message: `possibly (${Math.round(confidence * 100)}%): ${message}` })
+      : toCitedLine({ from, role: 'other-change', message: otherChangePrefix + message });
   });
 }
 

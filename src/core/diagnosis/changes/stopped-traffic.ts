@@ -1,6 +1,7 @@
 // When the way to a workload breaks, nothing logs an error. Its requests only stop.
 
 import type { Instant } from '../../../contracts/common/time.ts';
+import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { listSelectedWorkloads, selectsWorkload } from '../../evidence/cluster/network/services.ts';
 import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
@@ -44,10 +45,10 @@ export function findStoppedTraffic(
     const { view, shows } = describeFailure(cluster, workload) ?? {};
     const silence = view && shows === 'nothing' ? findSilence(cluster, view) : undefined;
     if (view === undefined || silence === undefined || silence.since > alertedAt) continue;
-    const { since, from } = silence;
+    const { since } = silence;
     return {
       since,
-      evidence: { from, message: `${view.name} is ready, but has logged none of its usual work since ${since}` },
+      evidence: { from: citeObject(view), message: `is ready, but has logged none of its usual work since ${since}` },
       services: changes.flatMap(({ object, versions }) =>
         object && versions.some((service) => selectsWorkload(service, view)) ? object : [],
       ),

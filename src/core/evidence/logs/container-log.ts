@@ -107,20 +107,18 @@ export function getActivity(
   cluster: ClusterState,
   view: WorkloadView,
   pod: Pod,
-): { is: 'working' | 'unknown' } | { is: 'silent'; since: Instant; from: Provenance } {
+): { is: 'working' | 'unknown' } | { is: 'silent'; since: Instant } {
   const [latest] = readContainerLogs(cluster, view)
     .filter(({ container }) => container.pod === pod)
     .flatMap((log) => {
       const lines = listUsualTemplates(log).flatMap((template) => log.templates.get(template) ?? []);
       const times = lines.flatMap(({ at }) => at ?? []).sort();
-      return lines.length === 0 ? [] : { from: log.from, times, age: ageSeconds(times.at(-1), cluster.at) ?? 0 };
+      return lines.length === 0 ? [] : { times, age: ageSeconds(times.at(-1), cluster.at) ?? 0 };
     })
     .sort((a, b) => a.age - b.age);
   if (latest === undefined) return { is: 'unknown' };
-  const { from, times, age } = latest;
+  const { times, age } = latest;
   const pause = getLongestPause(times.map((time) => secondsBetween(cluster.at, time)));
   const since = times.at(-1);
-  return since && age > Math.max(silence.seconds, silence.factor * pause)
-    ? { is: 'silent', since, from }
-    : { is: 'working' };
+  return since && age > Math.max(silence.seconds, silence.factor * pause) ? { is: 'silent', since } : { is: 'working' };
 }

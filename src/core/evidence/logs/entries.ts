@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { parseJsonLogLine } from './json-line.ts';
 import { detectLogLevel, type LogLevel } from './level.ts';
@@ -113,9 +113,9 @@ const maxMessageChars = 300;
 export function summarizeEntry({ line, texts: [message], exception }: LogEntry): string {
   // The other fields of a structured line can push its message past the limit.
   const first = message && line.startsWith('{') && line.length > maxMessageChars ? message : line.trim();
-  if (exception === undefined || first.includes(exception)) return first.slice(0, maxMessageChars);
+  if (exception === undefined || first.includes(exception)) return truncateText(first, maxMessageChars);
   const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
-  return `${prefix}${exception}`.slice(0, maxMessageChars);
+  return truncateText(`${prefix}${exception}`, maxMessageChars);
 }
 
 const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;

@@ -1,8 +1,8 @@
 import { addPeriod, toSentence, truncateMiddle, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
-import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
-import { unlinkedChangesTitle } from '../../diagnosis/causes/changes/suspect-change.ts';
+import { type CitedLine, otherChangePrefix } from '../../../contracts/diagnosis/evidence.ts';
+import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { requestCauses } from '../../diagnosis/causes/requests/registry.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
@@ -21,7 +21,11 @@ const roundTimes = (text: string): string =>
   text.replace(instant, formatUtcMinute).replace(/between ([\d :-]{16} UTC) and \1/g, 'at $1');
 
 /** Shortens a quoted text for an overview. */
-export const excerpt = (text: string): string => truncateMiddle(roundTimes(text), maxQuoteLength);
+export function excerpt(text: string): string {
+  // The end of an error is worth more than its middle, unless the real end was cut off before.
+  const truncate = /[^\s"]…/.test(text) ? truncateText : truncateMiddle;
+  return truncate(roundTimes(text), maxQuoteLength);
+}
 
 /** Names the first finding and quotes what decided it. Returns undefined without a finding or plan. */
 export function describeCause(facts: OverviewFacts): string | undefined {
@@ -37,9 +41,12 @@ export function describeCause(facts: OverviewFacts): string | undefined {
     ...(facts.canQuote
       ? selectEvidence(finding, facts.incident.availability).map((line) => quoteLine(line, finding))
       : []),
-    ...describeOthers(others.filter(({ cause }) => cause.title !== unlinkedChangesTitle)),
+    ...describeOthers(others.filter((other) => !listsChangesOnly(other))),
   ].join(' ');
 }
+
+const listsChangesOnly = ({ cause, evidence }: Finding): boolean =>
+  cause.id === suspectChange.id && !evidence.some(({ role }) => role === 'suspect');
 
 function describeOthers([next, ...rest]: readonly Finding[]): string[] {
   if (next === undefined) return [];
@@ -59,18 +66,16 @@ function selectEvidence({ evidence }: Finding, alreadyShown = ''): CitedLine[] {
   const [first = evidence[0], ...others] = observed;
   // Replicas report the same thing, with their own counts and times.
   const isNew = ({ message }: CitedLine) => removeNumbers(message) !== removeNumbers(first?.message ?? '');
-  const second = suspect ?? others.find(isNew);
+  const second = suspect ?? others.find(isNew) ?? evidence.find(({ role }) => role === 'weak-suspect');
   return evidence.filter((line) => line === first || line === second);
 }
 
-function quoteLine({ from, ref, role, message }: CitedLine, { object, cause }: Finding): string {
+function quoteLine({ from, ref, role, message }: CitedLine, { object }: Finding): string {
   const isNamed = ref?.type === 'object' && !podKinds.includes(ref.kind);
   const subject = isNamed ? `${ref.kind} ${ref.name}` : from;
-  if (role === 'suspect' || (role === 'context' && cause.title === unlinkedChangesTitle)) {
+  if (role !== undefined && role !== 'context') {
     const change = cutAtClause(
-      roundTimes(message)
-        .replace(imageTags, 'tag "$2" to "$3"')
-        .replace(/^also changed: /, ''),
+      roundTimes(message).replace(imageTags, 'tag "$2" to "$3"').replace(otherChangePrefix, ''),
     );
     const label = role === 'suspect' ? 'Suspected change' : 'Recent change';
     return addPeriod(`${label}${change.includes(`${subject} was `) ? '' : ` to ${subject}`}: ${change}`);

@@ -237,6 +237,14 @@ describe('a change is undone', () => {
   });
 });
 
+test.for([
+  ['only time links it to the failure', bug, 'A change to 2 settings of'],
+  ['the errors name a setting', 'ERROR table crats does not exist', 'A change to env[TABLE]'],
+] as const)('the title of a change to two settings, if %s', ([, error, title]) => {
+  const [before, after] = [env({ LANG: 'en', TABLE: 'carts' }), env({ LANG: 'de', TABLE: 'crats' })];
+  expect(explain('Errors', changed(failing(error), onset, before, after)).titles[0]).toContain(title);
+});
+
 describe('a change is only context', () => {
   test.for<[string, Resource]>([
     ['if requests succeeded after it', changed(failing(bug), onset + 8, ...renamed)],

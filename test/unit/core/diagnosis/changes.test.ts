@@ -162,11 +162,12 @@ describe('the change that explains a failure', () => {
   ])('is undone whole, or else in the field that the error "%s" mentions', (line, key) => {
     const prices = crashingApp('prices', line, readsSettings);
     const both = updated(settings, 610, ({ data }) => Object.assign(data, { CURRENCY: 'USD', POOL_SIZE: '10' }));
-    const { fixes } = investigate({
+    const { finding, fixes } = investigate({
       objects: [...callers, ...prices.objects, settings],
       reads: prices.reads,
       changes: [both],
     });
+    expect(finding?.evidence.find(({ role }) => role === 'suspect')?.message).toContain('errors mention');
     expect(fixes).toEqual([
       'Revert data.CURRENCY and data.POOL_SIZE of ConfigMap settings',
       `Revert data.${key} of ConfigMap settings`,
@@ -215,7 +216,10 @@ describe('the change that explains a failure', () => {
       'Revert containers[app].image of Deployment prices',
       'Revert data.POOL_SIZE of ConfigMap settings',
     ]);
-    expect(finding?.evidence.at(-1)?.message).toMatch(/^also changed: data.POOL_SIZE/);
+    expect(finding?.evidence.at(-1)).toMatchObject({
+      role: 'other-change',
+      message: expect.stringMatching(/^also changed: data.POOL_SIZE/),
+    });
   });
 
   it('goes back past an attempt to correct the same field', () => {
@@ -232,11 +236,12 @@ describe('the change that explains a failure', () => {
   it('may precede the failure although a later edit was recorded with it', () => {
     const prices = crashingApp('prices', 'Ungültiger Wert für POOL_SIZE', readsSettings);
     const both = updated(settings, 480, ({ data }) => Object.assign(data, { POOL_SIZE: '10', RETRIES: '2' }));
-    const { fixes } = investigate({
+    const { finding, fixes } = investigate({
       objects: [...callers, ...prices.objects, settings],
       reads: prices.reads,
       changes: [both],
     });
+    expect(finding?.evidence.find(({ role }) => role === 'suspect')?.message).toContain('errors mention');
     expect(fixes[0]).toBe('Revert data.POOL_SIZE and data.RETRIES of ConfigMap settings');
   });
 

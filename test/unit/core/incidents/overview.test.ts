@@ -67,6 +67,8 @@ const lambdaFinding = {
   ],
   actions: [],
 };
+const explainedBy = (...evidence: object[]) =>
+  escalated({ diagnosis: { evidenceGaps: [], findings: [{ ...lambdaFinding, evidence }] } });
 
 test.for<[string, Parts, object]>([
   [
@@ -89,12 +91,7 @@ test.for<[string, Parts, object]>([
   ],
   [
     'two replicas with one error',
-    escalated({
-      diagnosis: {
-        evidenceGaps: [],
-        findings: [{ ...lambdaFinding, evidence: [{ message: '3 restarts' }, { message: '4 restarts' }] }],
-      },
-    }),
+    explainedBy({ message: '3 restarts' }, { message: '4 restarts' }),
     { why: 'Calls fail. 3 restarts.' },
   ],
   [
@@ -136,6 +133,21 @@ test.for<[string, Parts, object]>([
     {
       why: 'Calls fail. Began with revision 2. Suspected change to api: image changed from tag "1" to "2" (at 2026-03-01 12:00 UTC).',
     },
+  ],
+  [
+    'an error whose end was cut off',
+    explainedBy({ message: `GET /maps/fares was denied: ${'detail '.repeat(40)}deta…` }),
+    { why: expect.stringMatching(/^Calls fail\. GET \/maps\/fares was denied: (detail ){24}\w*…$/) },
+  ],
+  [
+    'an error beside a change that may have caused it',
+    explainedBy({ message: 'denied' }, { from: 'api', role: 'weak-suspect', message: 'args changed' }),
+    { why: 'Calls fail. Denied. Recent change to api: args changed.' },
+  ],
+  [
+    'an error beside a change that nothing links to it',
+    explainedBy({ message: 'denied' }, { from: 'api', role: 'other-change', message: 'args changed' }),
+    { why: 'Calls fail. Denied.' },
   ],
   [
     'an alarm whose metric stopped',

@@ -7,7 +7,7 @@ import { likelySuspect } from '../../../../contracts/changes/suspect.ts';
 import { copyAsJson } from '../../../../contracts/common/json.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
-import type { CitedLine } from '../../../../contracts/diagnosis/evidence.ts';
+import { type CitedLine, otherChangePrefix } from '../../../../contracts/diagnosis/evidence.ts';
 import { foldName } from '../../../alerts/labels.ts';
 import { formatHistory } from '../../../evidence/aws/metrics.ts';
 import { type AwsView, formatEvent, getEarlierView } from '../../../evidence/aws/view.ts';
@@ -228,8 +228,8 @@ function describeChange({ change, suspect, field, why }: RankedChange): CitedLin
   const when = notBefore ? `between ${notBefore.slice(0, 19)}Z and ${at.slice(0, 19)}Z` : `at ${at.slice(0, 19)}Z`;
   return {
     from: formatAwsRef(suspect.object),
-    role: suspect.confidence < likelySuspect ? 'context' : 'suspect',
-    message: `${suspect.confidence < likelySuspect ? 'also changed: ' : ''}${what} (${when}${by ? `, by ${by}` : ''}; ${why})`,
+    role: suspect.confidence < likelySuspect ? 'other-change' : 'suspect',
+    message: `${suspect.confidence < likelySuspect ? otherChangePrefix : ''}${what} (${when}${by ? `, by ${by}` : ''}; ${why})`,
   };
 }
 

@@ -10,9 +10,6 @@ import { isJsonEqual } from '../../../platform/common/json.ts';
 import { defineCause } from '../cause.ts';
 import type { FixValues } from '../fix.ts';
 
-/** The title of a finding that only lists changes, because none is a likely cause. */
-export const unlinkedChangesTitle = 'Cause unknown: no recent change is a likely cause';
-
 /** What a plan that undoes a change depends on. Without `fields`, the object was deleted. */
 export const ChangeFacts = z.object({ fields: z.array(FieldDiff).optional(), failing: z.array(Target).optional() });
 

@@ -87,7 +87,7 @@ export const addressPortNotServed = defineCause({
       evidence: [
         {
           from: citeObject(candidate),
-          message: `${edge.location} = ${edge.address.text}: port ${edge.address.port}`,
+          message: `${edge.location} points to port ${edge.address.port} (${edge.address.text})`,
         },
         { from: citeObject(service), message: `exposes port ${ports.join(', ')}` },
         ...(previous === undefined

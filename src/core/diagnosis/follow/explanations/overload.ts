@@ -126,7 +126,6 @@ function measureWork({ cluster, onset }: Trail, { view }: Component): Evidence |
   const logs = readContainerLogs(cluster, view);
   // Counting some of the failure to the time before it can only make a rise look smaller.
   const work = compareRates(logs, onset, isWork) ?? compareRates(logs, { ...onset, earliest: onset.latest }, isWork);
-  const from = logs[0]?.from;
-  if (from === undefined || work === undefined || getFactor(work) < minWorkFactor) return undefined;
-  return { from, message: `it has no errors, but its work rose (lines: ${formatRates(work)})` };
+  if (work === undefined || getFactor(work) < minWorkFactor) return undefined;
+  return { from: citeObject(view), message: `has no errors, but its work rose (log lines: ${formatRates(work)})` };
 }

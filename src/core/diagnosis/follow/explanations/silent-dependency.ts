@@ -27,7 +27,7 @@ function findSilence({ cluster, onset }: Trail, { view }: Component): Evidence |
   const gap = Math.max(secondsBetween(last.since, onset.earliest), secondsBetween(onset.latest, last.since));
   return gap > maxGapSeconds
     ? undefined
-    : { from: last.from, message: `stopped logging its usual work at ${last.since}` };
+    : { from: citeObject(view), message: `stopped logging its usual work at ${last.since}` };
 }
 
 /** Finds a consumer that stopped working as its producer began to fail, although its queue reports nothing. */

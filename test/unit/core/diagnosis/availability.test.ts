@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { app, cluster } from '../../../support/builders/network.ts';
+import {
+  ago,
+  container,
+  deployment,
+  pod,
+  replicaSetName,
+  running,
+  template,
+} from '../../../support/builders/objects.ts';
+
+const spec = { replicas: 1 };
+
+function summarize(objects: KubeObject[], query?: AlertQuery) {
+  const resource = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+  return diagnose(cluster(objects), { alerts: [{ resource, severity: 'critical', query }] }).availability;
+}
+
+test('says nothing about ready pods, which do not show that requests succeed', () => {
+  expect(summarize(app('cart', { spec }))).toBeUndefined();
+});
+
+test('says that a workload without a ready pod is down', () => {
+  expect(summarize(app('cart', { spec, pod: 'unhealthy' }))).toContain('cart was down (0 of 1 pods ready)');
+});
+
+test('counts the pods of a rollout that has not finished', () => {
+  const revisions = [1, 2].map((number) => ({ number, template: template('cart', [container()]), available: 1 }));
+  const pods = revisions.map(({ number }) =>
+    pod(`cart-${number}`, {
+      set: replicaSetName('cart', number),
+      ready: true,
+      statuses: [running('app', { ready: true })],
+    }),
+  );
+  expect(summarize([...deployment('cart', revisions), ...pods])).toContain(
+    'cart had not finished its rollout (ready pods: 1 new, 1 old)',
+  );
+});
+
+test.for([
+  ['>', expect.stringContaining('its threshold (> 1), with a median of 4 since then')],
+  ['==', undefined],
+] as const)("gives the value of the alert's metric unless it restates the threshold: %s", ([operator, expected]) => {
+  const measures = [{ query: 'errors', threshold: { operator, value: 1 } }];
+  const rule = { origin: 'source' as const, measures, labels: {}, windowSeconds: 60 };
+  const result = { source: 'metrics', rule, series: [], violation: { from: ago(300), to: ago(0), value: 4 } };
+  expect(summarize(app('cart', { spec }), { alert: 'a', title: 'Errors', result })).toEqual(expected);
+});
