@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { compileTrustedPattern, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import { parseJsonLogLine } from './json-line.ts';
 import { detectLogLevel, type LogLevel } from './level.ts';
@@ -107,15 +107,16 @@ function splitEntries(log: string, collectedAt: Instant, ages: readonly number[]
 /** Databases add lines such as `DETAIL: …` to an error. */
 const isDetail = (line: string): boolean => /^[A-Z]+: /.test(line);
 
-const maxMessageChars = 300;
+/** The length at which a log line is cut when it becomes evidence. */
+export const maxMessageChars = 300;
 
 /** Returns an entry as one line of at most 300 characters, with the exception of its stack trace. */
 export function summarizeEntry({ line, texts: [message], exception }: LogEntry): string {
   // The other fields of a structured line can push its message past the limit.
   const first = message && line.startsWith('{') && line.length > maxMessageChars ? message : line.trim();
-  if (exception === undefined || first.includes(exception)) return truncateText(first, maxMessageChars);
+  if (exception === undefined || first.includes(exception)) return first.slice(0, maxMessageChars);
   const prefix = first.endsWith(pythonTraceback) ? '' : `${first.slice(0, maxMessageChars / 3)} … `;
-  return truncateText(`${prefix}${exception}`, maxMessageChars);
+  return `${prefix}${exception}`.slice(0, maxMessageChars);
 }
 
 const monitoringPath = /\/[_-]{0,2}(?:health|ready|readi|live|metrics|ping)[a-z_-]{0,10}\/?$/i;

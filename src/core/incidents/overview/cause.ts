@@ -4,6 +4,7 @@ import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import { type CitedLine, otherChangePrefix } from '../../../contracts/diagnosis/evidence.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
 import { requestCauses } from '../../diagnosis/causes/requests/registry.ts';
+import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
@@ -21,11 +22,7 @@ const roundTimes = (text: string): string =>
   text.replace(instant, formatUtcMinute).replace(/between ([\d :-]{16} UTC) and \1/g, 'at $1');
 
 /** Shortens a quoted text for an overview. */
-export function excerpt(text: string): string {
-  // The end of an error is worth more than its middle, unless the real end was cut off before.
-  const truncate = /[^\s"]…/.test(text) ? truncateText : truncateMiddle;
-  return truncate(roundTimes(text), maxQuoteLength);
-}
+export const excerpt = (text: string): string => truncateMiddle(roundTimes(text), maxQuoteLength);
 
 /** Names the first finding and quotes what decided it. Returns undefined without a finding or plan. */
 export function describeCause(facts: OverviewFacts): string | undefined {
@@ -82,10 +79,13 @@ function quoteLine({ from, ref, role, message }: CitedLine, { object }: Finding)
   }
   if (ref?.type === 'log') {
     const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? '' : ` of ${ref.name}`;
-    return addPeriod(`Log${owner}: ${excerpt(unwrapJsonRecord(message).replace(logHeader, ''))}`);
+    const text = unwrapJsonRecord(message).replace(logHeader, '');
+    // An excerpt keeps the end of an error, which a line that was cut off no longer has.
+    const quote = message.length === maxMessageChars ? truncateText(roundTimes(text), maxQuoteLength) : excerpt(text);
+    return addPeriod(`Log${owner}: ${quote}`);
   }
   // An object's state is written without a subject.
-  if (ref?.type === 'object' && message.startsWith('is '))
+  if (ref?.type === 'object' && /^(?:is|was) /.test(message))
     return addPeriod(`${ref.kind} ${ref.name} ${excerpt(message)}`);
   return isNamed && ![subject, ref.name].some((start) => message.startsWith(`${start} `))
     ? addPeriod(`${subject}: ${excerpt(message)}`)

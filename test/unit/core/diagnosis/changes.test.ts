@@ -472,8 +472,9 @@ describe('a release', () => {
       updated(now, 900, ({ spec }) => Object.assign(spec.template.spec.containers[0].env[0], { value: 'north' })),
       updated(now, 610, ({ spec }) => Object.assign(spec.template.spec.containers[0], { args: ['-v'] })),
     ];
-    const { fixes } = investigate({ objects: [...callers, ...server.objects], reads: server.reads, changes });
+    const { finding, fixes } = investigate({ objects: [...callers, ...server.objects], reads: server.reads, changes });
     expect(fixes).toEqual(['Revert containers[app].args of Deployment prices']);
+    expect(finding?.evidence.find(({ role }) => role === 'weak-suspect')?.message).toContain('TITLE');
   });
 
   it.each([

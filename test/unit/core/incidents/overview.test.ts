@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
 import { listExternalLinks } from '../../../../src/contracts/incidents/overview.ts';
+import { maxMessageChars } from '../../../../src/core/evidence/logs/entries.ts';
 import type { OverviewFacts } from '../../../../src/core/incidents/overview/facts.ts';
 import { buildOverview } from '../../../../src/core/incidents/overview/overview.ts';
 
@@ -136,8 +137,11 @@ test.for<[string, Parts, object]>([
   ],
   [
     'an error whose end was cut off',
-    explainedBy({ message: `GET /maps/fares was denied: ${'detail '.repeat(40)}deta…` }),
-    { why: expect.stringMatching(/^Calls fail\. GET \/maps\/fares was denied: (detail ){24}\w*…$/) },
+    explainedBy({
+      ref: { type: 'log', name: 'api' },
+      message: 'GET /maps/fares was denied: '.padEnd(maxMessageChars, 'detail '),
+    }),
+    { why: expect.stringMatching(/^Calls fail\. Log: GET \/maps\/fares was denied: (detail ){24}\w*…$/) },
   ],
   [
     'an error beside a change that may have caused it',

@@ -241,7 +241,7 @@ function findUnresponsivePods(context: Context): Suspicion | undefined {
 function describeSilence({ cluster, view }: Context, pod: Pod): Evidence {
   const activity = getActivity(cluster, view, pod);
   return activity.is === 'silent'
-    ? describe(pod, `has logged none of its usual work since ${activity.since}`)
+    ? describe(pod, `is running, but has logged none of its usual work since ${activity.since}`)
     : { ...describe(pod, 'is running, and logs no failing call of its own'), role: 'context' };
 }
 
