@@ -175,23 +175,30 @@ const isCurrent = ({ lastSeen, persistent, finalLevel }: PodLogSignal): boolean 
   lastSeen !== undefined || persistent === true || finalLevel !== undefined;
 
 /**
- * A headless Service has DNS records only for its pods. Without any, the resolver goes on to the upstream servers,
- * so the lookup can end with any error. Unready pods do not count as missing, because DNS may be why they fail.
+ * A headless Service has DNS records only for its ready pods. Without any, the resolver goes on to the upstream
+ * servers, so the lookup can end with any error. That explains nothing if the pods fail their own lookups.
  *
  * @see https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
  */
 function lacksRecords(cluster: ClusterState, service: Service): boolean {
   if (!isHeadless(service) || getServiceSelector(service).length === 0) return false;
   const selected = listServicePods(cluster, service);
-  return selected.is === 'found' && selected.pods.length === 0;
+  if (selected.is !== 'found') return false;
+  if (selected.pods.length === 0) return true;
+  const { publishNotReadyAddresses } = service.spec as { publishNotReadyAddresses?: unknown };
+  if (publishNotReadyAddresses === true || selected.pods.some(isReady)) return false;
+  return !listLookupErrors(cluster).some(
+    ({ workload, signals }) =>
+      workload.metadata.namespace === service.metadata.namespace &&
+      signals.some((signal) => selected.pods.some(({ metadata }) => metadata.name === signal.pod)),
+  );
 }
 
-/** Finds workloads that log DNS failures, or NXDOMAIN for a Service that should have a record. */
-const findLookupFailures = memoizeByObject(
-  (cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] =>
+/** Lists the current lookup errors of each workload that uses the cluster DNS. */
+const listLookupErrors = memoizeByObject(
+  (cluster: ClusterState): readonly { workload: KubeObject; signals: PodLogSignal[] }[] =>
     listWorkloadSummaries(cluster, collectedNamespaces).flatMap(({ object }) => {
       const viewResult = getWorkloadView(cluster, object);
-      // Skip workloads that do not use the cluster DNS.
       if (viewResult.is !== 'found' || findDnsSettingsProblem(cluster, viewResult.view)?.shortNamesOnly === false)
         return [];
       const kinds = ['lookup-failed', 'name-not-found'] as const;
@@ -199,10 +206,20 @@ const findLookupFailures = memoizeByObject(
         ...getLogSignals(cluster, viewResult.view, { kinds }).signals,
         ...getLogSignals(cluster, viewResult.view, { kinds, healthy: true }).signals.filter(isCurrent),
       ].filter((signal) => !isStaleSignal(cluster, signal));
+      return signals.length === 0 ? [] : { workload: object, signals };
+    }),
+);
+
+/** Finds workloads that log DNS failures, or NXDOMAIN for a Service that should have a record. */
+const findLookupFailures = memoizeByObject(
+  (cluster: ClusterState): readonly { workload: KubeObject; evidence: Evidence }[] =>
+    listLookupErrors(cluster).flatMap(({ workload, signals }) => {
       const signal = signals.find(({ kind, host }) => {
-        const destination = host ? resolveAddress(cluster, { text: host, host }, object.metadata.namespace) : undefined;
+        const destination = host
+          ? resolveAddress(cluster, { text: host, host }, workload.metadata.namespace)
+          : undefined;
         return destination?.to === 'service' ? !lacksRecords(cluster, destination.service) : kind === 'lookup-failed';
       });
-      return signal === undefined ? [] : [{ workload: object, evidence: { from: signal.from, message: signal.line } }];
+      return signal === undefined ? [] : [{ workload, evidence: { from: signal.from, message: signal.line } }];
     }),
 );

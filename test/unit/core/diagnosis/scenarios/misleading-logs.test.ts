@@ -8,6 +8,7 @@ import {
   repeatEveryMinute,
   serviceFixture,
   unready,
+  type WorkloadOptions,
   workloadFixtures,
 } from './fixtures.ts';
 
@@ -47,6 +48,21 @@ const orders: Fixture[] = [
 ];
 const ordersClient = { env: { ORDERS: 'http://orders:8080' } };
 
+/** A database behind a headless Service, and two clients that cannot resolve its name. */
+const headlessDatabase = (options: WorkloadOptions) => [
+  ...coreDnsFixtures(),
+  ...workloadFixtures('shop/db', { container: { ports: [{ containerPort: 5432 }] }, ...options }),
+  serviceFixture('shop/db', 5432, 5432, { clusterIP: 'None' }),
+  ...['shop/api', 'shop/reports'].flatMap((name) =>
+    workloadFixtures(name, { env: { DB_HOST: 'db' }, logs: repeatEveryMinute('ERROR getaddrinfo EAI_AGAIN db') }),
+  ),
+];
+const crashingWith = (line: string): WorkloadOptions => ({
+  nodes: ['node-1'],
+  unhealthy: { 0: crashLoopStatus('app', 1, 'Error') },
+  logs: repeatEveryMinute(line),
+});
+
 describeScenarios('misleading log errors', {
   'ignores lookups that failed days ago': {
     expected: [],
@@ -66,14 +82,15 @@ describeScenarios('misleading log errors', {
   },
   'does not blame the cluster DNS for a headless Service without pods': {
     expected: ['Deployment/db workload.scaled-to-zero'],
-    fixtures: [
-      ...coreDnsFixtures(),
-      ...workloadFixtures('shop/db', { nodes: [] }),
-      serviceFixture('shop/db', 5432, 5432, { clusterIP: 'None' }),
-      ...['shop/api', 'shop/reports'].flatMap((name) =>
-        workloadFixtures(name, { env: { DB_HOST: 'db' }, logs: repeatEveryMinute('ERROR getaddrinfo EAI_AGAIN db') }),
-      ),
-    ],
+    fixtures: headlessDatabase({ nodes: [] }),
+  },
+  'does not blame the cluster DNS for a headless Service whose pod crashes': {
+    expected: ['Deployment/db pod.variable-missing', 'Deployment/api workload.dependency-unreachable'],
+    fixtures: headlessDatabase(crashingWith('FATAL: environment variable DATA_DIR is not set')),
+  },
+  'blames the cluster DNS if that pod cannot resolve names either': {
+    expected: ['Deployment/coredns cluster-dns.lookups-failing'],
+    fixtures: headlessDatabase(crashingWith('FATAL getaddrinfo EAI_AGAIN backups.example.com')),
   },
   "does not take a user's failed login for that of a database client": {
     expected: [],
