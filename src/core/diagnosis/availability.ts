@@ -79,10 +79,11 @@ function describeRequests(cluster: ClusterState, view: WorkloadView): string | u
 /** A value that restates its threshold or the status of an object, such as 1 for a pod that is not ready, adds nothing. */
 function describeAlertValue({ firing }: Alerting): string | undefined {
   for (const { query } of firing) {
-    const { rule, violation } = query?.result ?? {};
+    if (query === undefined) continue;
+    const { rule, violation } = query.result ?? {};
     const threshold = rule?.measures[0]?.threshold;
     if (violation?.value !== undefined && threshold && threshold.operator !== '==' && !rule?.isObjectStatus)
-      return `the alert's metric had crossed its threshold (${formatThreshold(threshold)}), with a median of ${formatValue(violation.value)} since then`;
+      return `the metric of ${query.title} had crossed its threshold (${formatThreshold(threshold)}), with a median of ${formatValue(violation.value)} since then`;
   }
   return undefined;
 }

@@ -48,7 +48,8 @@ async function investigate(type: Engine, user?: string) {
   expect(stored).not.toContain('4111-1111');
   const state = createClusterState(ClusterStateRecord.parse(JSON.parse(stored)));
   const found = findContention(state, databasePath).map(
-    ({ type, holder, evidence }) => `${type} of ${holder?.metadata.name}: ${evidence[0]?.message}`,
+    ({ type, holder, evidence }) =>
+      `${type} of ${holder?.metadata.name}: ${evidence.map(({ message }) => message).join('; ')}`,
   );
   const gaps = listDatabaseGaps(state, databasePath).filter(({ source }) => source === 'database shop/db');
   return [...found, ...gaps.map(({ reason }) => reason)].join('\n');
@@ -79,13 +80,13 @@ describe.each([
     type: 'postgres',
     grant: 'GRANT pg_read_all_stats TO ungranted',
     lock: 'BEGIN; LOCK orders',
-    wait: /AccessShareLock on public.orders in shop\/db, blocked/,
+    wait: /a lock held by .*AccessShareLock on public.orders in shop\/db/,
   },
   {
     type: 'mysql',
     grant: 'GRANT PROCESS ON *.* TO ungranted',
     lock: 'LOCK TABLES orders WRITE',
-    wait: /table metadata lock in shop\/db, probably blocked/,
+    wait: /a lock probably held by .*table metadata lock in shop\/db/,
   },
 ] as const)('$type', ({ type, grant, lock, wait }) => {
   test('finds nothing on a quiet server, and names a missing grant', async () => {
@@ -106,7 +107,7 @@ describe.each([
     await expect
       .poll(() => investigate(type), patience)
       .toMatch(
-        /^lock of report: 2 sessions of deployment\/shop\/web have waited .* a row.* job\/shop\/report .* idle in transaction/,
+        /^lock of report: 2 sessions wait .* job\/shop\/report .* idle in transaction.* deployment\/shop\/web have waited .* a row/,
       );
   });
 

@@ -114,14 +114,17 @@ function findLockQueue(context: Context, activity: Activity): Observation | unde
   const longest = waiters.toSorted((a, b) => b.wait.seconds - a.wait.seconds);
   const clients = [...new Set(waiters.map((waiter) => formatClient(cluster, waiter)))].slice(0, 3).join(', ');
   const waits = `${formatCount(waiters.length, 'session')} of ${clients} ${waiters.length === 1 ? 'has' : 'have'} waited up to ${formatDuration(getLongestWait(waiters))} for ${longest[0]?.wait.lock} in ${name}`;
-  const cause = holder
-    ? `${root ? '' : 'probably '}blocked by ${describeSession(cluster, holder)}`
-    : `and the server does not name its holder${longest[0]?.statement ? `. Waiting: ${longest[0].statement}` : ''}`;
+  const blocked = `${formatCount(waiters.length, 'session')} ${waiters.length === 1 ? 'waits' : 'wait'} for a lock`;
+  const summary = holder
+    ? [`${blocked} ${root ? '' : 'probably '}held by ${describeSession(cluster, holder)}`, waits]
+    : [
+        `${waits}, and the server does not name its holder${longest[0]?.statement ? `. Waiting: ${longest[0].statement}` : ''}`,
+      ];
   return {
     type: 'lock',
     holder,
     lines: [
-      `${waits}, ${cause}`,
+      ...summary,
       ...longest.slice(0, 2).map((waiter) => describeSession(cluster, waiter)),
       ...(root === undefined && activity.note ? [activity.note] : []),
       ...activity.limits.filter(isReached).slice(0, 1).map(describeLimit),

@@ -15,6 +15,7 @@ import { formatObjectRef } from '../finding.ts';
 import { memoizeByLists } from '../state/list-cache.ts';
 import { asRecord, parsePods } from '../state/parse.ts';
 import { type ClusterState, collectedNamespaces } from '../types.ts';
+import { isUsedAsDatabase } from './servers.ts';
 
 /** A pod that has ended no longer owns its address, and one on the host network shares it. */
 const hasAddress = ({ spec, status }: Pod, address: string): boolean =>
@@ -50,7 +51,10 @@ export function describeSession(cluster: ClusterState, session: DatabaseSession)
   const doing = wait
     ? `waiting ${formatDuration(wait.seconds)} for ${wait.lock}${blockers}`
     : `${state} for ${formatDuration(seconds)}`;
-  return `session ${id} of ${formatClient(cluster, session)}${details && ` (${details})`}, ${doing}${statement ? `: ${statement}` : ''}`;
+  const workload = findClientWorkload(cluster, session.address);
+  // The server sees the address of a pooler, not that of the client that runs the statement.
+  const behind = workload && isUsedAsDatabase(cluster, workload) ? 'a client behind ' : '';
+  return `session ${id} of ${behind}${formatClient(cluster, session)}${details && ` (${details})`}, ${doing}${statement ? `: ${statement}` : ''}`;
 }
 
 /** Describes the use of a limit, such as `26 of 27 connections of user shop are in use`. */

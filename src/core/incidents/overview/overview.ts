@@ -56,21 +56,16 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   // Some sources never report the end of an alert, so one that has not resolved need not be firing.
   const unresolved = firing.every(({ noData }) => noData) ? 'fired and then had no data' : 'fired';
   const status = firing.length > 0 ? unresolved : 'fired and resolved';
+  const described = canQuote ? shown.find((alert) => getSenderDescription(alert)) : undefined;
+  if (described === undefined) return addPeriod(`${names} ${status}`);
   // A summary is usually followed by a line with the measured value, which is needed if Mendgate has none.
-  const description = canQuote ? shown.map(getSenderDescription).find(Boolean) : undefined;
-  const lines = description?.split('\n').filter((line) => line.trim() !== '');
-  return addPeriod(
-    `${names} ${status}${
-      lines
-        ? `: ${excerpt(
-            lines
-              .slice(0, incident.availability ? 1 : 2)
-              .map(addPeriod)
-              .join(' '),
-          )}`
-        : ''
-    }`,
-  );
+  const lines = (getSenderDescription(described) ?? '')
+    .split('\n')
+    .filter((line) => line.trim() !== '')
+    .slice(0, incident.availability ? 1 : 2);
+  // Each alert has its own threshold, so the text must say whose it is.
+  const speaker = titles.length > 1 ? `. From ${described.title}` : '';
+  return addPeriod(`${names} ${status}${speaker}: ${excerpt(lines.map(addPeriod).join(' '))}`);
 }
 
 function describeSymptoms({ incident, canQuote }: OverviewFacts): string | undefined {

@@ -43,7 +43,7 @@ test('counts the pods of a rollout that has not finished', () => {
 });
 
 test.for([
-  ['>', expect.stringContaining('its threshold (> 1), with a median of 4 since then')],
+  ['>', expect.stringContaining('of Errors had crossed its threshold (> 1), with a median of 4 since then')],
   ['==', undefined],
 ] as const)("gives the value of the alert's metric unless it restates the threshold: %s", ([operator, expected]) => {
   const measures = [{ query: 'errors', threshold: { operator, value: 1 } }];

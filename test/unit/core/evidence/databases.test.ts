@@ -47,9 +47,15 @@ test('names the head of a lock queue, its waiters and when it began', () => {
     holder: { kind: 'Job' },
     since: '2026-03-03T09:56:00.000Z',
   });
-  expect(contention?.evidence[0]?.message).toMatchInlineSnapshot(
-    `"2 sessions of deployment/shop/web have waited up to 1 min 30 s for a row lock in shop/db, blocked by session 1 of job/shop/report, active for 4 min: LOCK orders"`,
-  );
+  expect(contention?.evidence.slice(0, 2).map(({ message }) => message)).toEqual([
+    '2 sessions wait for a lock held by session 1 of job/shop/report, active for 4 min: LOCK orders',
+    '2 sessions of deployment/shop/web have waited up to 1 min 30 s for a row lock in shop/db',
+  ]);
+});
+
+test('does not name a pooler as the holder of a lock', () => {
+  const [contention] = find(activity([session(1, 'pooler', 60), waiter(2, 'web', 9, 1)]));
+  expect(contention?.evidence[0]?.message).toContain('held by session 1 of a client behind deployment/shop/pooler');
 });
 
 const usage = (limit: object, counts: Partial<Record<Client, number>>) =>

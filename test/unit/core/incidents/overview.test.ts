@@ -86,6 +86,14 @@ test.for<[string, Parts, object]>([
     { what: 'Alert Slow fired: Requests are slow. p99 is 4.2s.' },
   ],
   [
+    'two alerts with their own thresholds',
+    escalated(
+      {},
+      { alerts: [{ alert: { title: 'Errors' } }, { alert: { title: 'Age', description: '48 is over 45' } }] },
+    ),
+    { what: 'Alerts Errors, Age fired. From Age: 48 is over 45.' },
+  ],
+  [
     'an error that Lambda has logged',
     escalated({ diagnosis: { evidenceGaps: [], findings: [lambdaFinding] } }),
     { why: 'Calls fail. Log: ERROR Invoke Error Error: POST /v1 returned 503.' },
