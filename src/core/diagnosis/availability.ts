@@ -52,7 +52,8 @@ function describePods({ name, object, pods, unready, olderPods, problems }: Work
   const desired = object.spec.replicas ?? 1;
   const older = olderPods.filter(isReady).length;
   const ready = pods.filter(isReady).length + older;
-  const count = `${ready} of ${Math.max(desired, ready)} pods ready`;
+  // During a rollout, there can be more pods than replicas.
+  const count = `${ready} of ${Math.max(desired, ready + unready.length)} pods ready`;
   if (ready === 0) return `${name} was down (${count})`;
   if (ready < desired) return `${name} was degraded (${count})`;
   if (problems.length === 0)

@@ -94,7 +94,10 @@ function quoteLine({ from, ref, role, message }: CitedLine, { object }: Finding)
 
 /** Keeps the start of a change, which has its values. The circumstances follow in parentheses. */
 function cutAtClause(text: string): string {
-  if (text.length <= maxQuoteLength) return text;
-  const kept = truncateText(text, maxQuoteLength).replace(/[,;] [^,;]*…$/, ' …');
+  // Any of the changed fields can be the faulty one, so they get more room than the circumstances.
+  const throughTime = /^.*? \((?:at|between) [^,;)]*[,;)]? ?\S?/.exec(text)?.[0].length ?? 0;
+  const maxLength = Math.min(Math.max(maxQuoteLength, throughTime + 1), 2 * maxQuoteLength);
+  if (text.length <= maxLength) return text;
+  const kept = truncateText(text, maxLength).replace(/[,;] [^,;]*…$/, ' …');
   return kept.split('(').length > kept.split(')').length ? kept.replace(/ ?…$/, ' …)') : kept;
 }

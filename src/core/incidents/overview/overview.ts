@@ -1,3 +1,4 @@
+import type { Alert } from '../../../contracts/alerts/alert.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { formatResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
@@ -56,16 +57,22 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   // Some sources never report the end of an alert, so one that has not resolved need not be firing.
   const unresolved = firing.every(({ noData }) => noData) ? 'fired and then had no data' : 'fired';
   const status = firing.length > 0 ? unresolved : 'fired and resolved';
-  const described = canQuote ? shown.find((alert) => getSenderDescription(alert)) : undefined;
-  if (described === undefined) return addPeriod(`${names} ${status}`);
-  // A summary is usually followed by a line with the measured value, which is needed if Mendgate has none.
-  const lines = (getSenderDescription(described) ?? '')
-    .split('\n')
-    .filter((line) => line.trim() !== '')
-    .slice(0, incident.availability ? 1 : 2);
+  const quotes = shown.map((alert) => ({ alert, text: quoteAlert(alert, incident.availability !== undefined) }));
+  const quote = canQuote ? quotes.find(({ text }) => text !== '') : undefined;
+  if (quote === undefined) return addPeriod(`${names} ${status}`);
   // Each alert has its own threshold, so the text must say whose it is.
-  const speaker = titles.length > 1 ? `. From ${described.title}` : '';
-  return addPeriod(`${names} ${status}${speaker}: ${excerpt(lines.map(addPeriod).join(' '))}`);
+  const speaker = titles.length > 1 ? `. From ${quote.alert.title}` : '';
+  return addPeriod(`${names} ${status}${speaker}: ${quote.text}`);
+}
+
+/**
+ * A summary is usually followed by a line with the measured value, which is the last line for a CloudWatch alarm.
+ * It is left out if Mendgate has measured, because values of different times read as a contradiction.
+ */
+function quoteAlert(alert: Alert, hasMeasured: boolean): string {
+  const lines = (getSenderDescription(alert) ?? '').split('\n').filter((line) => line.trim() !== '');
+  const summary = (alert.alarm ? lines.slice(0, -1) : lines).slice(0, 1);
+  return excerpt((hasMeasured ? summary : lines.slice(0, 2)).map(addPeriod).join(' '));
 }
 
 function describeSymptoms({ incident, canQuote }: OverviewFacts): string | undefined {

@@ -3,15 +3,7 @@ import type { AlertQuery } from '../../../../src/contracts/alerts/query.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { app, cluster } from '../../../support/builders/network.ts';
-import {
-  ago,
-  container,
-  deployment,
-  pod,
-  replicaSetName,
-  running,
-  template,
-} from '../../../support/builders/objects.ts';
+import { ago, container, deployment, pod, replicaSetName, template } from '../../../support/builders/objects.ts';
 
 const spec = { replicas: 1 };
 
@@ -28,18 +20,15 @@ test('says that a workload without a ready pod is down', () => {
   expect(summarize(app('cart', { spec, pod: 'unhealthy' }))).toContain('cart was down (0 of 1 pods ready)');
 });
 
-test('counts the pods of a rollout that has not finished', () => {
+test.for([
+  [[true], 'cart had not finished its rollout (ready pods: 1 new, 1 old)'],
+  [[false, false], 'cart was degraded (1 of 3 pods ready)'],
+] as const)('counts the old pod of a rollout, and new ones that are ready: %j', ([states, expected]) => {
   const revisions = [1, 2].map((number) => ({ number, template: template('cart', [container()]), available: 1 }));
-  const pods = revisions.map(({ number }) =>
-    pod(`cart-${number}`, {
-      set: replicaSetName('cart', number),
-      ready: true,
-      statuses: [running('app', { ready: true })],
-    }),
+  const pods = [true, ...states].map((ready, index) =>
+    pod(`cart-${index}`, { set: replicaSetName('cart', index === 0 ? 1 : 2), ready }),
   );
-  expect(summarize([...deployment('cart', revisions), ...pods])).toContain(
-    'cart had not finished its rollout (ready pods: 1 new, 1 old)',
-  );
+  expect(summarize([...deployment('cart', revisions), ...pods])).toContain(expected);
 });
 
 test.for([

@@ -416,7 +416,7 @@ describe('a server that has stopped logging', () => {
   test('is restarted if its requests fail, and what it may be waiting for is named', async () => {
     expect(await investigate({ front: { ...silent, successPercent: 10 }, db: database })).toEqual({
       title: 'front has stopped answering',
-      evidence: expect.stringMatching(/stopped logging.*may instead be waiting for db/s),
+      evidence: expect.stringMatching(/stopped logging.*may only be waiting for db/s),
       fixes: ['workload.restart front'],
     });
   });

@@ -94,6 +94,23 @@ test.for<[string, Parts, object]>([
     { what: 'Alerts Errors, Age fired. From Age: 48 is over 45.' },
   ],
   [
+    'an alarm whose metric Mendgate has read',
+    escalated(
+      { availability: 'The median was 6.' },
+      { alerts: [{ alert: { title: 'Errors', alarm: {}, description: 'Threshold Crossed: [2]' } }] },
+    ),
+    { what: 'The median was 6. Alert Errors fired.' },
+  ],
+  [
+    'a change whose second field is long',
+    explainedBy({
+      from: 'api',
+      role: 'suspect',
+      message: `LEVEL changed; URL changed from "${'a'.repeat(99)}" to "${'b'.repeat(99)}" (at ${at}, by ada, with helm)`,
+    }),
+    { why: expect.stringMatching(/to "b{99}" \(at 2026-03-01 12:00 UTC …\)\.$/) },
+  ],
+  [
     'an error that Lambda has logged',
     escalated({ diagnosis: { evidenceGaps: [], findings: [lambdaFinding] } }),
     { why: 'Calls fail. Log: ERROR Invoke Error Error: POST /v1 returned 503.' },

@@ -122,7 +122,7 @@ function buildEvidence(
     {
       from: current.from,
       role: 'context',
-      message: `began with revision ${current.number}${createdSuffix}: ${problems.length} of ${view.pods.length} pods fail, ${worst.message}`,
+      message: `began with revision ${current.number}${createdSuffix}: ${problems.length} of ${view.pods.length} new pods fail, ${worst.message}`,
     },
     {
       from: lastGood.from,

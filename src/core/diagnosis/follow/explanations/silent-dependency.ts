@@ -54,7 +54,7 @@ export const explainBySilentSource: Explainer = (trail) => {
   const names = doubtful.map(({ view }) => view.name).join(', ');
   const doubt = {
     from: citeObject(source.object),
-    message: `may instead be waiting for ${names}. Mendgate cannot see whether that is working`,
+    message: `may only be waiting for ${names}, whose state Mendgate cannot see. Check ${names} first`,
   };
   const explanation = toExplanation(source, 'has stopped answering', [silence, ...quoteFailure(trail, source)]);
   return names === '' ? explanation : { ...explanation, confidence: 0.5, evidence: [...explanation.evidence, doubt] };

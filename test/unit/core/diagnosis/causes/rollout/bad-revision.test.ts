@@ -250,7 +250,7 @@ describe('bad-revision', () => {
       ),
     );
     expect(text).toContain('began with revision 2 created at');
-    expect(text).toContain('1 of 1 pods fail');
+    expect(text).toContain('1 of 1 new pods fail');
     expect(text).toContain('revision 1 still has 2 available pods');
     expect(text).toContain('ProgressDeadlineExceeded');
   });
