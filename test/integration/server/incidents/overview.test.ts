@@ -93,7 +93,7 @@ test("says what the sender reported, and not Mendgate's note about the cluster",
   await submitAlert(server, { cluster: undefined, title: 'Cart is down' });
   await server.deliver(server.alertPayload());
   await server.drain();
-  expect((await getDetails(server)).overview.what).toMatch(/fired: Pod is crash looping/);
+  expect((await getDetails(server)).overview.what).toMatch(/From KubePodCrashLooping: Pod is crash looping/);
 });
 
 test('does not claim to verify a fix that has been rolled back', async () => {
