@@ -56,8 +56,7 @@ function describePods({ name, object, pods, unready, olderPods, problems }: Work
   const count = `${ready} of ${Math.max(desired, ready + unready.length)} pods ready`;
   if (ready === 0) return `${name} was down (${count})`;
   if (ready < desired) return `${name} was degraded (${count})`;
-  if (problems.length === 0)
-    return unready.length > 0 ? `${name} had enough ready pods (${ready}), and ${unready.length} not ready` : undefined;
+  if (problems.length === 0) return unready.length > 0 ? `${name} had ${count}` : undefined;
   return older > 0
     ? `${name} could not roll out, and ${older === 1 ? '1 old pod was' : `${older} old pods were`} still ready`
     : `${name} was unstable (${count}, but ${new Set(problems.map(({ pod }) => pod)).size} with recent failures)`;

@@ -1,5 +1,5 @@
 import { describeFieldDiff } from '../../../contracts/changes/change.ts';
-import { likelySuspect } from '../../../contracts/changes/suspect.ts';
+import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { Json } from '../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
@@ -280,7 +280,8 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     confidence >= likelySuspect
       ? 'Ask its author whether the change was intended, and undo it if not'
       : 'Look for a cause other than a change, such as load, a dependency or an expired credential';
-  const { id, version, title } = suspectChange;
+  const { id, version } = suspectChange;
+  const suspects = explanation.changes.flatMap((change) => toSuspects(cluster, change));
   const failing = explanation.failing.filter(
     ({ object }) => object && describeFailure(cluster, object)?.shows === 'pods',
   );
@@ -292,7 +293,7 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     analyzer: id,
     version,
     object: difference.target,
-    cause: { id, title: confidence >= likelySuspect ? title : 'Cause unknown: no recent change is a likely cause' },
+    cause: { id, title: toTitle(confidence, suspects) },
     confidence,
     evidence: [
       ...changes.slice(0, 1),
@@ -302,8 +303,15 @@ function toFinding(cluster: ClusterState, explanation: Explanation, symptom?: An
     facts: { failing: Json.parse(failing.map(({ target }) => target)) },
     recommendations: [{ id: 'escalate', message: advice }],
     failureStats: symptom?.failureStats ?? { restarts: 0, longestGapSeconds: 0 },
-    suspects: explanation.changes.flatMap((change) => toSuspects(cluster, change)),
+    suspects,
   };
+}
+
+function toTitle(confidence: number, [first]: readonly Suspect[]): string {
+  if (confidence < likelySuspect) return 'Cause unknown: no recent change is a likely cause';
+  return first?.stopReason === undefined
+    ? suspectChange.title
+    : `${first.object.kind} ${first.object.name} was stopped on purpose`;
 }
 
 const maxFields = 4;
@@ -330,7 +338,7 @@ function describeChanges(cluster: ClusterState, { changes, failing }: Explanatio
     const notes = [
       notBefore === undefined ? `at ${at}` : `between ${notBefore} and ${at}`,
       by && `by ${by}`,
-      mention && hasWord(errors, mention) && `errors mention "${mention}"`,
+      mention && hasWord(errors, mention) && `some errors mention "${mention}"`,
       reason === 'dangling' && type === 'updated' && 'no Service has the new address',
       suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,
       change.hasServed && 'it worked until the failure began',

@@ -21,6 +21,8 @@ export interface Contention {
   database: { name: string; workload?: KubeObject };
   /** The top-level workload or Job that holds the first lock or most connections. Unknown behind a pooler or NAT. */
   holder?: KubeObject;
+  /** The server does not name the holder, and this client is the only one that fits. */
+  isHolderInferred?: true;
   /** When the holder's transaction or sessions began. */
   since?: Instant;
   /** The first line is complete by itself. */
@@ -38,6 +40,7 @@ interface Context {
 interface Observation {
   type: Contention['type'];
   holder?: { address?: string | undefined; seconds: number } | undefined;
+  isHolderInferred?: boolean;
   lines: string[];
 }
 
@@ -62,12 +65,13 @@ export function findContention(cluster: ClusterState, workloads: readonly KubeOb
       label: `database ${name}`,
       ref: read.service && { type: 'object', kind: 'Service', ...read.service },
     };
-    return observe({ cluster, name, isOnPath }, read).map(({ type, holder: session, lines }) => {
+    return observe({ cluster, name, isOnPath }, read).map(({ type, holder: session, isHolderInferred, lines }) => {
       const client = findClientWorkload(cluster, session?.address);
       return {
         type,
         database: { name, ...(workload && { workload }) },
         ...(client && client !== workload && !isUsedAsDatabase(cluster, client) && { holder: client }),
+        ...(isHolderInferred && { isHolderInferred }),
         ...(session && { since: addSeconds(cluster.at, -session.seconds) }),
         evidence: lines.map((message) => ({ from, message })),
       };
@@ -123,6 +127,7 @@ function findLockQueue(context: Context, activity: Activity): Observation | unde
   return {
     type: 'lock',
     holder,
+    isHolderInferred: holder !== root,
     lines: [
       ...summary,
       ...longest.slice(0, 2).map((waiter) => describeSession(cluster, waiter)),

@@ -748,6 +748,18 @@ it('starts a workload that was stopped for a stated reason only on request', () 
   expect(optional).toEqual(['Revert spec.replicas of Deployment prices']);
 });
 
+it('does not present a stop with a stated reason as a faulty change', () => {
+  const objects = [...app('front', { spec: { replicas: 0 }, pod: 'none' }), service('front')];
+  const front = find(objects, 'Deployment', 'front');
+  front.metadata.annotations = { ...front.metadata.annotations, [changeCause]: 'migration' };
+  const stop = updated(front, 320, ({ spec, metadata }) => {
+    spec.replicas = 1;
+    delete metadata.annotations[changeCause];
+  });
+  const { finding } = investigate({ objects, changes: [stop] });
+  expect(finding?.cause.title).toBe('Deployment front was stopped on purpose');
+});
+
 it('undoes a new image before it estimates a larger memory limit', () => {
   const objects = crashingApp('front', '').objects.map((item) =>
     item.kind === 'Pod'

@@ -211,17 +211,17 @@ describe('what the errors say', () => {
     [
       'a status',
       javaTrace('shop.HttpException: server returned 503'),
-      'External dependency api.psp.example is failing',
+      'An external dependency, probably api.psp.example, is failing',
     ],
     [
       'a timeout',
       javaTrace('java.net.SocketTimeoutException: Read timed out'),
-      'External dependency api.psp.example does not answer in time',
+      'An external dependency, probably api.psp.example, does not answer in time',
     ],
     [
       'a certificate',
       'ERROR pay: x509: certificate has expired',
-      'The TLS certificate of api.psp.example is refused: expired',
+      'The TLS certificate of a dependency, probably api.psp.example, is refused: expired',
     ],
   ] as const)(
     '%s without a host is laid on the only address that fits, and nothing is planned',
@@ -243,7 +243,7 @@ describe('what the errors say', () => {
   test('the expired certificate of a pooler is named, although its address shows no TLS', async () => {
     const app = orders({ DB_HOST: 'pooler' }, 'ERROR search: x509: certificate has expired or is not yet valid');
     const result = await investigate({ front: front(toOrders), orders: app, pooler: { port: 6432 } });
-    expect(result.title).toBe('The TLS certificate of pooler is refused: expired');
+    expect(result.title).toBe('The TLS certificate of a dependency, probably pooler, is refused: expired');
   });
 });
 
@@ -415,7 +415,7 @@ describe('a server that has stopped logging', () => {
 
   test('is restarted if its requests fail, and what it may be waiting for is named', async () => {
     expect(await investigate({ front: { ...silent, successPercent: 10 }, db: database })).toEqual({
-      title: 'front has stopped answering',
+      title: 'front may be hung',
       evidence: expect.stringMatching(/stopped logging.*may only be waiting for db/s),
       fixes: ['workload.restart front'],
     });

@@ -84,7 +84,7 @@ test.each<[string, DatabaseRead['result'], string[]]>([
   [
     'one possible holder',
     activity([session(1, 'report', 60, idle), session(2, 'web', 99, idle), waiter(3, 'web', 9)]),
-    ['lock report'],
+    ['lock report (inferred)'],
   ],
   [
     'two possible holders',
@@ -98,7 +98,11 @@ test.each<[string, DatabaseRead['result'], string[]]>([
   ["the limit of another application's user", usage({ user: 'a', max: 10 }, { report: 10 }), []],
   ['a refused connection', { is: 'full', message: 'too many clients' }, ['connections unknown']],
 ])('judges %s', (_, result, expected) => {
-  expect(find(result).map(({ type, holder }) => `${type} ${holder?.metadata.name ?? 'unknown'}`)).toEqual(expected);
+  const found = find(result).map(
+    ({ type, holder, isHolderInferred }) =>
+      `${type} ${holder?.metadata.name ?? 'unknown'}${isHolderInferred ? ' (inferred)' : ''}`,
+  );
+  expect(found).toEqual(expected);
 });
 
 test('lists failed sources and unread servers as gaps, but not a pooler', () => {

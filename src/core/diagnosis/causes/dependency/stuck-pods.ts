@@ -39,7 +39,7 @@ const confidences = { somePods: 0.75, allPods: 0.62 };
 /** Detects running pods that have stopped working: hung, cut off from the network, or with bad state in memory. */
 export const podsStuck = defineCause({
   id: 'workload.pods-stuck',
-  title: 'Running pod has stopped working for an unknown reason',
+  title: 'Running pod is probably stuck, for an unknown reason',
   yieldsToOtherCauses: 'always',
   canComeFromRelease: ({ confidence }) => confidence <= confidences.allPods,
   kinds: longRunningKinds,

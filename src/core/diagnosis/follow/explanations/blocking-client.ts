@@ -32,7 +32,7 @@ export const explainByContention: Explainer = (trail) => {
   const workloads = components.map(({ object }) => object);
   const [contention] = error && fitsBusyServer(error) === 'no' ? [] : findContention(cluster, workloads);
   if (contention === undefined) return undefined;
-  const { type, database, holder, evidence } = contention;
+  const { type, database, holder, isHolderInferred, evidence } = contention;
   const what = type === 'lock' ? `a lock in ${database.name}` : `the connections of ${database.name}`;
   const guess = holder ? undefined : findNewClient(trail, true);
   if (guess !== undefined)
@@ -43,10 +43,13 @@ export const explainByContention: Explainer = (trail) => {
     };
   // A client on the path that takes every connection may only be busy with more requests.
   if (type === 'connections' && holder && workloads.includes(holder) && explainOverload(trail)) return undefined;
+  const who = holder
+    ? `${holder.kind} ${holder.metadata.name}${isHolderInferred ? ' probably' : ''}`
+    : 'An unknown client';
   return {
     cause: clientBlocksDependency,
     object: holder ?? database.workload ?? trail.source.object,
-    title: `${holder ? `${holder.kind} ${holder.metadata.name}` : 'An unknown client'} holds ${what}`,
+    title: `${who} holds ${what}`,
     confidence: holder ? 0.9 : 0.75,
     evidence: [...evidence.slice(0, 1), ...quoteTrail(trail), ...evidence.slice(1)],
     facts: { dependency: database.name, isTimely: true },

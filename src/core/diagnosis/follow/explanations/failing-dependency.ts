@@ -16,6 +16,9 @@ export const explainByFailingDependency: Explainer = (trail) => {
   const name = callee.component?.view.name ?? callee.address.host;
   const check = findAddressCheck(cluster, callee.address);
   const isConfirmed = check?.result === 'fails';
+  const isGuess = callee.isAssumed && !isConfirmed;
+  const server = isGuess ? `a dependency, probably ${name},` : name;
+  const external = isGuess ? `An external dependency, probably ${name},` : `External dependency ${name}`;
   const advice = certificate
     ? `For ${name}, ${certificate.advice}`
     : `Ask the owner of ${name} whether it has an outage, and check for firewall changes. It is outside the cluster`;
@@ -24,10 +27,10 @@ export const explainByFailingDependency: Explainer = (trail) => {
     // It can be the client's trust store or address that is wrong, but never its fault that a certificate has expired.
     object: (certificate?.reason === 'expired' && callee.component?.object) || source.object,
     title: certificate
-      ? `The TLS certificate of ${name} is refused: ${certificate.reason}`
-      : `External dependency ${name} ${isTimeout(error) ? 'does not answer in time' : 'is failing'}`,
+      ? `The TLS certificate of ${server} is refused: ${certificate.reason}`
+      : `${external} ${isTimeout(error) ? 'does not answer in time' : 'is failing'}`,
     // A check of the address confirms what the error only suggests.
-    confidence: (hasImpact ? 0.78 : 0.4) + (isConfirmed ? 0.12 : callee.isAssumed ? -0.12 : 0),
+    confidence: (hasImpact ? 0.78 : 0.4) + (isConfirmed ? 0.12 : isGuess ? -0.12 : 0),
     evidence: [
       quoteError(trail, error),
       ...(isConfirmed ? [check.evidence] : []),

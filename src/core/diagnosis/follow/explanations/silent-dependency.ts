@@ -56,8 +56,10 @@ export const explainBySilentSource: Explainer = (trail) => {
     from: citeObject(source.object),
     message: `may only be waiting for ${names}, whose state Mendgate cannot see. Check ${names} first`,
   };
-  const explanation = toExplanation(source, 'has stopped answering', [silence, ...quoteFailure(trail, source)]);
-  return names === '' ? explanation : { ...explanation, confidence: 0.5, evidence: [...explanation.evidence, doubt] };
+  const evidence = [silence, ...quoteFailure(trail, source)];
+  return names === ''
+    ? toExplanation(source, 'is probably hung', evidence)
+    : { ...toExplanation(source, 'may be hung', [...evidence, doubt]), confidence: 0.5 };
 };
 
 /** A broker logs a state such as an alarm only once. */
