@@ -55,39 +55,45 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
   const recorded = listRecorded(cluster, namespace);
   // The rollback of a failed revert repeats a change, which keeps its own time. Otherwise the latest repetition counts.
   const { repeats = [], edits = [] } = Object.groupBy(recorded, (item) => (isOwnFix(item) ? 'repeats' : 'edits'));
-  const joined = joinEdits(edits);
+  const revisions = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
+    compareRevisions(cluster, object),
+  );
+  const serving = new Set(
+    revisions
+      .filter(({ lastAt }) => lastAt !== undefined)
+      .flatMap((item) => item.fields.map((field) => toValueKey(item, field, field.before))),
+  );
+  const joined = joinEdits(edits, serving);
   const latest = new Map(
     [...joined, ...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
   );
-  const revised = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
-    compareRevisions(cluster, object).map((item) => {
-      const [same] = item.fields
-        .flatMap((field) => latest.get(toKey(item, field)) ?? [])
-        .sort((a, b) => compareStrings(a.at, b.at));
-      const { at = item.at, by, revision, commit, wasHealthy, isRevert } = same ?? {};
-      const authors = item.fields.map((field) => [field, latest.get(toKey(item, field))?.by ?? ''] as const);
-      const laterAuthors = new Map(authors.filter(([, author]) => author !== '' && author !== by));
-      // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped. A revert reuses one.
-      const isMisdated = at < item.at || isRevert || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;
-      return {
-        ...item,
-        laterAuthors,
-        by,
-        revision,
-        commit,
-        isRevert,
-        wasHealthy: item.wasHealthy ?? wasHealthy,
-        ...(isMisdated && { at }),
-      };
-    }),
-  );
+  const revised = revisions.map((item) => {
+    const [same] = item.fields
+      .flatMap((field) => latest.get(toKey(item, field)) ?? [])
+      .sort((a, b) => compareStrings(a.at, b.at));
+    const { at = item.at, by, revision, commit, wasHealthy, isRevert } = same ?? {};
+    const authors = item.fields.map((field) => [field, latest.get(toKey(item, field))?.by ?? ''] as const);
+    const laterAuthors = new Map(authors.filter(([, author]) => author !== '' && author !== by));
+    // With the Recreate strategy, a ReplicaSet is created only once the old pods have stopped. A revert reuses one.
+    const isMisdated = at < item.at || isRevert || secondsBetween(item.lastAt ?? item.at, at) > reuseSeconds;
+    return {
+      ...item,
+      laterAuthors,
+      by,
+      revision,
+      commit,
+      isRevert,
+      wasHealthy: item.wasHealthy ?? wasHealthy,
+      ...(isMisdated && { at }),
+    };
+  });
   const byPath = Map.groupBy(
     edits.flatMap((item) => item.fields.map((field) => ({ key: toPathKey(item, field), ...item }))),
     ({ key }) => key,
   );
   const seen = new Set<unknown>();
   const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
-  return [...joinEdits(revised), ...joined, ...repeats]
+  return [...joinEdits(revised, serving), ...joined, ...repeats]
     .map((item) => ({
       ...item,
       fields: item.fields.filter(
@@ -110,6 +116,8 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
 export const isOwnFix = ({ by }: Difference): boolean => isOwnManager(by);
 
 const toPathKey = ({ target }: Difference, { path }: FieldDiff) => canonicalize([toTargetKey(target), path]);
+const toValueKey = ({ target }: Difference, { path }: FieldDiff, value: unknown) =>
+  canonicalize([toTargetKey(target), path, value ?? null]);
 const toKey = ({ target }: Pick<Difference, 'target'>, { path, before, after }: FieldDiff) =>
   canonicalize([toTargetKey(target), path, before ?? null, after ?? null]);
 
@@ -120,25 +128,25 @@ const provenSeconds = 600;
  * Extends each edit over the later edits of the same field, because an attempt to correct a value may be wrong too.
  *
  * @param edits - Oldest first.
+ * @param serving - The values of revisions that still have available pods. No edit is extended past one of them.
  * @returns Newest first, without the edits that replaced an unproven value.
  */
-function joinEdits(edits: readonly Difference[]): Difference[] {
+function joinEdits(edits: readonly Difference[], serving: ReadonlySet<unknown>): Difference[] {
   /** By a value that a field had: the edit that replaced it, extended to the present. */
   const next = new Map<unknown, { field: FieldDiff } & Pick<Difference, 'at' | 'by'>>();
   const unproven = new Set<FieldDiff>();
   const joined = edits.toReversed().map((item) => {
-    const toState = ({ path }: FieldDiff, value: unknown) =>
-      canonicalize([toTargetKey(item.target), path, value ?? null]);
     const laterAuthors = new Map(item.laterAuthors);
     const fields = item.fields.map((field) => {
-      const later = next.get(toState(field, field.after));
+      const result = toValueKey(item, field, field.after);
+      const later = serving.has(result) ? undefined : next.get(result);
       const isJoined = later !== undefined && !isJsonEqual(field.before, later.field.after);
       const { before: _, ...end } = later?.field ?? field;
       const extended = isJoined ? { ...end, ...(field.before !== undefined && { before: field.before }) } : field;
       if (isJoined && secondsBetween(item.at, later.at) <= provenSeconds) unproven.add(later.field);
       const by = isJoined ? later.by : item.by;
       if (by !== undefined && by !== item.by) laterAuthors.set(extended, by);
-      next.set(toState(field, field.before), { field: extended, at: item.at, by });
+      next.set(toValueKey(item, field, field.before), { field: extended, at: item.at, by });
       return extended;
     });
     return { ...item, fields, laterAuthors };
