@@ -1,10 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
+import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import type { AwsEvidence, AwsResourceChange, AwsResourceEvidence } from '../../../../src/contracts/aws/evidence.ts';
 import { formatFieldName } from '../../../../src/contracts/changes/change.ts';
 import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
+import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { diffSettings } from '../../../../src/core/evidence/aws/settings.ts';
+import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import {
   at,
   database,
@@ -23,6 +27,8 @@ type Resource = AwsResourceEvidence;
 type Alarm = AwsEvidence['alarms'][number];
 type Settings = Record<string, Json>;
 
+const { guardrails } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
+
 /** The failures begin this many minutes ago. */
 const onset = 10;
 const rise = (before: number | undefined, after: number) => stepAt(onset, before, after);
@@ -36,15 +42,14 @@ function explain(alarm: string | Alarm, ...resources: [Resource, ...Resource[]])
     alertedAt: minutesAgo(5),
     alarms: typeof alarm === 'string' ? [] : [alarm],
     gaps: [],
-    enabledActions: [],
+    enabledActions: [...AwsActionId.options],
   };
-  const { findings, evidenceGaps } = diagnose(
-    { schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws },
-    {},
-  );
+  const record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws };
+  const { findings, evidenceGaps } = suggestFixes(diagnose(record, {}), record, guardrails);
   const [blamed] = listBlamed(findings[0]?.analysis ?? {});
   return {
     titles: findings.map(({ cause }) => cause.title),
+    actions: findings[0]?.actions ?? [],
     undo: blamed?.fields?.map(({ path }) => formatFieldName(path)),
     evidence: (findings[0]?.evidence ?? evidenceGaps[0]?.observations ?? []).map(({ message }) => message).join('\n'),
   };
@@ -245,6 +250,13 @@ test.for([
   expect(explain('Errors', changed(failing(error), onset, before, after)).titles[0]).toContain(title);
 });
 
+test('a less likely change is undone only on request if the most likely one needs a human', () => {
+  const limited = changed(failing(bug), onset, { reservedConcurrency: 200 }, { reservedConcurrency: 150 });
+  const { actions } = explain('Errors', changed(limited, onset, env({ KEY: 'secret:1785a5e5' }), env({})));
+  expect(actions.filter(({ executable }) => executable)).toEqual([]);
+  expect(actions.find(({ onRequest }) => onRequest)?.message).toContain('Restore reservedConcurrency');
+});
+
 describe('a change is only context', () => {
   test.for<[string, Resource]>([
     ['if requests succeeded after it', changed(failing(bug), onset + 8, ...renamed)],
@@ -303,7 +315,7 @@ test('a change to the role of a function that is denied a call is named, with th
     message: 'DeleteRolePolicy',
     object: { kind: 'AWS::IAM::Role', name: 'app' },
   };
-  expect(explain('Errors', { ...denied, changes: [change] })).toEqual({
+  expect(explain('Errors', { ...denied, changes: [change] })).toMatchObject({
     titles: ['A change to IAM Role app probably caused the failure'],
     undo: undefined,
     evidence: expect.stringMatching(/^DeleteRolePolicy.*by dana.*\n.*dynamodb:PutItem/),
