@@ -11,7 +11,7 @@ import { diffFields, findTarget } from '../actions/edit.ts';
 import { findAction } from '../actions/registry.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import { findWorkload, getRevisions, getTemplatePath } from '../actions/workloads/workload.ts';
-import { findSuspect, hasServed } from '../diagnosis/causes/changes/suspect-change.ts';
+import { hasServed } from '../diagnosis/causes/changes/suspect-change.ts';
 import { deriveActionCalls, type FindingContext, listOptionalCalls } from '../diagnosis/causes/derive.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import type { AnalyzedFinding, DiagnosisResult } from '../diagnosis/result.ts';
@@ -46,7 +46,7 @@ export function suggestRemediations(
   record: ClusterStateRecord,
 ): SuggestedAction[] {
   const context = { analysis, cluster: getClusterState(record), guardrails };
-  const derived = record.probes ? listProbeFixes(analysis) : deferWeakerUndos(analysis, listDerivedFixes(context));
+  const derived = record.probes ? listProbeFixes(analysis) : listDerivedFixes(context);
   const complete = derived.filter(({ executable }) => executable);
   const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
   // An incomplete or refused fix takes the place of the analyzer's advice for the same action.
@@ -60,19 +60,6 @@ export function suggestRemediations(
     ...listOptionalFixes(context),
   ]);
   return [...suggestions].map((item, index) => (index === 0 ? stripLeadingOr(item) : item));
-}
-
-/** If only a human can undo the most likely change, undoing a less likely one is no substitute. A user can still ask for it. */
-function deferWeakerUndos(analysis: AnalysisResult, fixes: readonly SuggestedAction[]): SuggestedAction[] {
-  const best = analysis.suspects?.[0]?.confidence;
-  const { strongest = [], weaker = [] } = Object.groupBy(fixes, (fix) => {
-    const suspect = findSuspect(analysis, fix);
-    return suspect === undefined ? 'other' : suspect.confidence === best ? 'strongest' : 'weaker';
-  });
-  const isManual = strongest.length > 0 && strongest.every(({ refusal }) => refusal !== undefined);
-  return fixes.map((fix) =>
-    isManual && fix.executable && weaker.includes(fix) ? { ...fix, executable: false, onRequest: true } : fix,
-  );
 }
 
 const listProbeFixes = ({ facts }: AnalysisResult): SuggestedAction[] =>

@@ -311,7 +311,7 @@ function toTitle(confidence: number, [first]: readonly Suspect[]): string {
   if (confidence < likelySuspect) return 'Cause unknown: no recent change is a likely cause';
   return first?.stopReason === undefined
     ? suspectChange.title
-    : `${first.object.kind} ${first.object.name} was stopped on purpose`;
+    : `${first.object.kind} ${first.object.name} was scaled to zero, with a stated reason`;
 }
 
 const maxFields = 4;

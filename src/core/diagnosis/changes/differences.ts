@@ -58,12 +58,13 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
   const revisions = listWorkloadSummaries(cluster, namespace).flatMap(({ object }) =>
     compareRevisions(cluster, object),
   );
-  const serving = new Set(
+  // A difference with `lastAt` starts at a revision that still serves, so its earlier values are in use.
+  const servingValues = new Set(
     revisions
       .filter(({ lastAt }) => lastAt !== undefined)
       .flatMap((item) => item.fields.map((field) => toValueKey(item, field, field.before))),
   );
-  const joined = joinEdits(edits, serving);
+  const joined = joinEdits(edits, servingValues);
   const latest = new Map(
     [...joined, ...repeats, ...edits].flatMap((item) => item.fields.map((field) => [toKey(item, field), item])),
   );
@@ -93,7 +94,7 @@ export const listDifferences = memoizeByState((cluster, namespace: string | unde
   );
   const seen = new Set<unknown>();
   const isFirst = (key: unknown) => !seen.has(key) && Boolean(seen.add(key));
-  return [...joinEdits(revised, serving), ...joined, ...repeats]
+  return [...joinEdits(revised, servingValues), ...joined, ...repeats]
     .map((item) => ({
       ...item,
       fields: item.fields.filter(
@@ -128,10 +129,10 @@ const provenSeconds = 600;
  * Extends each edit over the later edits of the same field, because an attempt to correct a value may be wrong too.
  *
  * @param edits - Oldest first.
- * @param serving - The values of revisions that still have available pods. No edit is extended past one of them.
+ * @param servingValues - Those that a stuck rollout has not replaced yet. No edit is extended past one of them.
  * @returns Newest first, without the edits that replaced an unproven value.
  */
-function joinEdits(edits: readonly Difference[], serving: ReadonlySet<unknown>): Difference[] {
+function joinEdits(edits: readonly Difference[], servingValues: ReadonlySet<unknown>): Difference[] {
   /** By a value that a field had: the edit that replaced it, extended to the present. */
   const next = new Map<unknown, { field: FieldDiff } & Pick<Difference, 'at' | 'by'>>();
   const unproven = new Set<FieldDiff>();
@@ -139,7 +140,7 @@ function joinEdits(edits: readonly Difference[], serving: ReadonlySet<unknown>):
     const laterAuthors = new Map(item.laterAuthors);
     const fields = item.fields.map((field) => {
       const result = toValueKey(item, field, field.after);
-      const later = serving.has(result) ? undefined : next.get(result);
+      const later = servingValues.has(result) ? undefined : next.get(result);
       const isJoined = later !== undefined && !isJsonEqual(field.before, later.field.after);
       const { before: _, ...end } = later?.field ?? field;
       const extended = isJoined ? { ...end, ...(field.before !== undefined && { before: field.before }) } : field;

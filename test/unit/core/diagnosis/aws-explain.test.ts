@@ -1,14 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
-import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import type { AwsEvidence, AwsResourceChange, AwsResourceEvidence } from '../../../../src/contracts/aws/evidence.ts';
 import { formatFieldName } from '../../../../src/contracts/changes/change.ts';
 import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
-import type { ClusterStateRecord } from '../../../../src/contracts/diagnosis/cluster-state.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { diffSettings } from '../../../../src/core/evidence/aws/settings.ts';
-import { suggestFixes } from '../../../../src/core/planning/suggestions.ts';
 import {
   at,
   database,
@@ -27,8 +23,6 @@ type Resource = AwsResourceEvidence;
 type Alarm = AwsEvidence['alarms'][number];
 type Settings = Record<string, Json>;
 
-const { guardrails } = readDefaultConfig('layers/default-config', 'layers/default-config').config;
-
 /** The failures begin this many minutes ago. */
 const onset = 10;
 const rise = (before: number | undefined, after: number) => stepAt(onset, before, after);
@@ -42,14 +36,15 @@ function explain(alarm: string | Alarm, ...resources: [Resource, ...Resource[]])
     alertedAt: minutesAgo(5),
     alarms: typeof alarm === 'string' ? [] : [alarm],
     gaps: [],
-    enabledActions: [...AwsActionId.options],
+    enabledActions: [],
   };
-  const record: ClusterStateRecord = { schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws };
-  const { findings, evidenceGaps } = suggestFixes(diagnose(record, {}), record, guardrails);
+  const { findings, evidenceGaps } = diagnose(
+    { schema: 'mendgate.cluster-state/1', source: 'test', at, reads: [], aws },
+    {},
+  );
   const [blamed] = listBlamed(findings[0]?.analysis ?? {});
   return {
     titles: findings.map(({ cause }) => cause.title),
-    actions: findings[0]?.actions ?? [],
     undo: blamed?.fields?.map(({ path }) => formatFieldName(path)),
     evidence: (findings[0]?.evidence ?? evidenceGaps[0]?.observations ?? []).map(({ message }) => message).join('\n'),
   };
@@ -250,11 +245,18 @@ test.for([
   expect(explain('Errors', changed(failing(error), onset, before, after)).titles[0]).toContain(title);
 });
 
-test('a less likely change is undone only on request if the most likely one needs a human', () => {
-  const limited = changed(failing(bug), onset, { reservedConcurrency: 200 }, { reservedConcurrency: 150 });
-  const { actions } = explain('Errors', changed(limited, onset, env({ KEY: 'secret:1785a5e5' }), env({})));
-  expect(actions.filter(({ executable }) => executable)).toEqual([]);
-  expect(actions.find(({ onRequest }) => onRequest)?.message).toContain('Restore reservedConcurrency');
+describe('a change that only a human can undo', () => {
+  const removeKey = (resource: Resource) => changed(resource, onset, env({ KEY: 'secret:1785a5e5' }), env({}));
+
+  test('makes a less likely one context', () => {
+    const limited = changed(failing(bug), onset, { reservedConcurrency: 200 }, { reservedConcurrency: 150 });
+    expect(explain('Errors', removeKey(limited)).evidence).toContain('also changed: reservedConcurrency');
+  });
+
+  test('follows an equally likely one that a plan can undo', () => {
+    const edited = changed(failing(bug), onset, { handler: 'a.run' }, { handler: 'b.run' });
+    expect(explain('Errors', removeKey(edited)).undo).toEqual(['handler']);
+  });
 });
 
 describe('a change is only context', () => {
@@ -315,7 +317,7 @@ test('a change to the role of a function that is denied a call is named, with th
     message: 'DeleteRolePolicy',
     object: { kind: 'AWS::IAM::Role', name: 'app' },
   };
-  expect(explain('Errors', { ...denied, changes: [change] })).toMatchObject({
+  expect(explain('Errors', { ...denied, changes: [change] })).toEqual({
     titles: ['A change to IAM Role app probably caused the failure'],
     undo: undefined,
     evidence: expect.stringMatching(/^DeleteRolePolicy.*by dana.*\n.*dynamodb:PutItem/),

@@ -757,7 +757,7 @@ it('does not present a stop with a stated reason as a faulty change', () => {
     delete metadata.annotations[changeCause];
   });
   const { finding } = investigate({ objects, changes: [stop] });
-  expect(finding?.cause.title).toBe('Deployment front was stopped on purpose');
+  expect(finding?.cause.title).toBe('Deployment front was scaled to zero, with a stated reason');
 });
 
 it('undoes a new image before it estimates a larger memory limit', () => {

@@ -9,6 +9,7 @@ import { findRecent, isViewOf } from '../../../evidence/aws/view.ts';
 import { dropUrlPaths } from '../../../evidence/logs/matcher.ts';
 import type { Onset } from '../../../evidence/logs/rates.ts';
 import type { LogSignalKind } from '../../../evidence/logs/signal.ts';
+import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { taskFailure } from '../../causes/aws/ecs.ts';
 import { findMention, hasWord } from '../../changes/field-weight.ts';
 import { toAwsResource } from '../links.ts';
@@ -66,17 +67,35 @@ export function rankChanges(failure: Failure): RankedChange[] {
         .filter(({ at, notBefore = at }) => secondsBetween(findLastOnset(component, onset), notBefore) <= clockSeconds)
         .map((change) => rankChange(failure, component, change)),
     )
-    .sort((a, b) => b.suspect.confidence - a.suspect.confidence || secondsBetween(a.change.at, b.change.at))
+    .sort(
+      (a, b) =>
+        b.suspect.confidence - a.suspect.confidence ||
+        Number(canBeUndone(b)) - Number(canBeUndone(a)) ||
+        secondsBetween(a.change.at, b.change.at),
+    )
     .slice(0, maxSuspects);
-  const isShown = ranked.some(({ suspect }) => suspect.reason === 'named');
-  return ranked.map((item) => (isShown && item.suspect.reason === 'onset' ? toContext(item) : item));
+  // Time alone is no reason to undo a change if the errors name another, or if a likelier one needs a human.
+  const isNamed = ranked.some(({ suspect }) => suspect.reason === 'named');
+  const [best] = ranked;
+  return ranked.map((item) => {
+    if (item.suspect.reason !== 'onset') return item;
+    if (isNamed) return toContext(item, 'the errors name another change');
+    return best === undefined || item === best || canBeUndone(best)
+      ? item
+      : toContext(item, 'another change fits better');
+  });
 }
 
-/** Time alone is no reason to undo a change if the errors name another, also one that cannot be undone. */
-const toContext = ({ suspect: { reason: _, ...suspect }, ...item }: RankedChange): RankedChange => ({
+/** Whether a plan can restore any of the changed settings. A masked earlier value rules a plan out. */
+export function canBeUndone({ component, suspect: { fields = [] } }: RankedChange): boolean {
+  const writable = fields.filter((field) => getSetting(component.view, field).restoredBy);
+  return writable.length > 0 && !writable.some(({ before = null }) => hasPlaceholder(before));
+}
+
+const toContext = ({ suspect: { reason: _, ...suspect }, ...item }: RankedChange, why: string): RankedChange => ({
   ...item,
   suspect: { ...suspect, confidence: confidences.context },
-  why: 'the errors name another change',
+  why,
 });
 
 /** A second fault can begin after the first, so a change may precede any symptom of its resource. */

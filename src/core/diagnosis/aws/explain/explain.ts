@@ -20,8 +20,7 @@ import { suspectChange } from '../../causes/changes/suspect-change.ts';
 import { dependencyFailing, failureStartsHere } from '../../causes/requests/registry.ts';
 import { addEvidence } from '../../hypothesis.ts';
 import { listLinksTo, toAwsResource } from '../links.ts';
-import { type RankedChange, rankChanges } from './blame.ts';
-import { getSetting } from './changes.ts';
+import { canBeUndone, type RankedChange, rankChanges } from './blame.ts';
 import {
   type Component,
   describeSignals,
@@ -214,9 +213,6 @@ function quoteFailure(component: Component): CitedLine[] {
   const errors = quoteErrors(component, listNewErrors(component).slice(0, 1));
   return [...errors, ...describeSignals([component]).slice(0, 2 - errors.length)];
 }
-
-const canBeUndone = ({ component, suspect }: RankedChange): boolean =>
-  suspect.fields?.some((field) => getSetting(component.view, field).restoredBy) === true;
 
 function describeChange({ change, suspect, field, why }: RankedChange): CitedLine {
   const { at, notBefore, by, message } = change;
