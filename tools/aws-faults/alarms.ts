@@ -25,6 +25,24 @@ function defineAlarm(id: AlarmId, app: string, apiId: string) {
   return { id, AlarmName: `${app}-${id}`, Metric, metricStat, stat, threshold, isLow, state };
 }
 
+/** The reason for a change of state. As in CloudWatch's, a minute without data is called missing, and not zero. */
+function describeReason(
+  { isLow, threshold }: ReturnType<typeof defineAlarm>,
+  state: string,
+  values: readonly (number | undefined)[],
+): string {
+  const present = values.filter((value) => value !== undefined);
+  const missing = values.length - present.length;
+  const comparison = `${state === 'OK' ? 'not ' : ''}${isLow ? 'less than' : 'greater than or equal to'}`;
+  const measured =
+    present.length > 0
+      ? `the last datapoints [${present.join(', ')}] were ${comparison} the threshold (${threshold})`
+      : `no datapoints were received for ${missing} ${missing === 1 ? 'period' : 'periods'}`;
+  const subject = missing === 1 ? 'datapoint was' : 'datapoints were';
+  const treatment = ` and ${missing} missing ${subject} treated as [${isLow ? 'Breaching' : 'NonBreaching'}]`;
+  return `Threshold Crossed: ${measured}${missing > 0 ? treatment : ''}.`;
+}
+
 /** Creates the alarms. Returns a function that evaluates them over sliding minutes, and lists those that began to fire. */
 export async function createAlarms(
   endpoint: string,
@@ -47,7 +65,7 @@ export async function createAlarms(
     });
     await cloudwatch.setAlarmState({ AlarmName, StateValue: 'OK', StateReason: 'No datapoint is breaching.' });
   }
-  async function readMinute(end: number): Promise<number[]> {
+  async function readMinute(end: number): Promise<(number | undefined)[]> {
     const { MetricDataResults = [] } = await cloudwatch.getMetricData({
       StartTime: new Date(end - 60_000),
       EndTime: new Date(end),
@@ -56,9 +74,10 @@ export async function createAlarms(
         MetricStat: { Metric, Period: 60, Stat: stat },
       })),
     });
-    return MetricDataResults.map(({ Values = [] }, index) =>
-      alarms[index]?.stat === 'Sum' ? Values.reduce((sum, value) => sum + value, 0) : Math.max(0, ...Values),
-    );
+    return MetricDataResults.map(({ Values = [] }, index) => {
+      if (Values.length === 0) return undefined;
+      return alarms[index]?.stat === 'Sum' ? Values.reduce((sum, value) => sum + value, 0) : Math.max(...Values);
+    });
   }
   return async () => {
     const minutes = await Promise.all(
@@ -67,11 +86,11 @@ export async function createAlarms(
     const fired: AlarmId[] = [];
     for (const [index, alarm] of alarms.entries()) {
       const { AlarmName, threshold, isLow, metricStat, state: previousState } = alarm;
-      const values = minutes.map((minute) => minute[index] ?? 0);
-      const value = values.every((item) => item < threshold === isLow) ? 'ALARM' : 'OK';
+      const values = minutes.map((minute) => minute[index]);
+      // Zero has the effect of each alarm's treatment of missing data.
+      const value = values.every((item = 0) => item < threshold === isLow) ? 'ALARM' : 'OK';
       if (value === previousState.value) continue;
-      const comparison = `${value === 'OK' ? 'not ' : ''}${isLow ? 'less than' : 'greater than or equal to'}`;
-      const reason = `Threshold Crossed: the last datapoints [${values.join(', ')}] were ${comparison} the threshold (${threshold}).`;
+      const reason = describeReason(alarm, value, values);
       alarm.state = { value, timestamp: new Date().toISOString() };
       await cloudwatch.setAlarmState({ AlarmName, StateValue: value, StateReason: reason });
       const configuration = { metrics: [{ id: 'm1', metricStat, returnData: true }] };
