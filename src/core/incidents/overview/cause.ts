@@ -45,10 +45,11 @@ export function describeCause(facts: OverviewFacts): string | undefined {
 const listsChangesOnly = ({ cause, evidence }: Finding): boolean =>
   cause.id === suspectChange.id && !evidence.some(({ role }) => role === 'suspect');
 
+/** Another finding can be a second fault, or another view of the first. */
 function describeOthers([next, ...rest]: readonly Finding[]): string[] {
   if (next === undefined) return [];
   const more = rest.length > 0 ? `, and ${rest.length} more` : '';
-  return [`Another problem: "${next.cause.title}" in ${next.object.name}${more}.`];
+  return [`Also found: "${next.cause.title}" in ${next.object.name}${more}.`];
 }
 
 const removeNumbers = (text: string): string => text.replace(/\d+/g, '');

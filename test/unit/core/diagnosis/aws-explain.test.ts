@@ -340,7 +340,7 @@ describe('errors and signals', () => {
     );
     const web = { ...service({ running: 1 }, {}, 'Task stopped: failed ELB health checks'), logs: [] };
     expect(explain('UnHealthyHostCount', targets, calling(listing(web, targets), db), db)).toMatchObject({
-      titles: ['The failure starts in quotes'],
+      titles: ['quotes is failing for an unknown reason'],
       evidence: expect.stringMatching(/still waiting.*DatabaseConnections rose from 12 to 60/s),
     });
   });

@@ -138,7 +138,7 @@ describe('what the errors say', () => {
   test('the exception of the innermost workload is quoted, and not the access line of the alerting one', async () => {
     const error = javaTrace('java.lang.ArithmeticException: Rounding necessary');
     expect(await investigate({ front: front(toOrders), orders: orders(toDatabase, error), db: database })).toEqual({
-      title: 'The failure starts in orders',
+      title: 'orders is failing for an unknown reason',
       evidence: expect.stringContaining('ArithmeticException: Rounding necessary'),
       fixes: [],
     });
@@ -181,14 +181,14 @@ describe('what the errors say', () => {
   ] as const)('an external dependency is not blamed for %s', async ([, error]) => {
     const app = orders({ ...toDatabase, GATEWAY: 'https://api.psp.example/v1' }, error);
     expect((await investigate({ front: front(toOrders), orders: app, db: database })).title).toMatch(
-      /^(The failure starts in|Calls from) orders/,
+      /^(orders is failing for an unknown reason|Calls from orders)/,
     );
   });
 
   test('of two dependencies with new errors, the one that logs more is followed', async () => {
     const db = { ...database, log: [earlier('LOG: checkpoint'), lately('ERROR: duplicate key value', 25)] };
     const result = await investigate({ front: front({ ...toDatabase, ...toOrders }), db, orders: orders({}, bug) });
-    expect(result.title).toBe('The failure starts in orders');
+    expect(result.title).toBe('orders is failing for an unknown reason');
   });
 
   test('an error that began before the log window is still shown', async () => {
@@ -204,7 +204,7 @@ describe('what the errors say', () => {
       orders: orders(toDatabase, 'ERROR out of coupons'),
       db: noisy,
     });
-    expect(result.title).toBe('The failure starts in orders');
+    expect(result.title).toBe('orders is failing for an unknown reason');
   });
 
   test.for([
@@ -237,7 +237,9 @@ describe('what the errors say', () => {
   test('no address is named if two fit', async () => {
     const env = { GATEWAY: 'https://api.psp.example', MAILER: 'https://api.mail.example' };
     const app = orders(env, javaTrace('java.net.SocketTimeoutException: Read timed out'));
-    expect((await investigate({ front: front(toOrders), orders: app })).title).toBe('The failure starts in orders');
+    expect((await investigate({ front: front(toOrders), orders: app })).title).toBe(
+      'orders is failing for an unknown reason',
+    );
   });
 
   test('the expired certificate of a pooler is named, although its address shows no TLS', async () => {
@@ -406,7 +408,10 @@ describe('demand and capacity', () => {
   });
 
   test('a consumer that works as usual is left alone', async () => {
-    expect(await run(always('INFO rendered page'))).toMatchObject({ title: 'The failure starts in front', fixes: [] });
+    expect(await run(always('INFO rendered page'))).toMatchObject({
+      title: 'front is failing for an unknown reason',
+      fixes: [],
+    });
   });
 });
 

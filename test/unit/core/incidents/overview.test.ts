@@ -134,7 +134,7 @@ test.for<[string, Parts, object]>([
         ],
       },
     }),
-    { why: 'Calls fail. Suspected change to api: port changed (by ada …). Another problem: "Disk is full" in db.' },
+    { why: 'Calls fail. Suspected change to api: port changed (by ada …). Also found: "Disk is full" in db.' },
   ],
   [
     'a new tag of an image, within one minute',

@@ -138,7 +138,7 @@ function fitField(context: FitContext, field: FieldDiff): Fit {
   const weight = weighField(context, field);
   const limited = findLimitedSignal(context, field);
   if (limited !== undefined)
-    return { confidence: confidences.limit, reason: 'failing', why: `such a limit affects ${limited}` };
+    return { confidence: confidences.limit, reason: 'failing', why: `this setting affects ${limited}` };
   const mention = weight > 0.1 && !isServed ? findInErrors(context, field) : undefined;
   return mention
     ? {

@@ -276,9 +276,9 @@ function explainByErrors(
     });
   }
   return toAnalysis(source, failureStartsHere, {
-    title: `The failure starts in ${name}`,
+    title: `${name} is failing for an unknown reason`,
     confidence: errors.length > 0 ? 0.55 : 0.45,
     evidence: [...quoteFailure(source), ...relayed, ...quoteErrors(source, errors.slice(1, 2))],
-    advice: `Ask the owner of ${name} ${errors.length > 0 ? 'what this error means' : 'why these metrics moved'}`,
+    advice: `Ask the owner of ${name} ${errors.length > 0 ? 'what this log line means' : 'why these metrics moved'}`,
   });
 }

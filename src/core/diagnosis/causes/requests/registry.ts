@@ -97,7 +97,7 @@ export const dependencyFailing = defineFollowedCause({
 /** The last workload on a path that shows the failure, for a reason that is not known. */
 export const failureStartsHere = defineFollowedCause({
   id: 'workload.failure-starts-here',
-  title: 'The failure starts in this workload',
+  title: 'Workload is failing for an unknown reason',
   yieldsToOtherCauses: 'always',
   facts: {},
   recommendations: ['escalate'],

@@ -7,7 +7,7 @@ import { isTroubled } from '../components.ts';
 import type { Trail } from '../trail.ts';
 import { type Explanation, quoteError, quoteFailure } from './explanation.ts';
 
-/** Says where the failure starts and what shows there, if nothing says why. */
+/** Says where the trail ends and what shows there, if nothing says why. A silent dependency may still be at fault. */
 export function describeSource(trail: Trail): Explanation {
   const { cluster, source, error, callee, hasImpact } = trail;
   const { object, view, errors, changes, dependencies } = source;
@@ -21,13 +21,15 @@ export function describeSource(trail: Trail): Explanation {
   const called = callee?.component?.view.name;
   const advice = called
     ? `Find out why the calls of ${view.name} to ${called} fail: ${called} logs no errors`
-    : `Ask the owner of ${view.name} ${error ? 'what this error means' : 'why it fails: it logs no reason'}`;
+    : `Ask the owner of ${view.name} ${error ? 'what this log line means' : 'why it fails: it logs no reason'}`;
   return {
     cause: failureStartsHere,
     object,
     title: called
       ? `Calls from ${view.name} to ${called} fail`
-      : `The ${hasImpact ? 'failure starts' : 'only errors are'} in ${view.name}`,
+      : hasImpact
+        ? `${view.name} is failing for an unknown reason`
+        : `The only errors are in ${view.name}`,
     confidence: hasImpact ? (error ? 0.55 : 0.45) : 0.3,
     evidence: [
       ...quoteFailure(trail, source),
