@@ -9,7 +9,7 @@ import {
   ListEventSourceMappingsCommand,
   paginateListFunctions,
 } from '@aws-sdk/client-lambda';
-import { type AwsRef, awsKinds } from '../../contracts/aws/resources.ts';
+import { type AwsRef, awsKinds, maxEarlierVersions } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseInstant } from '../../contracts/common/time.ts';
 import {
@@ -24,7 +24,6 @@ import {
 } from './session.ts';
 
 const maxAliases = 5;
-const maxEarlierVersions = 3;
 
 /** Describes a function, its aliases and its event source mappings. Their sources are related resources. */
 export async function describeFunction(session: Session, { name }: AwsRef): Promise<Described> {

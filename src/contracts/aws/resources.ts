@@ -211,3 +211,6 @@ export function formatLocation({
   const account = formatAwsLocation(located?.resource ?? resource);
   return account && cluster && leadsToCluster(resource) ? `${account} / ${cluster}` : (account ?? cluster);
 }
+
+/** How many of the versions before that of a Lambda alias are read. */
+export const maxEarlierVersions = 3;

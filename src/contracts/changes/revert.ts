@@ -41,6 +41,10 @@ export const listOtherParts = ({ id, params }: { id: string; params: Record<stri
 /** The annotation in which an author says why an object was changed. */
 export const changeCause = 'kubernetes.io/change-cause';
 
+/** A sign that a change did what its author wanted. `message` is a clause. If `isLikely`, its revert is not recommended. */
+export const Intent = z.strictObject({ message: z.string(), isLikely: z.boolean() });
+export type Intent = z.infer<typeof Intent>;
+
 /** The change that a plan reverses. All of its text is untrusted. */
 export const ReversedChange = z.strictObject({
   by: z.string().optional(),
@@ -48,6 +52,7 @@ export const ReversedChange = z.strictObject({
   revision: z.string().optional(),
   /** The `kubernetes.io/change-cause` of the changed objects, unless it is known to be about an earlier change. */
   reason: z.string().optional(),
+  intent: Intent.optional(),
   /** A clause for each part of the release that the plan leaves in place. */
   omitted: z.array(z.string()).optional(),
   /** The command that undoes the release at its source, so that the next deployment does not repeat it. */

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Resource } from '../common/resource.ts';
 import { Instant } from '../common/time.ts';
-import { ReleasePart } from './revert.ts';
+import { Intent, ReleasePart } from './revert.ts';
 
 /**
  * What links a change to a failure, other than being recent and nearby.
@@ -39,8 +39,10 @@ export const Suspect = z.strictObject({
   omitted: z.array(z.string()).min(1).optional(),
   /** Set if it worked for a while before the failure began. */
   hasServed: z.literal(true).optional(),
-  /** Set if it only stopped a workload, and its author said why. It is then undone only on request. */
+  /** Set if it only stopped a workload, and its author said why. */
   stopReason: z.string().optional(),
+  /** Added by planning, while the evidence still has the logs that show it. */
+  intent: Intent.optional(),
   /** The objects whose `kubernetes.io/change-cause` is known to be older than this release. */
   staleReasons: z.array(Resource).min(1).optional(),
   /** Set if this is only the part of an earlier suspect that the errors name. */
@@ -61,6 +63,6 @@ export const listParts = ({ object, fields, manifest, others = [] }: Suspect): R
   ...others,
 ];
 
-/** Lists the suspects of a finding that should be undone. */
+/** Lists the suspects of a finding that are named as its cause. */
 export const listBlamed = ({ suspects = [] }: { suspects?: Suspect[] | undefined }): Suspect[] =>
-  suspects.filter(({ confidence, stopReason }) => confidence >= likelySuspect && stopReason === undefined);
+  suspects.filter(({ confidence }) => confidence >= likelySuspect);

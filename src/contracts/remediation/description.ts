@@ -7,7 +7,7 @@ import { formatEffect } from '../gitops/source.ts';
 import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan } from './plan.ts';
 import type { PolicyDecision } from './policy.ts';
 import type { ApprovalRequest, Confirmation } from './remediation.ts';
-import { isIrreversible, type PlanStep } from './step.ts';
+import { hasRollback, isIrreversible, type PlanStep } from './step.ts';
 import { describeSources } from './value-source.ts';
 
 /** A plan with what is known about it. `ApprovalDetails` has every field, and a `Proposal` has some. */
@@ -145,13 +145,12 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind, earl
   // In a confirmation, rejecting is an answer to its question.
   const advice = kind === 'confirmation' ? '' : ' Reject this plan if the change must stay.';
   const irreversible = plan.steps.filter(isIrreversible).map(({ title }) => title);
-  const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(({ effect }) => effect === 'reversible');
+  const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
     ['warning', 'Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts)],
     ['warning', 'The LLM objects', opinion?.verdict === 'opposed' && opinion.reason],
-    ['warning', reversalTitle, reverses && describeAuthor(reverses) + advice],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
     ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],
@@ -161,6 +160,8 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind, earl
     ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
     ['warning', 'Undoes a fix', plan.verification.type === 'none' && plan.solution],
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
+    ['info', reversalTitle, reverses && describeAuthor(reverses) + advice],
+    ['info', 'Not checked', plan.unchecked?.join(' ')],
     ['info', 'Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason],
     ['info', 'Single-approver mode', singleApprover && `${singleApprover} approves alone, without a second review.`],
   ];

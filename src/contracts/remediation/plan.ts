@@ -234,8 +234,10 @@ export const Plan = z.strictObject({
   blastRadius: BlastRadius,
   /** What the safety check found. A plan with a warning always requires approval. */
   warnings: z.array(SafetyWarning).min(1).optional(),
-  /** The switches and new text that an LLM chose, one sentence each. An approver confirms them besides approving. */
+  /** The effects that are not known to be safe, with what each could lose. An approver confirms them besides approving. */
   toConfirm: z.array(z.string()).min(1).optional(),
+  /** A sentence for each thing that the plan depends on, and that the safety check could not see. */
+  unchecked: z.array(z.string()).min(1).optional(),
   opinion: Opinion.optional(),
 });
 export type Plan = z.infer<typeof Plan>;

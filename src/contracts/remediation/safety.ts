@@ -34,10 +34,20 @@ export const SafetyRuleId = z.enum([
   'restriction',
   'access',
   'pending-edits',
+  'intent',
+  'retention',
+  'reference',
+  'source',
+  'unknown-effect',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 
-/** A risk that the safety check found in a plan, as one sentence. */
-export const SafetyWarning = z.strictObject({ rule: z.string(), message: z.string() });
+/** A risk that the safety check found in a plan, in complete sentences. */
+export const SafetyWarning = z.strictObject({
+  rule: z.string(),
+  message: z.string(),
+  /** Set if the approver must confirm it separately. It is then also in the plan's `toConfirm`. */
+  needsConfirmation: z.literal(true).optional(),
+});
 export type SafetyWarning = z.infer<typeof SafetyWarning>;
 nameSchema({ SafetyWarning }, 'A risk that the safety check found in a plan.');

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
+import { ValueSource } from './value-source.ts';
 
 /** The action that edits any fields of one object. */
 export const patchActionId = 'object.patch';
@@ -10,12 +11,11 @@ export const sequenceActionId = 'plan.sequence';
 export const maxSequenceLength = 5;
 
 /** One call of a sequence. */
-export const SequenceStep = z.strictObject({
+export const SequenceStep = z.object({
   id: z.string(),
   target: Resource,
   params: z.record(z.string(), Json),
-  /** Set if its values come from the history or from a rule, and so not from the author of the sequence. */
-  isDerived: z.literal(true).optional(),
+  source: ValueSource.default('llm'),
 });
 export type SequenceStep = z.infer<typeof SequenceStep>;
 

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { AwsChange } from '../aws/changes.ts';
+import { FieldDiff } from '../changes/change.ts';
 import { Json, PatchOp } from '../common/json.ts';
 import { Resource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
@@ -7,6 +8,7 @@ import { ConnectionInfo } from '../connectors/request.ts';
 import { PlannedPullRequest, RenderedEffect, SourceChange } from '../gitops/source.ts';
 import { ObjectRef } from '../kubernetes/core.ts';
 import { RunbookStep } from '../runbooks/definition.ts';
+import { ValueSource, ValueSources } from './value-source.ts';
 
 /** The fields that every type of step has. */
 const StepBase = z.strictObject({
@@ -14,7 +16,12 @@ const StepBase = z.strictObject({
   title: z.string(),
   /** The resource that the step acts on. It is locked unless the step is read-only. */
   ref: Resource,
-  effect: z.enum(['read_only', 'reversible', 'irreversible']),
+  /** A `lossy` step has a rollback, but can lose data that the rollback does not bring back. */
+  effect: z.enum(['read_only', 'reversible', 'lossy', 'irreversible']),
+  /** Where the step's values come from. Absent in a plan that was stored before sources were recorded. */
+  source: ValueSource.optional(),
+  /** The sources of the fields whose values come from elsewhere, by field ID. */
+  fieldSources: ValueSources.optional(),
   /** Whether the step is safe to repeat after a crash or lost response. If not, a human is asked what happened. */
   idempotent: z.boolean(),
   /** How long the step may stay pending, up to 14 days. Defaults to the `executionTimeoutSeconds` setting. */
@@ -113,6 +120,8 @@ export const AwsStep = StepBase.extend({
   arn: z.string(),
   uid: z.string().optional(),
   change: AwsChange,
+  /** What follows from the change, such as the images and roles of a task definition. `before` is the present value. */
+  details: z.array(FieldDiff).optional(),
 });
 export type AwsStep = z.infer<typeof AwsStep>;
 
@@ -163,6 +172,10 @@ export type StepOutput = z.infer<typeof StepOutput>;
 /** Whether a step cannot be rolled back. */
 export const isIrreversible = ({ effect }: PlanStep): boolean => effect === 'irreversible';
 
+/** Whether Mendgate can give the fields of a step their earlier values. */
+export const hasRollback = ({ effect }: Pick<PlanStep, 'effect'>): boolean =>
+  effect === 'reversible' || effect === 'lossy';
+
 /** Lists the steps with their positions, in the order in which they are rolled back. */
 export const listRollbackOrder = (steps: readonly PlanStep[]): [index: number, step: PlanStep][] =>
   [...steps.entries()].reverse().sort(([, a], [, b]) => Number(a.rollBackLast ?? 0) - Number(b.rollBackLast ?? 0));
@@ -174,7 +187,7 @@ export const getPullRequestUrl = ({ pullRequest }: StepOutput): string | undefin
 /** Formats a step for an approver, with a warning if it cannot be undone or repeated. */
 export function describeStep({ title, effect, idempotent }: PlanStep): string {
   const notes = [
-    { read_only: 'read-only', reversible: 'reversible', irreversible: 'IRREVERSIBLE' }[effect],
+    { read_only: 'read-only', reversible: 'reversible', lossy: 'MAY LOSE DATA', irreversible: 'IRREVERSIBLE' }[effect],
     ...(idempotent ? [] : ['never retried']),
   ];
   return `${title} (${notes.join(', ')})`;

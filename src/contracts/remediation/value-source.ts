@@ -4,6 +4,7 @@ import { nameSchema } from '../common/schema-names.ts';
 /** Where a value in a plan comes from. Mendgate determines it: a model or a submitter cannot state it. */
 export const ValueSource = z.enum([
   'history',
+  'earlier',
   'state',
   'linked',
   'calculation',
@@ -26,6 +27,7 @@ export type ValueSources = z.infer<typeof ValueSources>;
 
 const descriptions: Record<ValueSource, string> = {
   history: "from this resource's own history",
+  earlier: 'an earlier value that the diagnosis does not point to',
   state: "from this resource's current state",
   linked: 'from an object that is linked to this resource',
   calculation: 'calculated from observed values',
@@ -38,6 +40,19 @@ const descriptions: Record<ValueSource, string> = {
   llm: 'chosen by the LLM',
   unknown: 'of unknown origin',
 };
+
+/** Describes a source as a phrase, such as "chosen by the LLM". */
+export const describeSource = (source: ValueSource): string => descriptions[source];
+
+/**
+ * Whether values from a source are known to be safe in themselves: a rule derived them, they are from just before the
+ * blamed release or Mendgate's own write, or an activated runbook has them.
+ */
+export const isDerived = (source: ValueSource): boolean =>
+  ['history', 'state', 'linked', 'calculation', 'estimate', 'default', 'typo', 'runbook'].includes(source);
+
+/** Whether the resource itself has had the values from a source. */
+export const isRestored = (source: ValueSource | undefined): boolean => source === 'history' || source === 'earlier';
 
 /** Gives every parameter the same source. */
 export const attributeValues = (params: object, source: ValueSource): ValueSources =>

@@ -23,12 +23,13 @@ export type Write = {
   restart?: Write | undefined;
   /** Set if it creates a deleted object again, whose labels and annotations therefore name its manager. */
   isRecreation?: true;
-} & (
-  | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
-  | { verb: 'create' | 'delete' }
-  /** With `pods`, `object` is their node or workload. */
-  | { verb: 'evict'; pods?: readonly KubeObject[] }
-);
+} & Pick<PlanStep, 'source' | 'fieldSources'> &
+  (
+    | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
+    | { verb: 'create' | 'delete' }
+    /** With `pods`, `object` is their node or workload. */
+    | { verb: 'evict'; pods?: readonly KubeObject[] }
+  );
 
 /** What an action would do. The plan's steps, diff and rollback are derived from `writes`, in order. */
 export interface ActionDraft {

@@ -12,9 +12,11 @@ import { applyDefaults, draftConfigMap, draftPatch, revertRules } from './change
 import { consumerKinds, explainManualKind, restartConsumers } from './changes/support.ts';
 import { listConsumers } from './consumers.ts';
 import { findTarget } from './edit.ts';
+import type { ChangeSummary } from './objects/define.ts';
 import { containsCredential, toDraft } from './objects/define.ts';
 import { nameField, parsePath, readField, toId, type Update, update } from './patch-path.ts';
 import { formatAmount } from './quantities.ts';
+import { isEdit } from './sequence.ts';
 
 /** One edit of a field. Without `value` and `input`, it removes the field. */
 export const FieldPatch = z.strictObject({
@@ -56,17 +58,23 @@ export const patchObject: Action<z.infer<typeof Patch>> = {
     const { object } = found;
     const result = applyEdits(object, edits, entered);
     if ('refused' in result) return { refused: `in ${formatResource(target)}, ${result.refused}` };
-    const { after, clauses } = result;
+    const { after, clauses, enteredFields } = result;
     const title = `${isNew ? 'Create' : 'Edit'} ${kind} ${name}: ${truncateText(clauses.join(', '), 160)}`;
     const summary = { title, solution: `In ${kind} ${name}, ${clauses.join(', ')}.` };
-    if (isNew) return draftNewConfigMap(context, summary, after);
-    if (kind !== 'ConfigMap') return draftPatch(context, summary, object, applyDefaults(object, after));
-    if (object.immutable === true) return { refused: `${formatResource(target)} is immutable` };
-    return draftConfigMap(context, summary, { object, after });
+    const draft = isNew ? draftNewConfigMap(context, summary, after) : draftEdit(context, summary, object, after);
+    if ('refused' in draft || enteredFields.size === 0) return draft;
+    const fieldSources = Object.fromEntries([...enteredFields].map((id) => [id, 'human'] as const));
+    return { ...draft, writes: draft.writes.map((write) => (isEdit(write) ? { ...write, fieldSources } : write)) };
   },
 };
 
-function draftNewConfigMap(context: ActionContext, summary: Parameters<typeof toDraft>[0], object: KubeObject) {
+function draftEdit(context: ActionContext, summary: ChangeSummary, object: KubeObject, after: KubeObject) {
+  if (object.kind !== 'ConfigMap') return draftPatch(context, summary, object, applyDefaults(object, after));
+  if (object.immutable === true) return { refused: `${formatResource(context.target)} is immutable` };
+  return draftConfigMap(context, summary, { object, after });
+}
+
+function draftNewConfigMap(context: ActionContext, summary: ChangeSummary, object: KubeObject) {
   const restarts = restartConsumers(context, listConsumers(context), JSON.stringify(object.data ?? {}));
   if ('refused' in restarts) return restarts;
   const solution = `${summary.solution} ${restarts.solution}`;
@@ -78,10 +86,11 @@ function applyEdits(
   object: KubeObject,
   edits: readonly FieldPatch[],
   entered: Record<string, Json>,
-): { after: KubeObject; clauses: string[] } | ActionRefusal {
+): { after: KubeObject; clauses: string[]; enteredFields: Set<string> } | ActionRefusal {
   let after = object;
   const clauses: string[] = [];
   const changed = new Set<string>();
+  const enteredFields = new Set<string>();
   for (const edit of edits) {
     const { path, replace, input } = edit;
     const keys = parsePath(object.kind, path);
@@ -94,12 +103,15 @@ function applyEdits(
     const isOtherPart = replace !== undefined && typeof original === 'string' && original.includes(replace);
     if (!isOtherPart && fields.some((id) => changed.has(id)))
       return { refused: `${path} changes the result of an earlier edit: give each field its final value once` };
+    if (fields.some((id) => changed.has(id) && enteredFields.has(id) !== (input !== undefined)))
+      return { refused: `${path} would get its text from two sources: ask for all of its edits, or for none` };
     if (fields.length === 0) continue;
+    if (input !== undefined) for (const id of fields) enteredFields.add(id);
     for (const id of fields) changed.add(id);
     after = result.value as KubeObject;
     clauses.push(describeEdit(keys, replace, value));
   }
-  return clauses.length > 0 ? { after, clauses } : { refused: 'the edits change nothing' };
+  return clauses.length > 0 ? { after, clauses, enteredFields } : { refused: 'the edits change nothing' };
 }
 
 function describeEdit(keys: readonly string[], replace: string | undefined, value: Json | undefined): string {

@@ -8,6 +8,7 @@ import {
   SequenceStep,
   sequenceActionId,
 } from '../../contracts/remediation/sequence.ts';
+import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { listChangedFields } from '../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
@@ -33,7 +34,7 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
     const drafts: ActionDraft[] = [];
     const edited = new Set<string>();
     let writes: Write[] = [];
-    for (const [index, { id, target, params }] of steps.entries()) {
+    for (const [index, { id, target, params, source }] of steps.entries()) {
       const action = id === sequenceActionId ? undefined : findAction(id);
       if (action === undefined || action.group === 'aws' || isAwsResource(target))
         return { refused: `${id} cannot be one of several steps` };
@@ -46,7 +47,7 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
         return { refused: `step ${index + 1} changes a field again: make all edits of a field in one step` };
       for (const field of fields) edited.add(field);
       drafts.push(draft);
-      writes = draft.writes.reduce(addWrite, writes);
+      writes = draft.writes.map((write) => attributeWrite(write, source)).reduce(addWrite, writes);
     }
     const omitted = drafts.flatMap((draft) => draft.omitted ?? []);
     const summary = {
@@ -72,6 +73,13 @@ const listEditedFields = (writes: readonly Write[]): string[] =>
         ({ id }) => `${toObjectKey(write.object)} ${id}`,
       ),
     );
+
+/** Records the source of each field, because the writes of several steps to one object are joined. */
+function attributeWrite(write: Write, source: ValueSource): Write {
+  const fields = write.verb === 'patch' ? listChangedFields(write.object, getWrittenObject(write)) : [];
+  const fieldSources = Object.fromEntries(fields.map(({ id }) => [id, source]));
+  return { ...write, source, fieldSources: { ...fieldSources, ...write.fieldSources } };
+}
 
 function withWrites(cluster: ClusterState, writes: readonly Write[]): ClusterState {
   const written = new Map(writes.filter(isEdit).map((write) => [toObjectKey(write.object), getWrittenObject(write)]));
@@ -105,8 +113,14 @@ function addWrite(writes: readonly Write[], write: Write): Write[] {
   if (write.verb === 'evict') return [...writes, write];
   if (earlier === undefined || !isEdit(write)) return [...others, write];
   const object = getWrittenObject(write);
-  if (earlier.verb !== 'patch') return writes.map((other) => (other === earlier ? { ...earlier, object } : other));
-  return [...others, { ...earlier, changes: diffFields([], earlier.object, object) }];
+  // A field whose source is not recorded then has that of the whole sequence, which is its least reliable one.
+  const sources = {
+    source: earlier.verb === 'patch' ? undefined : earlier.source,
+    fieldSources: { ...earlier.fieldSources, ...write.fieldSources },
+  };
+  if (earlier.verb !== 'patch')
+    return writes.map((other) => (other === earlier ? { ...earlier, ...sources, object } : other));
+  return [...others, { ...earlier, ...sources, changes: diffFields([], earlier.object, object) }];
 }
 
 const changesTemplate = (write: Write): boolean =>

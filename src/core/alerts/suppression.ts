@@ -7,13 +7,13 @@ import type {
 } from '../../contracts/alerts/suppression.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
-import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 import { type AlertDelivery, type IncomingAlert, takeAlertBatch } from './incoming.ts';
 import { listSilences } from './silences.ts';
 

@@ -3,8 +3,8 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule, type Schedule } from '../../contracts/remediation/timing.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
-import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 
 const defaultPeriodSeconds = 3600;
 const minPeriodSeconds = 60;

@@ -1,5 +1,5 @@
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
-import { listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
+import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import { hasSucceeded, mayHaveChanged } from './operations.ts';
 
 /** A step whose change was not rolled back, with the record of its execution. */
@@ -21,4 +21,4 @@ export function listAppliedSteps({ id, plan }: Proposal, operations: readonly Op
 
 /** Whether a step has an inverse that can detect a newer edit. A command or the stop of a container cannot. */
 export const canUndo = ({ step }: AppliedStep): boolean =>
-  step.effect === 'reversible' && step.type !== 'runbook.step' && (!('change' in step) || 'after' in step.change);
+  hasRollback(step) && step.type !== 'runbook.step' && (!('change' in step) || 'after' in step.change);

@@ -1,6 +1,7 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
+import { hasRollback } from '../../contracts/remediation/step.ts';
 import { explainDenial } from '../planning/permissions.ts';
 import { findForeignTarget } from '../platform/access/tenancy/plans.ts';
 import { redactJson } from '../platform/common/redaction.ts';
@@ -56,7 +57,7 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepD
 
 function getRollbackCheck({ title, effect }: PlanStep, { forward, rollback }: StepDryRun): Check {
   if (!forward.ok) return { ok: false, message: 'skipped because the dry run of the change failed' };
-  if (effect === 'reversible') return rollback ?? { ok: false, message: `The rollback of "${title}" was not checked.` };
+  if (hasRollback({ effect })) return rollback ?? { ok: false, message: `The rollback of "${title}" was not checked.` };
   return { ok: true, message: `"${title}" ${effect === 'read_only' ? 'changes nothing' : 'cannot be rolled back'}.` };
 }
 

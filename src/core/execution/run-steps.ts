@@ -7,7 +7,7 @@ import {
   type Proposal,
   stopChoices,
 } from '../../contracts/remediation/remediation.ts';
-import { listRollbackOrder } from '../../contracts/remediation/step.ts';
+import { hasRollback, listRollbackOrder } from '../../contracts/remediation/step.ts';
 import type { RestoreRecord } from '../../contracts/store/items.ts';
 import { findConfirmer } from '../approvals/confirmations.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
@@ -139,7 +139,7 @@ export async function rollBackNextStep(
     if (step.rollBackLast) await cancelOperation(ports.store, { proposal, index, direction: 'forward' }, now);
   for (const [index, step] of listRollbackOrder(proposal.plan.steps)) {
     const forward = await cancelOperation(ports.store, { proposal, index, direction: 'forward' }, now);
-    if (step.effect !== 'reversible' || !mayHaveChanged(forward)) continue;
+    if (!hasRollback(step) || !mayHaveChanged(forward)) continue;
     const operation: Operation = { proposal, index, direction: 'rollback' };
     const record = await loadOperation(ports.store, operation);
     if (record?.completedAt === undefined) {

@@ -2,6 +2,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
+import { hasRollback } from '../../contracts/remediation/step.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { getDryRunRefusal } from '../learning/spent-fixes.ts';
 import { isAccessDenial } from '../planning/permissions.ts';
@@ -63,5 +64,5 @@ async function hasFailedCleanly(store: Store, proposal: Proposal, outcome: 'roll
   if (episode === undefined || !hasFailed(episode)) return false;
   if ((await listRemainingChanges(store, proposal)).length === 0) return true;
   if (episode.observation.failureMode === 'step_failed') return false;
-  return outcome === 'rolled_back' || plan.steps.every(({ effect }) => effect !== 'reversible');
+  return outcome === 'rolled_back' || !plan.steps.some(hasRollback);
 }

@@ -52,7 +52,8 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
           reason: `The same change fixed incident ${last?.incident}.`,
         };
         const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
-        const isSame = 'plan' in result && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
+        const isSame =
+          'plan' in result && !result.advice && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
         return isSame ? [{ plan: result.plan, isRemembered: true }] : [];
       })
   );

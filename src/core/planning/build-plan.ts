@@ -14,15 +14,14 @@ import {
   type Target,
 } from '../../contracts/remediation/plan.ts';
 import { patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
-import { listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
-import { attributeValues, type ValueSources } from '../../contracts/remediation/value-source.ts';
+import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
+import { attributeValues, type ValueSource, type ValueSources } from '../../contracts/remediation/value-source.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../actions/action.ts';
 import { draftAction } from '../actions/draft.ts';
 import { findTarget } from '../actions/edit.ts';
 import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from '../actions/kubernetes-steps.ts';
 import { findAction } from '../actions/registry.ts';
 import { assessRisk } from '../actions/risk.ts';
-import { checkSafety } from '../actions/safety/check-safety.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
 import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import { findSuspect, suspectChange } from '../diagnosis/causes/changes/suspect-change.ts';
@@ -31,11 +30,11 @@ import { buildLlmPrecondition, findUnvalidatedEdit, warnOfUnlinked } from '../di
 import { findResourceManager, type ResourceManager } from '../evidence/cluster/resource-manager.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { computeBlastRadius } from './blast-radius.ts';
-import { checkSources } from './check-sources.ts';
+import type { CheckedPlan } from './check-plan.ts';
+import { checkPlan } from './check-plan.ts';
 import { estimateConfidence } from './confidence.ts';
 import { renderDiff } from './diff.ts';
-import { checkGuardrails, isProtected } from './guardrails.ts';
-import { checkModelEdits } from './llm/check-edits.ts';
+import { checkDraftedSteps } from './guardrails.ts';
 import { adaptToManagers } from './managed-objects.ts';
 import { survivesReconciliation } from './manual-commands.ts';
 import { addsConsumers, listReliefs } from './mitigation.ts';
@@ -59,8 +58,6 @@ export interface BuildPlanOptions {
   otherFaults?: readonly string[] | undefined;
   /** All findings of the incident, for the safety check. */
   findings?: readonly KnownFault[] | undefined;
-  /** Set if an approver entered the call's missing values. */
-  hasSuppliedInputs?: boolean;
 }
 
 /** Timing alone is no reason to give access back. */
@@ -74,12 +71,12 @@ export type PlanRefusal = ActionRefusal & {
 };
 
 /**
- * Builds a plan and checks it against the guardrails and the safety rules. If the call has open inputs, the plan asks
+ * Builds a plan and checks it. If the call has open inputs, the plan asks
  * for them and has no steps.
  *
  * @returns The plan, or the reason that the action cannot be applied.
  */
-export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefusal {
+export function buildPlan(options: BuildPlanOptions): CheckedPlan | PlanRefusal {
   const { analysis, guardrails, cluster, action: call } = options;
   const action = findAction(call.id);
   if (action === undefined)
@@ -100,52 +97,35 @@ export function buildPlan(options: BuildPlanOptions): { plan: Plan } | PlanRefus
   const draft =
     call.inputs === undefined ? draftAction(action, call, context) : draftInputRequest(action, call, context);
   if ('refused' in draft) return draft;
-  const choices = isFromLlm ? checkModelEdits(call, draft.writes, context) : { hasValues: false, toConfirm: [] };
-  if ('refused' in choices) return choices;
-  const unsourced = isFromLlm
-    ? findUnvalidatedEdit(analysis, call, draft.writes)
-    : checkSources(draft.writes, call, listSources(options), cluster);
-  if (unsourced !== undefined) return { refused: unsourced };
+  const stale = isFromLlm ? findUnvalidatedEdit(analysis, call, draft.writes) : undefined;
+  if (stale !== undefined) return { refused: stale };
   const isUnmanaged = survivesReconciliation(action.id) || context.target.kind === 'Node';
   const manager = isUnmanaged ? undefined : findManager(draft, context);
-  const { namespace } = context.target;
-  // A refused draft becomes a command, which nobody confirms.
-  const manual = choices.toConfirm.length === 0 ? { draft } : {};
-  if (isProtected(namespace, action.id, guardrails))
-    return { refused: `namespace ${namespace} is protected: fix it manually`, ...manual };
   if (manager?.isGitOps && options.chosenBy === 'runbook')
     return {
       refused: `${formatResource(context.target)} is managed by ${manager.name}, which would revert the change: make it at the source`,
       draft,
     };
-  const assembled = assemblePlan(options, action, draft, manager);
-  // An approver who enters one value of an LLM's call has not chosen the others.
-  const isHumanChoice =
-    (options.hasSuppliedInputs && !choices.hasValues) ||
-    options.chosenBy === 'editor' ||
-    options.chosenBy === 'runbook';
-  const { refusals, warnings } = checkSafety({ plan: assembled, cluster, findings: options.findings, isHumanChoice });
-  const [refusal] = refusals;
-  // The change is still right if it is made in the operator's resource.
-  if (refusal?.rule === 'operator' && refusals.length === 1) return { refused: refusal.message, ...manual };
-  if (refusal !== undefined) return { refused: refusal.message, unsafe: draft.title };
-  const widening = warnings.find(({ rule }) => rule === 'access');
-  if (widening && (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden)
-    return { refused: 'it would widen access, and the change is not certain to be the cause', unsafe: draft.title };
-  const check = checkGuardrails(assembled, guardrails);
-  if (!check.ok) return { refused: check.message };
-  // An LLM may have been told to restore a weaker setting.
-  const widenings = isFromLlm ? warnings.filter(({ rule }) => rule === 'access') : [];
-  const toConfirm = [...choices.toConfirm, ...widenings.map(({ message }) => message)];
-  if (isFromLlm) warnings.push(...warnOfUnlinked(analysis));
+
+  const checked = checkPlan(assemblePlan(options, action, draft, manager), options);
+  if ('refused' in checked) {
+    const { refused, is } = checked;
+    return { refused, ...(is === 'manual' && { draft }), ...(is === 'unsafe' && { unsafe: draft.title }) };
+  }
+  const drafted = checkDraftedSteps(checked.plan, guardrails);
+  if (!drafted.ok) return { refused: drafted.message };
+
+  const warnings = [...(checked.plan.warnings ?? []), ...(isFromLlm ? warnOfUnlinked(analysis) : [])];
   const opinion = isFromLlm || options.chosenBy ? undefined : findOpinion(options.findings ?? [], call, context.target);
-  const plan = {
-    ...assembled,
-    ...(warnings.length > 0 && { warnings }),
-    ...(toConfirm.length > 0 && { toConfirm }),
-    ...(opinion && { opinion }),
+  const plan = { ...checked.plan, ...(warnings.length > 0 && { warnings }), ...(opinion && { opinion }) };
+  const isUncertain = (findSuspect(analysis, call)?.confidence ?? 1) < minConfidenceToWiden;
+  const widensOnGuess = isUncertain && warnings.some(({ rule }) => rule === 'access');
+  return {
+    plan: manager === undefined ? plan : adaptToManagers(plan, draft.writes),
+    advice:
+      checked.advice ??
+      (widensOnGuess ? 'it would widen access, and the change is not certain to be the cause' : undefined),
   };
-  return { plan: manager === undefined ? plan : adaptToManagers(plan, draft.writes) };
 }
 
 /** Stands in for the finding of an action that was requested without a diagnosis. */
@@ -194,7 +174,7 @@ function assemblePlan(
   const { object, cause } = analysis;
   const suspect = findSuspect(analysis, call);
   const origin = getOrigin(analysis);
-  const steps = [...draft.writes.map(toStep), ...(draft.steps ?? [])];
+  const steps = toSteps(draft, call.source);
   const rollback = describeRollback(steps);
   const sources = listSources(options);
   const reverses = describeReversal(analysis, call, draft);
@@ -275,8 +255,20 @@ const withUid = (object: KubeObject): KubeObject => ({
   metadata: { ...object.metadata, uid: object.metadata.uid ?? 'unknown' },
 });
 
-/** Builds the step that makes a write. */
-export function toStep(write: Write): PlanStep {
+/** Builds the steps of a draft. Their values have the given source, unless a write names another. */
+export const toSteps = (
+  { writes, steps = [] }: Pick<ActionDraft, 'writes' | 'steps'>,
+  source: ValueSource,
+): PlanStep[] => [
+  ...writes.map((write) => ({
+    ...toStep(write),
+    source: write.source ?? source,
+    ...(write.fieldSources && { fieldSources: write.fieldSources }),
+  })),
+  ...steps.map((step) => ({ ...step, source })),
+];
+
+function toStep(write: Write): PlanStep {
   switch (write.verb) {
     case 'patch':
       return buildPatchStep(withUid(write.object), write.changes, write);
@@ -290,7 +282,7 @@ export function toStep(write: Write): PlanStep {
 }
 
 function describeRollback(steps: readonly PlanStep[]): string | undefined {
-  const reversible = listRollbackOrder(steps).filter(([, { effect }]) => effect === 'reversible');
+  const reversible = listRollbackOrder(steps).filter(([, step]) => hasRollback(step));
   return reversible.length === 0 ? undefined : reversible.map(([, step]) => describeStepRollback(step)).join(' ');
 }
 

@@ -3,6 +3,7 @@ import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 /** The probability that a fix with values from a source works, if the diagnosis is right. See docs/accuracy.md. */
 export const sourceReliability: Readonly<Record<ValueSource, number>> = {
   history: 0.95,
+  earlier: 0.95,
   state: 0.9,
   typo: 0.9,
   linked: 0.85,

@@ -1,15 +1,17 @@
-import { includesRevert } from '../../contracts/changes/revert.ts';
+import { includesRevert, undoActionId } from '../../contracts/changes/revert.ts';
 import { isRecord, type PatchOp } from '../../contracts/common/json.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import type { Plan, Target } from '../../contracts/remediation/plan.ts';
-import { listCalls } from '../../contracts/remediation/sequence.ts';
 import type { FieldChange, KubernetesStep, PatchStep, PlanStep } from '../../contracts/remediation/step.ts';
 import { type Action, listRules } from '../actions/action.ts';
 import { findAction, listCallParts } from '../actions/registry.ts';
 import { assessRisk } from '../actions/risk.ts';
+import type { Effect } from '../actions/safety/effects/effects.ts';
+import { listEffects } from '../actions/safety/effects/effects.ts';
+import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { formatPointer, isJsonEqual } from '../platform/common/json.ts';
 
@@ -71,24 +73,45 @@ interface Violation {
 /** Success, or the first violation. */
 export type GuardrailResult = { ok: true } | ({ ok: false; message: string } & Violation);
 
-/**
- * Checks a plan against the guardrails. Inspects the steps rather than the action's parameters, so values from rules,
- * approvers and LLMs get the same checks.
- */
+/** Checks the effects of any plan against an owner's limits: protected namespaces, disabled actions and the largest values. */
 export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailResult {
-  const violation = findPlanViolation(plan, guardrails);
+  const namespace = findProtectedNamespace(plan, guardrails);
+  if (namespace !== undefined) return toResult(toViolation('namespace', namespace, 'only unprotected namespaces'));
+  const disabled = listPlanActions(plan).find((id) => guardrails.disabledActions.includes(id));
+  if (disabled !== undefined)
+    return toResult(toViolation('action', disabled, 'only changes whose actions are not in disabledActions'));
+  const effects = listEffects(plan);
+  const evictions = effects.filter(({ type }) => type === 'evict').length;
+  if (evictions > guardrails.maxEvictions)
+    return toResult(toViolation('evictions', evictions, `${guardrails.maxEvictions} at most`));
+  return toResult(effects.flatMap((effect) => findExcessiveValue(effect, guardrails) ?? [])[0]);
+}
+
+/** Checks that the steps which an action has drafted make only the writes that it declares, and are not too many. */
+export const checkDraftedSteps = (plan: Plan, guardrails: Guardrails): GuardrailResult =>
+  toResult(findDraftViolation(plan, guardrails));
+
+function toResult(violation: Violation | undefined): GuardrailResult {
   if (violation === undefined) return { ok: true };
   const { field, found, allowed } = violation;
   const message = `${field} is ${found}; the guardrail allows ${allowed}. Change the plan, or ask an owner to change the guardrail.`;
   return { ok: false, ...violation, message };
 }
 
-/** Whether an action must not change anything in a namespace. */
-export function isProtected(namespace: string | undefined, actionId: string, guardrails: Guardrails): boolean {
-  if (namespace === undefined || !guardrails.protectedNamespaces.includes(namespace)) return false;
-  return !guardrails.protectedNamespaceExceptions.some(
-    (item) => item.namespace === namespace && item.actions.includes(actionId),
-  );
+/** Finds a protected namespace in which a plan has an effect that no exception covers. */
+function findProtectedNamespace(plan: Plan, guardrails: Guardrails): string | undefined {
+  // An undo is allowed wherever its fix was.
+  const own = [plan.action.id, ...(plan.action.id === undoActionId ? [plan.action.params.action] : [])];
+  const effects = listEffects(plan).map((effect) => ({ ...effect.resource, actions: listEquivalentActions(effect) }));
+  const isCovered = (namespace: string, actions: readonly string[]) =>
+    guardrails.protectedNamespaceExceptions.some(
+      (item) => item.namespace === namespace && item.actions.some((id) => own.includes(id) || actions.includes(id)),
+    );
+  // A plan that still asks for values has no effects yet.
+  return (plan.steps.length > 0 ? effects : [{ ...plan.target, actions: [] }]).find(
+    ({ namespace = '', actions }) =>
+      guardrails.protectedNamespaces.includes(namespace) && !isCovered(namespace, actions),
+  )?.namespace;
 }
 
 const toViolation = (field: string, found: unknown, allowed: string): Violation => ({
@@ -97,31 +120,17 @@ const toViolation = (field: string, found: unknown, allowed: string): Violation 
   allowed,
 });
 const changesCluster = (step: PlanStep): step is KubernetesStep => step.type.startsWith('kubernetes.');
-const listEvicted = (step: PlanStep) => (step.type === 'kubernetes.evict' ? step.pods : []);
 
-function findPlanViolation(
-  { action: { id, risk, params }, steps, target }: Plan,
-  guardrails: Guardrails,
-): Violation | undefined {
+function findDraftViolation({ action: { id, risk, params }, steps, target }: Plan, guardrails: Guardrails) {
   const action = findAction(id);
   if (action === undefined) return toViolation('action.id', id, 'only actions in the catalog');
-  const disabled = listCalls({ id, params }).find((call) => guardrails.disabledActions.includes(call.id));
-  if (disabled !== undefined)
-    return toViolation('action.id', disabled.id, 'only actions that are not in disabledActions');
   if (risk !== assessRisk(action, steps)) return toViolation('action.risk', risk, assessRisk(action, steps));
   if (steps.length > guardrails.maxOperations)
     return toViolation('operations', steps.length, `${guardrails.maxOperations} at most`);
-  const evictions = steps.flatMap(listEvicted).length;
-  if (evictions > guardrails.maxEvictions)
-    return toViolation('evictions', evictions, `${guardrails.maxEvictions} at most`);
   for (const [index, step] of steps.entries()) {
-    const guarded = [step.ref, ...listEvicted(step)].find(({ namespace }) => isProtected(namespace, id, guardrails));
-    if (guarded !== undefined)
-      return toViolation(`operations.${index}.ref.namespace`, guarded.namespace, 'only unprotected namespaces');
     if (!changesCluster(step)) continue;
     const violation =
-      findScopeViolation(step, action, params, target) ??
-      findContentViolation(step, includesRevert({ id, params }), guardrails);
+      findScopeViolation(step, action, params, target) ?? findContentViolation(step, includesRevert({ id, params }));
     if (violation !== undefined) return { ...violation, field: `operations.${index}.${violation.field}` };
   }
   return undefined;
@@ -151,42 +160,32 @@ const editableField = /^\/(?:spec|data|metadata\/annotations)(?:\/|$)/;
 /** A revert also restores labels, and the fields of a ServiceAccount, which has no spec. */
 const revertibleField = /^\/(?:metadata\/labels|imagePullSecrets|automountServiceAccountToken)(?:\/|$)/;
 
-function findContentViolation(step: KubernetesStep, isRevert: boolean, guardrails: Guardrails): Violation | undefined {
+function findContentViolation(step: KubernetesStep, isRevert: boolean): Violation | undefined {
   if (step.type === 'kubernetes.create') {
     const manifest = KubeObject.safeParse(step.manifest).data;
     const key = manifest && toObjectKey(manifest);
-    if (key !== toTargetKey(step.ref)) return toViolation('manifest', key, 'the object that the step names');
-    return isRevert ? listExcessiveValues({ path: '', after: step.manifest }, guardrails)[0] : undefined;
+    return key === toTargetKey(step.ref) ? undefined : toViolation('manifest', key, 'the object that the step names');
   }
   if (step.type !== 'kubernetes.patch') return undefined;
   const forbidden = step.changes.find(
     ({ path }) => !editableField.test(path) && !(isRevert && revertibleField.test(path)),
   );
   if (forbidden !== undefined) return toViolation('changes', forbidden.path, 'only spec, data and annotations');
-  return step.changes.flatMap((change) => listExcessiveValues(change, guardrails))[0] ?? findPatchMismatch(step);
+  return findPatchMismatch(step);
 }
 
 const ceilings = [
-  { field: /\/limits\/memory$/, setting: 'maxMemoryLimit' },
-  { field: /^\/spec\/(?:replicas|minReplicas|maxReplicas)$/, setting: 'maxReplicas' },
-  { field: /^\/spec\/resources\/requests\/storage$/, setting: 'maxVolumeSize' },
+  { schema: /\.limits\.memory$/, setting: 'maxMemoryLimit' },
+  { schema: /^spec\.(?:replicas|minReplicas|maxReplicas)$/, setting: 'maxReplicas' },
+  { schema: /^spec\.resources\.requests\.storage$/, setting: 'maxVolumeSize' },
 ] as const;
 
-/** Lists the values anywhere in a change that exceed their maximum. Values that it does not raise are allowed. */
-function listExcessiveValues(change: FieldChange, guardrails: Guardrails): Violation[] {
-  const old = new Map(listLeaves(change.path, change.before));
-  return listLeaves(change.path, change.after).flatMap(([path, value]) => {
-    const setting = ceilings.find(({ field }) => field.test(path))?.setting;
-    if (setting === undefined) return [];
-    const amount = parseQuantity(value);
-    const isWithin = (limit: unknown) => amount !== undefined && amount <= (parseQuantity(limit) ?? -1n);
-    if (isWithin(old.get(path)) || isWithin(guardrails[setting])) return [];
-    return [toViolation(`changes${path}`, value, `${guardrails[setting]} at most`)];
-  });
-}
-
-function listLeaves(path: string, value: unknown): [path: string, value: unknown][] {
-  if (value === undefined) return [];
-  if (typeof value !== 'object' || value === null) return [[path, value]];
-  return Object.entries(value).flatMap(([key, inner]) => listLeaves(path + formatPointer([key]), inner));
+/** A value that an effect does not raise is allowed. */
+function findExcessiveValue({ field }: Effect, guardrails: Guardrails): Violation | undefined {
+  const setting = ceilings.find(({ schema }) => field && schema.test(field.schema))?.setting;
+  if (field?.after === undefined || setting === undefined) return undefined;
+  const amount = parseQuantity(field.after);
+  const isWithin = (limit: unknown) => amount !== undefined && amount <= (parseQuantity(limit) ?? -1n);
+  if (isWithin(field.before) || isWithin(guardrails[setting])) return undefined;
+  return toViolation(field.id, field.after, `${guardrails[setting]} at most`);
 }

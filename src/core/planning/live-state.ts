@@ -1,5 +1,5 @@
 import pMap from 'p-map';
-import { includesRevert, isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
+import { includesRevert, isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import {
   type EvidenceQuery,
@@ -14,7 +14,6 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { listRules } from '../actions/action.ts';
 import { listCallParts } from '../actions/registry.ts';
-import { checkSafety, type SafetyResult } from '../actions/safety/check-safety.ts';
 import { findObject } from '../actions/safety/effect.ts';
 import { dependencyKinds, listSafetyKinds, listSafetyLogs, mentionsReplicas } from '../actions/safety/evidence.ts';
 import { listSaturationLogs } from '../actions/safety/rules/saturation.ts';
@@ -25,6 +24,8 @@ import type { ClusterState, LogQuery } from '../evidence/types.ts';
 import { requireCluster } from '../platform/access/tenancy/clusters.ts';
 import type { Cluster } from '../platform/ports/cluster.ts';
 import type { Ports } from '../platform/ports/ports.ts';
+import type { CheckedPlan, CheckRefusal } from './check-plan.ts';
+import { checkPlan } from './check-plan.ts';
 
 type ListQuery = Extract<EvidenceQuery, { verb: 'list' }>;
 
@@ -65,25 +66,21 @@ export function fetchPlanningState(
 }
 
 /**
- * Runs the safety check of a finished plan on the live state of what it changes.
+ * Checks a finished plan on the live state of what it changes, with the present guardrails.
  *
  * @throws MendgateError if a read fails in a way that a retry could fix.
  */
 export async function checkLivePlan(
-  ports: Pick<Ports, 'clusters'>,
-  proposal: Pick<Proposal, 'plan' | 'cluster' | 'hasSuppliedInputs'>,
+  ports: Pick<Ports, 'clusters' | 'settings'>,
+  proposal: Pick<Proposal, 'plan' | 'cluster'>,
   incident: Incident,
   at: Instant,
-): Promise<SafetyResult> {
-  const { plan, hasSuppliedInputs } = proposal;
+): Promise<CheckedPlan | CheckRefusal> {
   const cluster = await fetchStepState(ports, proposal, incident, at);
-  if (cluster === undefined) return { refusals: [], warnings: [] };
-  return checkSafety({
-    plan,
-    cluster,
+  return checkPlan(proposal.plan, {
+    cluster: cluster ?? createClusterState({ schema: 'mendgate.cluster-state/1', source: 'planning', at, reads: [] }),
+    guardrails: (await ports.settings.read(incident.tenant, 'guardrails')).value,
     findings: incident.diagnosis?.findings,
-    isHumanChoice:
-      hasSuppliedInputs || plan.action.id === undoActionId || (plan.runbook !== undefined && plan.origin !== 'llm'),
   });
 }
 

@@ -3,7 +3,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import type { SourceChange } from '../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
-import { type GitStep, isImpliedStep, type PlanStep } from '../../contracts/remediation/step.ts';
+import { type GitStep, hasRollback, isImpliedStep, type PlanStep } from '../../contracts/remediation/step.ts';
 import type { Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
 import { buildPatchStep } from '../actions/kubernetes-steps.ts';
@@ -91,7 +91,7 @@ function adaptStep(step: PlanStep, managed: ManagedChange | undefined, inGit: re
   return {
     ...toGitStep(step, manager.name, changes.length > 0 || hasCommit ? changes : generated),
     ...(write.restart?.verb === 'patch' && {
-      restart: buildPatchStep(identified, write.restart.changes, write.restart),
+      restart: { ...buildPatchStep(identified, write.restart.changes, write.restart), source: step.source },
     }),
   };
 }
@@ -170,7 +170,7 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
     effect: step.effect,
     idempotent: true,
     timeoutSeconds: gitTimeoutSeconds,
-    confirmRollback: step.effect === 'reversible',
+    confirmRollback: hasRollback(step),
     ...(step.rollBackLast && { rollBackLast: true }),
     manager,
     equivalent: step,

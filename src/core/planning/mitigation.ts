@@ -4,13 +4,14 @@ import type { Plan, Target } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { unwrapGitStep } from '../../contracts/remediation/step.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
+import { isIncrease } from '../actions/safety/effects/amounts.ts';
+import type { FieldEdit } from '../actions/safety/effects/field-edits.ts';
+import { listFieldEdits } from '../actions/safety/effects/field-edits.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
 import { longRunningKinds } from '../evidence/cluster/workloads/kinds.ts';
 import { isWorker } from '../evidence/graph/dependency-path.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import { isIncrease } from './llm/classify-edit.ts';
-import { type FieldEdit, listFieldEdits } from './llm/field-edits.ts';
 
 /** How a change relieves a fault. `capacity` is more replicas or a higher limit, and `restart` replaces pods. */
 export type Relief = 'suspension' | 'drain' | 'storage' | 'capacity' | 'restart';

@@ -2,7 +2,7 @@
 
 import { join } from 'shlex';
 import type { ReleasePart } from '../../contracts/changes/revert.ts';
-import { changeCause, type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
+import { changeCause, type Intent, type ReversedChange, restoresHistory } from '../../contracts/changes/revert.ts';
 import { listBlamed, listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import type { Resource } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
@@ -10,6 +10,7 @@ import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
+import { isRestored } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
 import { applyChanges } from '../actions/edit.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
@@ -45,17 +46,18 @@ export function describeReversal(
   const objects = writes.flatMap(({ verb, object }) => (verb === 'patch' || verb === 'create' ? object : []));
   const reason = describeReasons(objects, suspect);
   // Without a history, only the annotation shows that someone meant to stop or release a workload.
-  const mayReverse = call.source === 'history' || call.id === 'workload.scale' || call.id === 'rollout.resume';
+  const mayReverse = isRestored(call.source) || call.id === 'workload.scale' || call.id === 'rollout.resume';
   if (suspect === undefined && !(mayReverse && reason)) return undefined;
-  const { by, at, revision } = suspect ?? {};
-  const isWhole = restoresHistory(call.id) || call.source === 'history';
-  const left = [...(undone?.omitted ?? []), ...omitted, ...(revision && isWhole ? warnOfSecrets(objects) : [])];
+  const { by, at, revision, intent = findStoppedWithReason(objects) } = suspect ?? {};
+  const isWhole = restoresHistory(call.id) || isRestored(call.source);
+  const left = [...(undone?.omitted ?? []), ...omitted];
   const command = isWhole && suspect && !suspect.isPartial ? formatSourceCommand(suspect, objects) : undefined;
   return {
     ...(by && { by: quote(by) }),
     ...(at && { at }),
     ...(revision && { revision: quote(revision) }),
     ...(reason && { reason }),
+    ...(intent && { intent }),
     ...(left.length > 0 && { omitted: left }),
     ...(command && { command }),
     ...(command && suspect?.commit && { commit: suspect.commit }),
@@ -67,7 +69,6 @@ export function describeReversal(
 function describeReasons(objects: readonly KubeObject[], suspect: Suspect | undefined): string {
   const isRelevant = (object: KubeObject) => {
     const isSame = (ref: Resource) => toTargetKey(ref) === toObjectKey(object);
-    // However old its reason is, a workload may have been stopped on purpose.
     if (suspect === undefined || isStopped(object)) return true;
     return listParts(suspect).some((part) => isSame(part.object)) && !suspect.staleReasons?.some(isSame);
   };
@@ -80,17 +81,23 @@ function describeReasons(objects: readonly KubeObject[], suspect: Suspect | unde
     .join('; ');
 }
 
+/** However old its reason is, a workload may have been stopped on purpose. */
+function findStoppedWithReason(objects: readonly KubeObject[]): Intent | undefined {
+  const { kind, metadata } =
+    objects.find((object) => isStopped(object) && object.metadata.annotations?.[changeCause]) ?? {};
+  const reason = metadata?.annotations?.[changeCause];
+  return reason
+    ? { message: `${kind} ${metadata.name} is stopped, and has the stated reason "${quote(reason)}"`, isLikely: false }
+    : undefined;
+}
+
 function isStopped({ spec }: KubeObject): boolean {
   const { replicas, paused, suspend } = asRecord(spec);
   return replicas === 0 || paused === true || suspend === true;
 }
 
-const quote = (text: string): string => truncateText(redactText(sanitizeLine(text)), maxQuoteLength);
-
-const warnOfSecrets = (objects: readonly KubeObject[]): string[] =>
-  objects.some(({ spec = null }) => /"secret(?:Ref|KeyRef)?":\{/.test(JSON.stringify(spec)))
-    ? ['Mendgate does not read Secrets, so one that this release changed keeps its new value']
-    : [];
+/** Makes an author's text safe to show. */
+export const quote = (text: string): string => truncateText(redactText(sanitizeLine(text)), maxQuoteLength);
 
 /** An edit by hand has no revision, and the source does not have it. */
 function formatSourceCommand(
@@ -118,7 +125,7 @@ function formatSourceCommand(
 }
 
 /** A rule with values from these sources has found the object itself to be wrong, such as a pod that is stuck. */
-const repairSources: readonly ValueSource[] = ['history', 'state', 'linked', 'typo', 'default'];
+const repairSources: readonly ValueSource[] = ['history', 'earlier', 'state', 'linked', 'typo', 'default'];
 /** These replace pods, which can hide a change that is read only at the start. */
 const replacesPods = (id: string): boolean =>
   restoresHistory(id) || ['workload.restart', 'pod.delete', 'pod.evict'].includes(id);

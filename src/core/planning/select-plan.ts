@@ -1,6 +1,7 @@
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ActionCall, Plan, SourcedCall } from '../../contracts/remediation/plan.ts';
+import { getOrigin } from '../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../contracts/remediation/remediation.ts';
 import { attributeValues } from '../../contracts/remediation/value-source.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
@@ -77,28 +78,24 @@ function buildPlans({ finding, findings, chosen, cluster, guardrails, demo }: Se
   const plans: Plan[] = [];
   const refusals: string[] = [];
   const unsafe: string[] = [];
-  const hasSuppliedInputs = chosen?.inputs !== undefined;
   const { analysis, affected, otherFaults } = finding;
   const ordered = finding.actions.toSorted((a, b) => Number(b.id === chosen?.action) - Number(a.id === chosen?.action));
   const calls =
     chosen?.inputs === undefined
       ? ordered.map((action) => ({ action }))
       : completeCall(ordered, chosen.action, chosen.inputs);
+  // The rules do not recommend a plan that the check advises against. A model or a user can still ask for it.
+  const isWanted = ({ id }: ActionCall) => getOrigin(analysis) === 'llm' || id === chosen?.action;
   for (const call of calls) {
-    const result = buildPlan({
-      ...call,
-      analysis,
-      affected,
-      otherFaults,
-      cluster,
-      guardrails,
-      demo,
-      findings,
-      hasSuppliedInputs,
-    });
-    if ('plan' in result) plans.push(result.plan);
-    else refusals.push(result.refused);
-    if ('unsafe' in result) unsafe.push(`"${result.unsafe}" is not offered, because ${result.refused}.`);
+    const result = buildPlan({ ...call, analysis, affected, otherFaults, cluster, guardrails, demo, findings });
+    if ('refused' in result) {
+      refusals.push(result.refused);
+      if (result.unsafe) unsafe.push(`"${result.unsafe}" is not offered, because ${result.refused}.`);
+    } else if (result.advice === undefined || isWanted(call.action)) plans.push(result.plan);
+    else {
+      refusals.push(result.advice);
+      unsafe.push(`"${result.plan.title}" is not offered, because ${result.advice}.`);
+    }
   }
   return { plans, refusals, unsafe };
 }

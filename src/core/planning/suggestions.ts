@@ -1,3 +1,5 @@
+import type { Intent } from '../../contracts/changes/revert.ts';
+import { listBlamed, type Suspect } from '../../contracts/changes/suspect.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
@@ -19,7 +21,8 @@ import { findResourceManager, type ResourceManager } from '../evidence/cluster/r
 import { findLastGoodRevision } from '../evidence/cluster/workloads/revisions.ts';
 import { getClusterState } from '../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import { buildPlan, toStep } from './build-plan.ts';
+import { buildPlan, toSteps } from './build-plan.ts';
+import { addIntents } from './intent.ts';
 import { appendManualCommand } from './manual-commands.ts';
 import { addOtherFaults } from './other-faults.ts';
 
@@ -29,10 +32,10 @@ export function suggestFixes(
   record: ClusterStateRecord,
   guardrails: Guardrails,
 ): DiagnosisResult {
-  const findings = result.findings.map((finding) => ({
-    ...finding,
-    actions: suggestRemediations(finding.analysis, guardrails, record),
-  }));
+  const findings = result.findings.map((finding) => {
+    const analysis = addIntents(getClusterState(record), finding.analysis);
+    return { ...finding, analysis, actions: suggestRemediations(analysis, guardrails, record) };
+  });
   return { ...result, findings: addOtherFaults(getClusterState(record), findings) };
 }
 
@@ -47,6 +50,8 @@ export function suggestRemediations(
 ): SuggestedAction[] {
   const context = { analysis, cluster: getClusterState(record), guardrails };
   const derived = record.probes ? listProbeFixes(analysis) : listDerivedFixes(context);
+  const [blamed] = listBlamed(analysis);
+  if (blamed?.intent?.isLikely) return [askAboutIntent(blamed, blamed.intent), ...derived.flatMap(offerOnRequest).slice(0, 1)];
   const complete = derived.filter(({ executable }) => executable);
   const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
   // An incomplete or refused fix takes the place of the analyzer's advice for the same action.
@@ -92,9 +97,17 @@ function listDerivedFixes(context: FindingContext, derive = deriveActionCalls): 
 }
 
 const listOptionalFixes = (context: FindingContext): SuggestedAction[] =>
-  listDerivedFixes(context, ({ analysis }) => listOptionalCalls(analysis))
-    .filter(({ executable }) => executable)
-    .map((suggestion) => ({ ...suggestion, executable: false, onRequest: true }));
+  listDerivedFixes(context, ({ analysis }) => listOptionalCalls(analysis)).flatMap(offerOnRequest);
+
+const offerOnRequest = (fix: SuggestedAction): SuggestedAction[] =>
+  fix.executable || fix.onRequest ? [{ ...fix, executable: false, onRequest: true }] : [];
+
+/** No fix is recommended until someone has answered this. The best one, which undoes the change, is offered on request. */
+function askAboutIntent({ object, by = 'its author' }: Suspect, intent: Intent): SuggestedAction {
+  const refusal = `the change to ${object.kind} ${object.name} was probably intended: ${intent.message}`;
+  const message = `Ask ${by} whether the change to ${object.kind} ${object.name} was intended: ${intent.message}. If it was, silence the alert or adapt the clients. If not, plan its revert`;
+  return { id: 'escalate', params: {}, risk: 'low', message, refusal, executable: false };
+}
 
 function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAction {
   const { analysis, cluster } = context;
@@ -102,8 +115,13 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
   const result = buildPlan({ ...context, action, demo: false });
   const advice = analysis.recommendations?.find((item) => item.id === id)?.message ?? findAction(id)?.title ?? id;
   if ('plan' in result) {
+    const { risk } = result.plan.action;
     const executable = action.inputs === undefined;
-    return { ...action, risk: result.plan.action.risk, message: executable ? result.plan.title : advice, executable };
+    if (executable && result.advice !== undefined) {
+      const message = `${result.plan.title}; however, ${result.advice}`;
+      return { ...action, risk, message, refusal: result.advice, executable: false, onRequest: true };
+    }
+    return { ...action, risk, message: executable ? result.plan.title : advice, executable };
   }
   const { refused, draft } = result;
   const { inputs, ...call } = action;
@@ -116,12 +134,7 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
 }
 
 function listManualAdvice(context: FindingContext): SuggestedAction[] {
-  const { object, analyzer, recommendations = [], suspects: [suspect] = [] } = context.analysis;
-  if (suspect?.stopReason !== undefined) {
-    const refusal = `${suspect.object.name} was stopped on purpose: "${suspect.stopReason}"`;
-    const message = `Ask the owner of ${suspect.object.name} before you start it again`;
-    return [{ id: 'escalate', params: {}, risk: 'low', message, refusal, executable: false }];
-  }
+  const { object, analyzer, recommendations = [] } = context.analysis;
   const manager = findTargetManager(context.cluster, object);
   // Escalation is the last resort.
   const defaults: typeof recommendations = (getCause(analyzer)?.recommendations ?? [])
@@ -161,10 +174,10 @@ function checkRollbackAdvice({ analysis, cluster }: FindingContext): string | un
     return current?.number === 1 && !workload.normalized.spec.paused ? 'there is no earlier revision' : undefined;
   const changes = diffFields([...getTemplatePath(target.kind), 'spec'], workload.template.spec, revision.template.spec);
   if (changes.length === 0) return `revision ${revision.number} has the same pod spec`;
-  const steps = [toStep({ verb: 'patch', object: workload.object, changes })];
-  const { refusals } = checkSafety({ plan: { steps, target, pattern: cause.id }, cluster });
+  const steps = toSteps({ writes: [{ verb: 'patch', object: workload.object, changes }] }, 'history');
+  const { refusals, advice } = checkSafety({ plan: { steps, target, pattern: cause.id }, cluster });
   // The advice then says to make the change at the source.
-  return refusals.find(({ rule }) => rule !== 'operator')?.message;
+  return refusals.find(({ rule }) => rule !== 'operator')?.message ?? advice;
 }
 
 function findTargetManager(cluster: ClusterState, target: Target): ResourceManager | undefined {
@@ -196,6 +209,7 @@ export const toCall = ({
   onRequest: _onRequest,
   message: _message,
   opinion: _opinion,
+  refusal: _refusal,
   source = 'unknown',
   ...call
 }: SuggestedAction): SourcedCall => ({ ...call, source });

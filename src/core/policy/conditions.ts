@@ -71,11 +71,27 @@ export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): b
 }
 
 /**
- * Whether a freeze or limit applies in any namespace that the plan changes. It does if its condition fails or depends on
- * a fact that a caller selected.
+ * Whether a condition singles out one of the other actions that a plan amounts to. One that holds for any action, such
+ * as `plan.action != 'change.revert'`, does not: it is about the plan's own action, and its exception must keep working.
+ */
+export function singlesOut(source: string, facts: PolicyFacts, action: string, test = matchesCondition): boolean {
+  return test(source, { ...facts, action }) && (source.includes(action) || !test(source, { ...facts, action: '' }));
+}
+
+/** Lists the facts of a plan once for each namespace that it changes, beginning with its own. */
+export const listByNamespace = (facts: PolicyFacts): PolicyFacts[] => [
+  facts,
+  ...(facts.otherNamespaces ?? []).map((namespace) => ({ ...facts, namespace })),
+];
+
+/**
+ * Whether a freeze or limit applies to any effect of a plan. It does if its condition fails or depends on a fact that a
+ * caller selected.
  */
 export function appliesTo({ when }: { when?: string | undefined }, facts: PolicyFacts): boolean {
   if (when === undefined) return true;
-  const others = (facts.otherNamespaces ?? []).map((namespace) => ({ ...facts, namespace }));
-  return [facts, ...others].some((item) => matchesWithoutChosenFacts(when, item) ?? true);
+  const mayMatch = (source: string, item: PolicyFacts) => matchesWithoutChosenFacts(source, item) ?? true;
+  return listByNamespace(facts).some(
+    (item) => mayMatch(when, item) || facts.otherActions?.some((action) => singlesOut(when, item, action, mayMatch)),
+  );
 }

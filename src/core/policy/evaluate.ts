@@ -8,21 +8,21 @@ import type {
   PolicyDecision,
   SettingRef,
 } from '../../contracts/remediation/policy.ts';
-import { matchesCondition, matchesWithoutChosenFacts } from './conditions.ts';
+import { listByNamespace, matchesCondition, matchesWithoutChosenFacts, singlesOut } from './conditions.ts';
 import { defaultSeverity, type PolicyFacts } from './facts.ts';
 import { findExceededLimit } from './limits.ts';
 
 /**
  * Evaluates a policy. The first matching condition selects a band, and the band's flags determine the verdict. A
- * plan that changes several namespaces gets the strictest of their decisions. A plan is refused if it exceeds a limit on
+ * plan with effects in several namespaces, or of several actions, gets the strictest of their decisions. A plan is refused if it exceeds a limit on
  * blast radius, or if a condition cannot be evaluated. Facts that a caller selected can only make the decision stricter.
  *
  * @param by - The policy document and version, recorded in the decision.
  */
 export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
-  const decision = (facts.otherNamespaces ?? [])
-    .map((namespace) => evaluateInNamespace(policy, { ...facts, namespace }, by))
-    .reduce(pickStricterDecision, evaluateInNamespace(policy, facts, by));
+  const decision = listByNamespace(facts)
+    .map((item) => evaluateInNamespace(policy, item, by))
+    .reduce(pickStricterDecision);
   const excess = findExceededLimit(policy, facts);
   return excess === undefined ? decision : refuse(decision, excess);
 }
@@ -64,10 +64,18 @@ function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef)
 const listConditions = ({ order, conditions }: Policy): PolicyCondition[] =>
   order.flatMap((id) => conditions.find((condition) => condition.id === id) ?? []);
 
-function evaluateConditions(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
+/** A condition that names another action of the plan can make the decision stricter, but never more lenient. */
+const evaluateConditions = (policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision =>
+  (facts.otherActions ?? [])
+    .map((action) => applyFirstMatch(policy, facts, by, action))
+    .reduce(pickStricterDecision, applyFirstMatch(policy, facts, by));
+
+function applyFirstMatch(policy: Policy, facts: PolicyFacts, by: SettingRef, otherAction?: string): PolicyDecision {
   for (const condition of listConditions(policy)) {
     try {
-      if (matchesCondition(condition.when, facts)) return applyBand(policy, facts, by, condition);
+      const { when } = condition;
+      if (matchesCondition(when, facts) || (otherAction && singlesOut(when, facts, otherAction)))
+        return applyBand(policy, facts, by, condition);
     } catch (error) {
       // Skipping the condition could select a more lenient band.
       return refuse(
@@ -148,7 +156,7 @@ function getVerdict(
       verdict: 'needs_approval',
       explanation: 'Approval is required because the change may have been deliberate',
     };
-  if (facts.warnings)
+  if (facts.warnings || facts.needsConfirmation)
     return { verdict: 'needs_approval', explanation: 'Approval is required because the safety check has a warning' };
   if (policy.resolution_requires_approval)
     return { verdict: 'needs_approval', explanation: 'Approval is required for every plan' };

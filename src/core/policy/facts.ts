@@ -1,5 +1,4 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
-import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
@@ -12,7 +11,9 @@ import {
   type Risk,
 } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import { listCalls } from '../../contracts/remediation/sequence.ts';
+import { hasRollback, isIrreversible } from '../../contracts/remediation/step.ts';
+import { listEffects } from '../actions/safety/effects/effects.ts';
+import { listEquivalentActions, listPlanActions } from '../actions/safety/effects/equivalent-actions.ts';
 import type { Stored } from '../platform/store/schemas.ts';
 
 /** The facts about a plan that policy conditions can test. */
@@ -22,6 +23,8 @@ export interface PolicyFacts {
   severity: Severity;
   risk: Risk;
   action: string;
+  /** The other actions that the plan calls, or that would have one of its effects. */
+  otherActions?: readonly string[];
   cause: string;
   /** The cluster ID, or the location of an AWS resource. */
   cluster?: string | undefined;
@@ -33,7 +36,7 @@ export interface PolicyFacts {
   workloads: number;
   replicas?: number;
   steps?: number;
-  /** Whether any step cannot be undone. */
+  /** Whether any step cannot be undone, or can lose data. */
   irreversible?: boolean;
   /** What each irreversible step amounts to, such as `pod.delete` after a template change. Defaults to `action`. */
   irreversibleActions?: string[];
@@ -45,8 +48,10 @@ export interface PolicyFacts {
   /** Set if a user's rule selected the plan. */
   isFromUserRule?: true;
   chosen?: ChosenFacts | undefined;
-  /** The warnings of the safety check, if it has any. */
+  /** The warnings of the safety check that need no confirmation, if it has any. */
   warnings?: string[];
+  /** Set if the plan has something to confirm separately. */
+  needsConfirmation?: true;
   /** Set if the plan reverses a change whose author stated a reason. */
   overridesReason?: true;
   /** Set if an LLM recommended or opposed this plan of the rules. */
@@ -76,20 +81,16 @@ export function buildPolicyFacts(input: {
   const { plan, demo, severity, dryRun } = input;
   // The plan hash covers the preconditions but not `origin`.
   const isLlmPlan = plan.origin === 'llm' || plan.preconditions.some((item) => getOrigin(item) === 'llm');
-  const namespaces = plan.steps.flatMap((step) =>
-    step.type === 'kubernetes.evict' ? step.pods.map((pod) => pod.namespace) : (step.ref.namespace ?? []),
-  );
-  const irreversibleActions = plan.steps
-    .filter(({ effect }) => effect === 'irreversible')
-    .map(({ type, ref }) => {
-      if (type === 'kubernetes.delete') return `${ref.kind.toLowerCase()}.delete`;
-      // A copy of a Job has another name than its original.
-      const calls = listCalls(plan.action).filter(({ id, target }) => !hasRawParams(id) && target?.kind === ref.kind);
-      return (calls.findLast(({ target }) => target?.name === ref.name) ?? calls[0] ?? plan.action).id;
-    });
+  const effects = listEffects(plan);
+  const namespaces = effects.flatMap(({ resource }) => resource.namespace ?? []);
+  const irreversibleActions = effects
+    .filter(({ step }) => isIrreversible(step) && plan.steps.includes(step))
+    .map(listEquivalentActions)
+    .flatMap((ids) => (ids.length > 0 ? ids : plan.action.id));
   // A final step needs approval like any irreversible one, but no policy expects a rollback for it.
-  const irreversible = listAllSteps(plan).some(({ effect }) => effect === 'irreversible');
-  const hasNothingToUndo = plan.steps.length > 0 && plan.steps.every(({ effect }) => effect !== 'reversible');
+  const irreversible = listAllSteps(plan).some(({ effect }) => effect === 'irreversible' || effect === 'lossy');
+  const warnings = (plan.warnings ?? []).filter((item) => !item.needsConfirmation).map(({ message }) => message);
+  const hasNothingToUndo = plan.steps.length > 0 && !plan.steps.some(hasRollback);
   const origin = isLlmPlan ? 'llm' : (plan.origin ?? 'rules');
   return {
     origin: origin === 'rules' && input.chosen?.isRequested ? 'requested' : origin,
@@ -97,6 +98,7 @@ export function buildPolicyFacts(input: {
     severity: severity ?? defaultSeverity,
     risk: plan.action.risk,
     action: plan.action.id,
+    otherActions: listPlanActions(plan).slice(1),
     cause: plan.pattern,
     cluster: formatAwsLocation(plan.target) ?? input.cluster,
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
@@ -115,7 +117,8 @@ export function buildPolicyFacts(input: {
     ...(isFromUserRule(plan) && { isFromUserRule: true }),
     ...(plan.reverses?.reason !== undefined && { overridesReason: true }),
     ...(plan.opinion && plan.opinion.verdict !== 'missing' && { hasOpinion: true }),
-    ...(plan.warnings && { warnings: plan.warnings.map(({ message }) => message) }),
+    ...(warnings.length > 0 && { warnings }),
+    ...(plan.toConfirm && { needsConfirmation: true }),
     ...(input.bandOverride && { bandOverride: input.bandOverride }),
     dryRunPassed: dryRun?.ok === true,
   };

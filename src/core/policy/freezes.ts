@@ -1,9 +1,9 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { toLocalTime } from '../../contracts/common/time-zone.ts';
 import type { Freeze, Policy, PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
-import { getEarliestRunTime } from './maintenance-window.ts';
 
 /** Compares wall-clock times, so that daylight saving time needs no special case. */
 function isActive({ timeZone, start, end, weekly }: Freeze, now: Instant): boolean {

@@ -56,6 +56,7 @@ export function buildContainerPlan(
       ref: target,
       effect: undo === undefined ? 'irreversible' : 'reversible',
       idempotent: change.action !== 'restart',
+      source: fix.origin === 'llm' ? 'llm' : 'state',
       container: container.id,
       change,
     }),

@@ -2,11 +2,11 @@ import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
 import { decideProposal } from '../incidents/proposals/decide.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { readKillSwitch } from '../policy/kill-switch.ts';
-import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
 /** The branch for the workflow to take, with the approval timeout and earliest execution time. */

@@ -17,12 +17,12 @@ import {
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
-import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 import type { ApprovalStepOutput } from './evaluate-policy.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 

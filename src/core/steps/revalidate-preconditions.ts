@@ -2,7 +2,6 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
-import { findNewObjection } from '../actions/safety/check-safety.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
 import { deriveApprovalId, isOpen } from '../approvals/requests.ts';
 import { findApprovalLapse } from '../execution/authorization.ts';
@@ -21,8 +20,10 @@ import {
 } from '../incidents/remediation.ts';
 import { combine, type Transition } from '../incidents/transitions.ts';
 import { decideApproval } from '../learning/autonomy.ts';
+import { findNewObjection } from '../planning/check-plan.ts';
 import { checkLivePlan } from '../planning/live-state.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -32,7 +33,6 @@ import { pickStricterDecision } from '../policy/evaluate.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { isKillSwitchOn } from '../policy/kill-switch.ts';
 import { prepareStart } from '../policy/limits.ts';
-import { getEarliestRunTime } from '../policy/maintenance-window.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'revalidate-preconditions';
@@ -82,7 +82,7 @@ export const revalidatePreconditions = defineStep({
       const { verdict, message, hasLapsed } = checkPreconditions({
         plan: context.proposal.value.plan,
         results,
-        objection: safety && findNewObjection(safety, proposal.plan.warnings),
+        objection: safety && findNewObjection(safety, proposal.plan),
         policy: decision,
         approved: request?.value.status === 'approved' ? request.value.planHash : undefined,
         stopped: await isKillSwitchOn(store, tenant),

@@ -18,8 +18,8 @@ import { countReadyEndpoints } from '../../../src/core/execution/verification/ku
 import { kubernetesVerifier } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { createCheckContext } from '../../../src/core/execution/verification/registry.ts';
 import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
-import { createEmptyAnalysis, toStep } from '../../../src/core/planning/build-plan.ts';
-import { checkGuardrails } from '../../../src/core/planning/guardrails.ts';
+import { createEmptyAnalysis, toSteps } from '../../../src/core/planning/build-plan.ts';
+import { checkDraftedSteps } from '../../../src/core/planning/guardrails.ts';
 import { fetchPlanningState } from '../../../src/core/planning/live-state.ts';
 import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
 import type { Clusters } from '../../../src/core/platform/ports/cluster.ts';
@@ -156,7 +156,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
   const draft = action.build(action.params.parse(params), { target, cluster, guardrails });
   if ('refused' in draft) throw new Error(draft.refused);
   const verification = { type: 'kubernetes', affected } as const;
-  const steps = draft.writes.map(toStep);
+  const steps = toSteps(draft, 'history');
   const plan = {
     action: { ...call, risk: assessRisk(action, steps) },
     sources: { fields: 'history' },
@@ -166,7 +166,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
     preconditions: [],
     verification,
   } as unknown as Plan;
-  expect(checkGuardrails(plan, guardrails)).toEqual({ ok: true });
+  expect(checkDraftedSteps(plan, guardrails)).toEqual({ ok: true });
   expect(checkSafety({ plan, cluster }).refusals).toEqual([]);
   expect(JSON.stringify([steps, draft.preview, draft.solution])).not.toContain(password);
 

@@ -112,7 +112,10 @@ function draftPart({ object, fields = [] }: ReleasePart, context: ActionContext)
     .filter((field) => allowed.some(({ path }) => path[0] === getSetting(field).detailOf))
     .map(({ path, before, after }) => toValue(path, after, before));
   return {
-    steps: changes.map((change) => toStep(object, view, change)),
+    steps: changes.map((change) => ({
+      ...toStep(object, view, change),
+      ...(change.action === 'ecs.roll-back' && details.length > 0 && { details }),
+    })),
     commands: changes.map((change) => formatCommand(object, view, change)),
     diff: changes.length > 0 ? renderFields(object, [...allowed, ...details]) : '',
     omitted,
@@ -161,10 +164,9 @@ function findObstacle(
       : undefined;
   switch (path[0]) {
     case 'taskDefinition':
-      if (!isViewOf(view, 'service') || view.state.controller !== 'ECS') return 'ECS does not control its deployments';
-      return view.state.deregistered === after
-        ? `${after} is deregistered: register a copy of it, and deploy that`
-        : undefined;
+      return isViewOf(view, 'service') && view.state.controller === 'ECS'
+        ? undefined
+        : 'ECS does not control its deployments';
     case 'desiredCount':
       return isViewOf(view, 'service') && view.state.isDaemon
         ? 'it runs one task per instance'
@@ -172,7 +174,6 @@ function findObstacle(
     case 'desiredCapacity':
     case 'maxSize':
       if (isViewOf(view, 'autoScalingGroup') && view.state.managedBy) return `${view.state.managedBy} manages its size`;
-      if (isLower) return 'a smaller group terminates instances';
       return path[0] === 'maxSize' ? excess : (autoscaler ?? excess);
     case 'aliases': {
       const aliases = isViewOf(view, 'function') ? view.state.aliases : [];
@@ -185,8 +186,6 @@ function findObstacle(
       return hasChanged('code') ? 'the code changed with it' : undefined;
     case 'reservedConcurrency':
       return after === 0 ? 'a limit of 0 stops the function' : undefined;
-    case 'messageRetentionPeriod':
-      return isLower ? 'a shorter period deletes messages' : undefined;
     case 'readCapacity':
     case 'writeCapacity':
     case 'indexes':

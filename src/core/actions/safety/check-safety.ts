@@ -1,3 +1,4 @@
+import type { Resource } from '../../../contracts/common/resource.ts';
 import type { SafetyRuleId, SafetyWarning } from '../../../contracts/remediation/safety.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
@@ -11,22 +12,31 @@ import { endpoints } from './rules/endpoints.ts';
 import { evictionRules } from './rules/evictions.ts';
 import { feasibilityRules } from './rules/feasibility.ts';
 import { identity } from './rules/identity.ts';
+import { intent } from './rules/intent.ts';
 import { overrideRules } from './rules/overrides.ts';
 import { pendingEdits } from './rules/pending-edits.ts';
 import { recreation } from './rules/recreation.ts';
+import { reference } from './rules/references.ts';
 import { replacement } from './rules/replacement.ts';
 import { restriction } from './rules/restriction.ts';
+import { retention } from './rules/retention.ts';
 import { rollbackRules } from './rules/rollbacks.ts';
 import { saturation } from './rules/saturation.ts';
+import { source } from './rules/sources.ts';
+import { unknownEffect } from './rules/unknown-effects.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [
+  unknownEffect,
+  source,
+  intent,
   ...overrideRules,
   direction,
   ...dataRules,
   ...evictionRules,
   ...rollbackRules,
   replacement,
+  reference,
   ...feasibilityRules,
   endpoints,
   dependency,
@@ -36,61 +46,78 @@ export const safetyRules: readonly SafetyRule[] = [
   recreation,
   restriction,
   access,
+  retention,
   pendingEdits,
 ];
 
-/** A plan to check. */
-export interface SafetyInput extends PlanInIncident {
-  /** Set if a human chose the values: by an edit, as an input or in a runbook. */
-  isHumanChoice?: boolean | undefined;
-}
-
-/** Why a plan must not run, and what its approver must know. A refusal is a clause, and a warning is a sentence. */
+/** Why a plan must not run, and what its approver must know. Refusals and `advice` are clauses, and the rest sentences. */
 export interface SafetyResult {
   refusals: { rule: SafetyRuleId; message: string }[];
+  /** Those that need a confirmation come first. */
   warnings: SafetyWarning[];
+  /** Why the plan should not be recommended, if there is a reason. It is also among the warnings. */
+  advice?: string;
+  unchecked: string[];
+  /** The resources whose steps can lose data. */
+  lossy: Resource[];
 }
 
-/** Checks the state that a plan would leave behind, whatever made the plan. */
-export function checkSafety(input: SafetyInput, rules = safetyRules): SafetyResult {
+/** An approver must be able to read all that they confirm, and to notice the one item that matters. */
+const confirmationLimits = { count: 12, length: 4000 };
+
+/** Checks what a plan would change and the state that it would leave behind, whatever made the plan. */
+export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyResult {
   const effect = computeEffect(input);
-  const result: SafetyResult = { refusals: [], warnings: [] };
-  for (const { id: rule, check } of rules) {
-    const objections = check(effect);
-    const refusal = objections.find(
-      ({ level }) => level === 'refusal' || (level !== 'warning' && !input.isHumanChoice),
-    );
-    // Live objects and logs are not redacted.
-    if (refusal !== undefined) result.refusals.push({ rule, message: redactText(refusal.message) });
-    else for (const text of summarize(objections)) result.warnings.push({ rule, message: redactText(text) });
-  }
-  return result;
+  const objections = rules.flatMap(({ id: rule, check }) =>
+    // Live objects and logs are not redacted. The rule for unknown effects masks each value by itself.
+    check(effect).map((item) => ({
+      ...item,
+      rule,
+      message: rule === unknownEffect.id ? item.message : redactText(item.message),
+    })),
+  );
+  const {
+    refusal = [],
+    advice = [],
+    confirmation = [],
+    warning = [],
+    unchecked = [],
+  } = Object.groupBy(objections, ({ level }) => level);
+  const losesData = ({ lossy }: Objection) => Number(lossy !== undefined);
+  const toConfirm = toWarnings([...advice, ...confirmation.toSorted((a, b) => losesData(b) - losesData(a))]);
+  const refusals = refusal.map(({ rule, message }) => ({ rule, message }));
+  const length = toConfirm.reduce((sum, { message }) => sum + message.length, 0);
+  if (toConfirm.length > confirmationLimits.count || length > confirmationLimits.length)
+    refusals.push({
+      rule: unknownEffect.id,
+      message: 'it has more new text than an approver can confirm: change only what is at fault',
+    });
+  return {
+    refusals,
+    warnings: [
+      ...toConfirm.map((item) => ({ ...item, needsConfirmation: true as const })),
+      ...toWarnings(warning, maxWarningsPerRule),
+    ],
+    ...(advice[0] && { advice: advice[0].message }),
+    unchecked: toWarnings(unchecked, maxWarningsPerRule).map(({ message }) => message),
+    lossy: objections.flatMap(({ lossy }) => lossy ?? []),
+  };
 }
 
-/** A drain can have the same objection for each of many pods. */
+/** A drain can have the same warning for each of many pods. What must be confirmed is never shortened. */
 const maxWarningsPerRule = 3;
 
 /** The ordinary words that an objection starts with. Any other is a name, which must keep its spelling. */
-const openingWord = /^(?:all|container|image|init|more|no|nothing|pod|revision|taint|the|this) /;
+const openingWord = /^(?:all|container|image|in|init|more|no|nothing|pod|revision|taint|the|this|version|whether) /;
 const capitalize = (word: string): string => `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
 
-function summarize(objections: readonly Objection[]): string[] {
-  const ordered = objections.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning'));
-  const messages = [...new Set(ordered.map(({ message }) => message))];
-  const omitted = messages.length - maxWarningsPerRule;
-  return messages.slice(0, maxWarningsPerRule).map((message, index) => {
-    const more = omitted > 0 && index === maxWarningsPerRule - 1 ? ` (and ${omitted} more like this)` : '';
-    return `${message.replace(openingWord, capitalize)}${more}.`;
+function toWarnings(objections: readonly (Objection & { rule: SafetyRuleId })[], limit = Infinity): SafetyWarning[] {
+  return [...Map.groupBy(objections, ({ rule }) => rule)].flatMap(([rule, own]) => {
+    const messages = [...new Set(own.map(({ message }) => message))];
+    const omitted = messages.length - limit;
+    return messages.slice(0, limit).map((message, index) => {
+      const more = omitted > 0 && index === limit - 1 ? ` (and ${omitted} more like this)` : '';
+      return { rule, message: `${message.replace(openingWord, capitalize)}${more}.` };
+    });
   });
-}
-
-/**
- * Says why an approved plan must be planned again: a refusal, or a kind of warning that its approver has not seen.
- * Warnings are compared by rule, because they name pods and counts that change all the time.
- */
-export function findNewObjection(result: SafetyResult, seen: readonly SafetyWarning[] = []): string | undefined {
-  const [refusal] = result.refusals;
-  if (refusal !== undefined) return `the safety check now refuses the plan: ${refusal.message}`;
-  const warning = result.warnings.find(({ rule }) => !seen.some((other) => other.rule === rule));
-  return warning && `the safety check has a new warning, so the plan needs a new approval: ${warning.message}`;
 }

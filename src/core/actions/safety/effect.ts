@@ -1,15 +1,18 @@
 import { isRevertAction } from '../../../contracts/changes/revert.ts';
+import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../contracts/remediation/sequence.ts';
-import type { FieldChange, PlanStep } from '../../../contracts/remediation/step.ts';
+import type { FieldChange } from '../../../contracts/remediation/step.ts';
 import { unwrapGitStep } from '../../../contracts/remediation/step.ts';
+import { isRestored } from '../../../contracts/remediation/value-source.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
 import { isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { normalizeWorkload } from '../../evidence/cluster/workloads/normalize.ts';
 import type { Revision } from '../../evidence/cluster/workloads/revisions.ts';
+import { toTarget } from '../../evidence/finding.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { asRecord, parsePods } from '../../evidence/state/parse.ts';
 import type { ClusterState } from '../../evidence/types.ts';
@@ -23,7 +26,9 @@ import {
   listWorkloadPods,
   type Workload,
 } from '../workloads/workload.ts';
-import { diffSettings, readSettings, type Setting, type SettingChange } from './settings.ts';
+import type { Effect, EffectivePlan } from './effects/effects.ts';
+import { listEffects } from './effects/effects.ts';
+import { diffSettings, readConfigMapSettings, readSettings, type Setting, type SettingChange } from './settings.ts';
 
 /** Something that is wrong in the incident. */
 export interface KnownFault {
@@ -33,7 +38,7 @@ export interface KnownFault {
 
 /** A plan and what is known about its incident. */
 export interface PlanInIncident {
-  plan: Pick<Plan, 'steps' | 'target' | 'pattern'> & Partial<Pick<Plan, 'action' | 'sources' | 'origin'>>;
+  plan: EffectivePlan & Pick<Plan, 'target' | 'pattern' | 'reverses'>;
   cluster: ClusterState;
   /** All findings of the incident, including those that the plan is not for. */
   findings?: readonly KnownFault[] | undefined;
@@ -78,6 +83,8 @@ export interface WorkloadChange {
 /** The state after a plan, compared with the state before it. */
 export interface PlanEffect extends PlanInIncident {
   findings: readonly KnownFault[];
+  /** Everything that the plan does. The other lists add what that means for the objects in the cluster. */
+  effects: Effect[];
   objects: ObjectChange[];
   workloads: WorkloadChange[];
   /** The manifests that steps create. */
@@ -111,6 +118,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
   ]);
   const revert = plan.action && listCalls(plan.action).find(({ id }) => isRevertAction(id));
   const isRevert = revert !== undefined;
+  const effects = listEffects(plan);
   const getAfter: ClusterState['get'] = (ref) => {
     const object = written.get(toTargetKey(ref));
     return object === undefined ? cluster.get(ref) : { is: 'found', object };
@@ -119,13 +127,14 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
     plan,
     cluster,
     findings,
+    effects,
     objects,
     workloads: objects.flatMap((change) => toWorkloadChange(cluster, getAfter, change)),
     created: steps.flatMap((step) => (step.type === 'kubernetes.create' ? [step.manifest as KubeObject] : [])),
     isRevert,
     revertedChangeAt: revert && parseInstant(revert.params.at),
-    isFromOwnHistory: isRevert && (plan.sources?.fields ?? plan.sources?.others ?? plan.sources?.steps) === 'history',
-    removed: steps.flatMap((step) => listRemovedPods(cluster, step)),
+    isFromOwnHistory: isRevert && effects.every(({ field, source }) => field === undefined || isRestored(source)),
+    removed: listRemovedPods(cluster, effects),
     getAfter,
   };
 }
@@ -141,9 +150,10 @@ export function findObject(cluster: ClusterState, target: Target): KubeObject[] 
 export const listActivePods = (cluster: ClusterState, namespace: string | undefined): Pod[] =>
   parsePods(listKnown(cluster, 'Pod', namespace)).valid.filter(isActivePod);
 
-function listRemovedPods(cluster: ClusterState, step: PlanStep): Pod[] {
-  const deleted = step.type === 'kubernetes.delete' && step.ref.kind === 'Pod' ? [step.ref] : [];
-  const refs: readonly Omit<Target, 'kind'>[] = step.type === 'kubernetes.evict' ? step.pods : deleted;
+function listRemovedPods(cluster: ClusterState, effects: readonly Effect[]): Pod[] {
+  const refs = effects
+    .filter(({ type, resource }) => resource.kind === 'Pod' && (type === 'evict' || type === 'delete'))
+    .map(({ resource }) => resource);
   return [...Map.groupBy(refs, ({ namespace }) => namespace)].flatMap(([namespace, group]) =>
     listActivePods(cluster, namespace).filter(({ metadata }) => group.some(({ name }) => name === metadata.name)),
   );
@@ -200,6 +210,31 @@ function findRestored(earlier: readonly Revision[], { spec }: PodTemplate): Revi
 
 const isSameTemplate = (a: PodTemplate, b: PodTemplate): boolean =>
   isJsonEqual(a.spec, b.spec) && isJsonEqual(a.metadata?.annotations ?? {}, b.metadata?.annotations ?? {});
+
+/** Lists the settings that a plan changes, wherever they are written: in a pod template, a ConfigMap or an AWS resource. */
+export function listChangedSettings({
+  workloads,
+  objects,
+  effects,
+}: PlanEffect): (SettingChange & { resource: Resource })[] {
+  const inConfigMaps = objects
+    .filter(({ after }) => after.kind === 'ConfigMap')
+    .flatMap(({ before, after }) =>
+      diffSettings(readConfigMapSettings(before), readConfigMapSettings(after)).map((change) => ({
+        ...change,
+        resource: toTarget(after),
+      })),
+    );
+  const inWorkloads = workloads.flatMap(({ containers, after }) =>
+    containers.flatMap(({ changedSettings }) =>
+      changedSettings.map((change) => ({ ...change, resource: toTarget(after) })),
+    ),
+  );
+  const inAws = effects.flatMap(({ resource, field }) =>
+    field && isAwsResource(resource) ? { name: field.name, before: field.before, after: field.after, resource } : [],
+  );
+  return [...inConfigMaps, ...inWorkloads, ...inAws];
+}
 
 /** Lists the workloads that a plan takes back to an earlier state, by a revert or a rollback. */
 export const listReturningWorkloads = ({ workloads, isRevert }: PlanEffect): WorkloadChange[] =>

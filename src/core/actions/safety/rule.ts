@@ -1,23 +1,40 @@
+import type { Resource } from '../../../contracts/common/resource.ts';
 import type { SafetyRuleId } from '../../../contracts/remediation/safety.ts';
 import type { PlanEffect } from './effect.ts';
 
 /** What a rule has against a plan. */
 export interface Objection {
-  /** An `overridable` refusal rests on an inference, so it is only a warning if a human chose the values. */
-  level: 'refusal' | 'overridable' | 'warning';
-  /** One sentence without a final period. It never contains the value of a variable. */
+  /**
+   * - `refusal`: the plan cannot work, or no approver should be asked.
+   * - `advice`: the evidence is against it. Rules do not recommend it, and whoever wants it confirms this.
+   * - `confirmation`: the approver confirms this separately.
+   * - `warning`: the approver is told.
+   * - `unchecked`: the rule could not see what it needs.
+   */
+  level: 'refusal' | 'advice' | 'confirmation' | 'warning' | 'unchecked';
+  /** A sentence without its final period. Only the rule for unknown effects quotes the value of a variable. */
   message: string;
+  /** The resource whose steps can lose data, and so must not be called reversible. */
+  lossy?: Resource | undefined;
 }
 
-/** Checks one kind of harm. It looks at the plan's effect, never at the name of the action. */
+/** Checks one kind of harm. It looks at the plan's effect, never at the name of its action or at who proposed it. */
 export interface SafetyRule {
   id: SafetyRuleId;
   check(effect: PlanEffect): Objection[];
 }
 
-/** Objects to a plan that cannot work, whoever chose it. */
-export const refuse = (message: string): Objection[] => [{ level: 'refusal', message }];
-/** Objects to a plan that is harmful unless a human knows better. */
-export const refuseUnlessChosen = (message: string): Objection[] => [{ level: 'overridable', message }];
-/** Names a risk that an approver must accept. */
-export const warn = (message: string): Objection[] => [{ level: 'warning', message }];
+const atLevel =
+  (level: Objection['level']) =>
+  (message: string, lossy?: Resource): Objection[] => [{ level, message, lossy }];
+
+/** Objects to a plan that cannot work. */
+export const refuse = atLevel('refusal');
+/** Objects to a plan that is harmful unless its approver knows better. */
+export const adviseAgainst = atLevel('advice');
+/** Names an effect that an approver must confirm separately. */
+export const confirm = atLevel('confirmation');
+/** Names a risk that an approver must know. */
+export const warn = atLevel('warning');
+/** Names something that the plan depends on, and that could not be checked. */
+export const reportUnchecked = atLevel('unchecked');

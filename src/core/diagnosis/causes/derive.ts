@@ -75,7 +75,7 @@ export const listOptionalCalls = ({ suspects = [] }: AnalysisResult): SourcedCal
   suspects
     .filter((suspect) => !listBlamed({ suspects }).includes(suspect))
     .flatMap((suspect) => toUndoCall(suspect) ?? [])
-    .map(toSourcedCall);
+    .map((call) => toSourcedCall({ ...call, source: 'earlier' }));
 
 function toSourcedCall({ isLastResort: _, source = 'state', ...call }: Call): SourcedCall {
   const action = findAction(call.id);
@@ -88,8 +88,7 @@ function toSourcedCall({ isLastResort: _, source = 'state', ...call }: Call): So
 
 /**
  * The state before a blamed release has worked, and the result of a rule's fix has not, so the undo comes first. A fix
- * with the same result takes its place, because it can earn autonomy. One that undoes a release that served, or a
- * deliberate stop, is dropped.
+ * with the same result takes its place, because it can earn autonomy. One that undoes a release that served is dropped.
  */
 function weighAgainstUndo(fixes: readonly Call[], context: FindingContext): Call[] {
   const { suspects = [] } = context.analysis;
@@ -103,14 +102,17 @@ function weighAgainstUndo(fixes: readonly Call[], context: FindingContext): Call
     ];
   };
   const blamed = listBlamed({ suspects }).flatMap(listUndoCalls);
-  const cleared = suspects.filter((item) => item.hasServed || item.stopReason).flatMap(listUndoCalls);
+  const cleared = suspects.filter((item) => item.hasServed).flatMap(listUndoCalls);
   const isNeedless = ({ id, target = context.analysis.object }: Call) =>
     id === 'workload.roll-back' && hasServed({ suspects }, target);
   return [...blamed, ...fixes.filter((fix) => !cleared.includes(fix) && !isNeedless(fix))];
 }
 
 /** Returns what a call would write, without the restarts that load it. Undefined if the call is incomplete or refused. */
-function draftResult({ id, params, target, inputs }: Call, { analysis, ...context }: FindingContext) {
+export function draftResult(
+  { id, params, target, inputs }: Pick<Call, 'id' | 'params' | 'target' | 'inputs'>,
+  { analysis, ...context }: FindingContext,
+) {
   const action = findAction(id);
   const parsed = inputs ? undefined : action?.params.safeParse(params);
   const draft = parsed?.success

@@ -4,6 +4,8 @@ import { AwsRef, type AwsState, awsKinds, formatAwsRef } from '../../../contract
 import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
+import { hasRollback } from '../../../contracts/remediation/step.ts';
+import { lookUpVersion } from '../../actions/aws/versions.ts';
 import { dropPseudonyms } from '../../actions/credentials.ts';
 import { maskSettings } from '../../evidence/aws/settings.ts';
 import { getField } from '../../evidence/changes/revert.ts';
@@ -22,13 +24,13 @@ export const awsExecutor: Executor<AwsStep> = {
     const result = { ok: obstacle === undefined, message: obstacle ?? 'the resource has the expected state' };
     return {
       forward: result,
-      ...(step.effect === 'reversible' && { rollback: result }),
+      ...(hasRollback(step) && { rollback: result }),
       limitations: ['whether IAM and the service quotas allow the request, because this AWS API has no dry run'],
     };
   },
   execute: (step, context) => applyChange(step, step.change, context),
   async rollBack(step, context) {
-    const inverse = step.effect === 'reversible' ? invertChange(step.change) : undefined;
+    const inverse = hasRollback(step) ? invertChange(step.change) : undefined;
     if (inverse === undefined) return refuse(`${step.change.action} cannot be undone`);
     if (context.output.changedByOthers === true) return { outcome: 'already_done', message: 'Mendgate made no change' };
     return applyChange(step, inverse, context);
@@ -89,6 +91,8 @@ function findObstacle(change: AwsChange, resource: AwsDescription): string | und
   const { state } = resource;
   if ('fields' in change && change.fields.some(({ after = null }) => hasPlaceholder(after)))
     return 'a masked value is never written';
+  const version = lookUpVersion(change, state);
+  if (version.is === 'absent') return version.message;
   const difference = findDifference(change, resource);
   if (difference === undefined && state.kind === awsKinds.database && state.pendingChanges.length > 0)
     return `RDS would also apply these pending modifications: ${state.pendingChanges.join(', ')}`;

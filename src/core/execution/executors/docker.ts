@@ -2,6 +2,7 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { type ContainerState, isStopped } from '../../../contracts/probes/observations.ts';
 import { formatMebibytes } from '../../../contracts/probes/report.ts';
 import type { DockerStep } from '../../../contracts/remediation/step.ts';
+import { hasRollback } from '../../../contracts/remediation/step.ts';
 import { type ExecutionContext, type Executor, isResultUnknown, type StepResult } from './executor.ts';
 
 type Change = DockerStep['change'];
@@ -17,7 +18,7 @@ export const dockerExecutor: Executor<DockerStep> = {
     const result = { ok: obstacle === undefined, message: obstacle ?? 'the container has the expected state' };
     return {
       forward: result,
-      ...(effect === 'reversible' && { rollback: result }),
+      ...(hasRollback({ effect }) && { rollback: result }),
       warnings: change.action === 'set-memory' ? ['The new limit is lost when the container is recreated.'] : [],
       limitations: ['whether Docker accepts the request, because its API has no dry run'],
     };

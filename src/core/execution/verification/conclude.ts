@@ -1,5 +1,6 @@
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Confirmation, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
+import { hasRollback } from '../../../contracts/remediation/step.ts';
 import { explainRecovery } from './compare.ts';
 import { recheckNotice } from './recheck.ts';
 
@@ -24,7 +25,7 @@ export function concludeVerification(plan: Plan, verification: Verification): Co
     return steps.some((step) => step.confirmRollback)
       ? { next: 'confirm', confirmation: offerRollback(message) }
       : { next: 'roll_back', update: { reason: message } };
-  if (verdict === 'timed_out' && !isExtended && steps.some(({ effect }) => effect === 'reversible'))
+  if (verdict === 'timed_out' && !isExtended && steps.some(hasRollback))
     return { next: 'confirm', confirmation: askToKeep(message) };
   if (verdict === 'unverifiable') return { next: 'close', update: { outcome: 'unverified', reason: message } };
   return { next: 'close', update: { outcome: 'unverified', reason: `${message} ${recheckNotice}` }, mayRecover: true };

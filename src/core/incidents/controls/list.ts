@@ -7,6 +7,7 @@ import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import type { ActionCall, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
 import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
+import { hasRollback } from '../../../contracts/remediation/step.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { findOpinion } from '../../planning/opinions.ts';
@@ -69,7 +70,7 @@ function listProposalControls(records: Records, proposal: Proposal): Control['ty
   const active = remediations.find((item) => item.proposal === id && item.status !== 'ended');
   if (active !== undefined) {
     if (!isBeingVerified(active, proposal, verifications.get(id))) return [];
-    return applied.some(({ step }) => step.effect === 'reversible') ? ['roll_back', 'keep'] : ['keep'];
+    return applied.some(({ step }) => hasRollback(step)) ? ['roll_back', 'keep'] : ['keep'];
   }
   // An undo that has run ends as `unverified`.
   const hasUndo = remediations.some(

@@ -4,6 +4,7 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan, PlanRunbook, SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { PlanEdit, Proposal } from '../../../contracts/remediation/remediation.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
+import { checkPlan } from '../../planning/check-plan.ts';
 import { sourceReliability } from '../../planning/confidence.ts';
 import { attachPullRequests } from '../../planning/gitops/plan-pull-requests.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
@@ -68,7 +69,8 @@ function toNextProposal(source: Proposal, { incident, proposal, now }: Revision,
 
 /** An edit changes what is done. The origin, evidence and preconditions stay. */
 function replaceChange(original: Plan, rebuilt: Plan): Plan {
-  const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook, warnings } = rebuilt;
+  const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
+  const { warnings, toConfirm, unchecked } = rebuilt;
   const getSource = ([name, value]: [string, Json]) =>
     isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'unknown') : 'human';
   const sources = Object.fromEntries(
@@ -89,6 +91,8 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
     blastRadius,
     runbook,
     warnings,
+    toConfirm,
+    unchecked,
   };
   if (original.verification.type === 'runbook' && rebuilt.verification.type === 'runbook')
     plan.verification = { ...original.verification, checks: rebuilt.verification.checks };
@@ -128,5 +132,8 @@ async function rebuildAction(
   const cluster = await reader.readLive([{ id, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
   const findings = incident.diagnosis?.findings;
-  return buildPlan({ analysis, action, findings, cluster, guardrails, demo, chosenBy: 'editor' });
+  const context = { findings, cluster, guardrails };
+  const built = buildPlan({ ...context, analysis, action, demo, chosenBy: 'editor' });
+  // Other values still reverse the same change.
+  return 'refused' in built ? built : checkPlan({ ...built.plan, reverses: plan.reverses }, context);
 }

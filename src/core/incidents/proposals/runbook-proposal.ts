@@ -81,9 +81,9 @@ async function checkWholeRunbook(
   { incident, now }: RunbookDraftOptions,
   plan: Plan,
 ): Promise<Plan> {
-  const { refusals, warnings } = await checkLivePlan(ports, { plan, cluster: incident.cluster }, incident, now);
-  if (refusals[0] !== undefined) throw createRunbookError(refusals[0].message);
-  return { ...plan, ...(warnings.length > 0 && { warnings }) };
+  const checked = await checkLivePlan(ports, { plan, cluster: incident.cluster }, incident, now);
+  if ('refused' in checked) throw createRunbookError(checked.refused);
+  return checked.plan;
 }
 
 async function planAction(

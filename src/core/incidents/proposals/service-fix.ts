@@ -4,6 +4,7 @@ import { ProbeFacts } from '../../../contracts/probes/evidence.ts';
 import { Service } from '../../../contracts/probes/manifest.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { containerActions } from '../../actions/containers.ts';
+import { checkLivePlan } from '../../planning/live-state.ts';
 import type { BuiltPlans } from '../../planning/select-plan.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { findLiteralCredential } from '../../platform/common/redaction.ts';
@@ -59,21 +60,25 @@ function refuseIfDisabled(thrown: unknown): DraftResult {
 }
 
 async function planContainer(
-  { docker, settings }: FixPorts,
+  ports: FixPorts,
   options: FixDraftOptions,
   action: keyof typeof containerActions,
 ): Promise<PlanResult> {
   const { fix, incident } = options;
-  const guardrails = (await settings.read(incident.tenant, 'guardrails')).value;
-  if (guardrails.disabledActions?.includes(fix.action)) return { refused: `the guardrails disable ${fix.action}` };
+  const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
   const id = String(fix.params.id);
-  const container = /^[\da-f]{64}$/.test(id) ? await docker.inspect(id) : undefined;
+  const container = /^[\da-f]{64}$/.test(id) ? await ports.docker.inspect(id) : undefined;
   if (container === undefined) return { refused: 'the container was removed or replaced' };
   const { risk, build } = containerActions[action];
   const draft = build(container, guardrails);
   if (draft === undefined || draft.title !== fix.title || !isJsonEqual(draft.params, fix.params))
     return { refused: `the fix no longer applies to ${container.name}, which is ${container.status}` };
-  return { plan: buildContainerPlan(options, container, { ...draft, risk }) };
+  return checkLivePlan(
+    ports,
+    { plan: buildContainerPlan(options, container, { ...draft, risk }) },
+    incident,
+    options.now,
+  );
 }
 
 async function planRunbook(ports: FixPorts, options: FixDraftOptions): Promise<PlanResult> {

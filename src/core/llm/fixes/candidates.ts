@@ -77,7 +77,9 @@ export function describeCandidates(subject: InvestigationSubject): Omit<Observat
     const built = buildPlan({ ...context, analysis, action: call });
     if ('refused' in built) return [];
     const { title, diff, inputs } = built.plan;
-    const status = isProposed ? `proposed for ${analysis.cause.id}` : 'not proposed, because no evidence blames it';
+    const status = isProposed
+      ? `proposed for ${analysis.cause.id}`
+      : `not proposed, because ${built.advice ?? 'no evidence blames it'}`;
     const change = inputs ? `An approver enters: ${inputs.map(describeInput).join('; ')}` : diff.trimEnd();
     return `${id} (${status}) on ${formatResource(call.target)}: ${title}\n${truncateText(change, maxDiffLength)}`;
   });

@@ -5,26 +5,28 @@ import { restoresHistory } from '../../../contracts/changes/revert.ts';
 import type { Suspect } from '../../../contracts/changes/suspect.ts';
 import { formatIssues } from '../../../contracts/common/errors.ts';
 import { copyAsJson, Json } from '../../../contracts/common/json.ts';
-import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { AnalysisResult, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { LlmFacts } from '../../../contracts/llm/facts.ts';
 import type { ProposedStep } from '../../../contracts/llm/investigation.ts';
 import { describeInput, type PlanInput, type SourcedCall, type Target } from '../../../contracts/remediation/plan.ts';
 import { patchActionId, sequenceActionId } from '../../../contracts/remediation/sequence.ts';
-import type { PlanStep } from '../../../contracts/remediation/step.ts';
 import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { draftAction } from '../../actions/draft.ts';
 import { findAction } from '../../actions/registry.ts';
+import { checkSafety } from '../../actions/safety/check-safety.ts';
+import { unknownEffect } from '../../actions/safety/rules/unknown-effects.ts';
 import { findSuspect } from '../../diagnosis/causes/changes/suspect-change.ts';
+import { draftResult } from '../../diagnosis/causes/derive.ts';
 import { recordEdits } from '../../diagnosis/llm-precondition.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
 import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
-import { buildPlan } from '../../planning/build-plan.ts';
-import { checkModelEdits } from '../../planning/llm/check-edits.ts';
+import { buildPlan, toSteps } from '../../planning/build-plan.ts';
+import { addIntent } from '../../planning/intent.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';
 import { listCandidates } from './candidates.ts';
 import { getParamsSchema, listOfferedActions, ProposedPatch, toParamsJsonSchema } from './catalog.ts';
@@ -123,8 +125,9 @@ function resolveStep(
   const step = { id, params, risk: action.risk, target, source: 'llm' } as const;
   if (restoresHistory(id)) {
     const resolved = resolveEarlierState(id, params, { subject, cluster, target, confidence: analysis.confidence });
-    return 'refused' in resolved ? resolved : { ...step, ...resolved, source: 'history' };
+    return 'refused' in resolved ? resolved : attributeRestore({ ...step, ...resolved }, context);
   }
+  if (id === 'lambda.roll-back-alias') return attributeRestore(step, context);
   if (id !== patchActionId) return step;
   const edits = ProposedPatch.parse(params).edits.map(({ ask, ...edit }) => {
     if (!ask) return edit;
@@ -137,15 +140,21 @@ function resolveStep(
   return { ...step, params: Params.parse({ edits }) };
 }
 
+/** A model can name any earlier state. Only one that a proposed fix of the rules restores too is known to be safe. */
+function attributeRestore(step: Step, { subject, analysis }: Context): Step {
+  const { cluster } = getSurroundings(subject);
+  const getResult = (call: SourcedCall) => draftResult(call, { analysis, cluster, guardrails: subject.guardrails });
+  const result = getResult(step);
+  const isProposed = listCandidates(subject).some(
+    ({ call, isProposed }) => isProposed && result !== undefined && isJsonEqual(getResult(call), result),
+  );
+  return { ...step, source: isProposed ? 'history' : 'earlier' };
+}
+
 function toSequence({ target }: Step, steps: readonly Step[]): SourcedCall & { target: Target } {
-  const calls = steps.map(({ id, target, params, source }) => ({
-    id,
-    target,
-    params,
-    ...(source !== 'llm' && { isDerived: true }),
-  }));
-  const isChosen = ({ source, params }: Step) => source === 'llm' && Object.keys(params).length > 0;
-  const source = steps.some(isChosen) || !steps.some(({ id }) => restoresHistory(id)) ? 'llm' : 'history';
+  const calls = steps.map(({ id, target, params, source }) => ({ id, target, params, source }));
+  const chosen = steps.filter(({ params }) => Object.keys(params).length > 0).map(({ source }) => source);
+  const source = (['llm', 'earlier', 'history'] as const).find((item) => chosen.includes(item)) ?? 'llm';
   return {
     id: sequenceActionId,
     params: Params.parse(copyAsJson({ steps: calls })),
@@ -174,16 +183,15 @@ function checkCall(
   // A plan that waits for a value has no writes yet, so they are drafted and checked here too.
   const draft = action ? draftAction(action, call, context) : { refused: `there is no action ${call.id}` };
   if ('refused' in draft) return draft;
-  const choices = checkModelEdits(call, draft.writes, context);
-  if ('refused' in choices) return choices;
-  const excess =
-    call.source === 'llm' ? draft.steps?.flatMap((step) => findExcess(step, guardrails) ?? [])[0] : undefined;
-  if (excess !== undefined) return { refused: excess };
+  const pending = { steps: toSteps(draft, call.source), target: call.target, pattern: analysis.cause.id };
+  const [refusal] = checkSafety({ ...context, plan: pending }, [unknownEffect]).refusals;
+  if (refusal !== undefined) return { refused: refusal.message };
 
   const written = draft.writes.map(({ object }) => toTarget(object));
   const isWritten = ({ object }: Suspect) => written.some((item) => toTargetKey(item) === toTargetKey(object));
   const known = records.flatMap((record) => record.analysis.suspects ?? []).filter(isWritten);
-  const suspects = [...steps.flatMap(({ suspect }) => suspect ?? []), ...known.slice(-2)];
+  const named = steps.flatMap(({ suspect }) => (suspect ? addIntent(context.cluster, suspect) : []));
+  const suspects = [...named, ...known.slice(-2)];
   // The parameters of a step can name the pods of another workload than its target.
   const pods = parsePods(draft.writes.map(({ object }) => object).filter(({ kind }) => kind === 'Pod')).valid;
   const changed = [...steps.map(({ target }) => target), ...pods.map(getPodOwner)];
@@ -204,28 +212,13 @@ function checkCall(
     const details = [`Mendgate cannot run it, and gives the user its command, because ${refused}.`];
     return { ...fix, action: { ...call, message, refusal: refused, executable: false }, details };
   }
-  const { diff, warnings = [], toConfirm = [], action: planned } = built.plan;
+  const { diff, warnings = [], action: planned } = built.plan;
   const details = [
     ...(call.inputs?.map((input) => `The approver is asked: ${describeInput(input)}`) ?? [diff]),
-    ...toConfirm.map((text) => `The approver confirms separately: ${text}`),
-    ...warnings.map(({ message }) => `Warning: ${message}`),
+    ...warnings.map(
+      ({ message, needsConfirmation }) =>
+        `${needsConfirmation ? 'The approver confirms separately' : 'Warning'}: ${message}`,
+    ),
   ];
   return { ...fix, action: { ...call, risk: planned.risk, message: draft.title, executable: !call.inputs }, details };
-}
-
-/** Of more messages per second, a consumer that has just recovered could fail again. */
-const maxRedriveRate = 50;
-
-/** An AWS change has one new value. The guardrail for the rules' calculations also bounds a model's choice. */
-function findExcess(step: PlanStep, { aws }: Guardrails): string | undefined {
-  if (step.type !== 'aws.change') return undefined;
-  const { change } = step;
-  if (change.action === 'ecs.redeploy' || change.action === 'lambda.roll-back-alias' || 'fields' in change)
-    return undefined;
-  const toSize = (size: number | { desired: number }) => (typeof size === 'number' ? size : size.desired);
-  const [value, limit] =
-    change.action === 'sqs.redrive'
-      ? [change.messagesPerSecond, maxRedriveRate]
-      : [toSize(change.after), Math.ceil(Math.max(1, toSize(change.before)) * aws.maxGrowthFactor)];
-  return value > limit ? `${value} is too much: an LLM can choose ${limit} at most` : undefined;
 }

@@ -1,4 +1,5 @@
 // Active runbooks as actions. A human has reviewed their commands, so only their parameters are checked.
+
 import pMap from 'p-map';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
@@ -7,7 +8,7 @@ import type { RunbookDefinition, RunbookParameter } from '../../../contracts/run
 import { getIncidentScope, isInScope } from '../../../contracts/tenancy/project.ts';
 import type { ActionRefusal } from '../../actions/action.ts';
 import { findAction } from '../../actions/registry.ts';
-import { splitName } from '../../planning/llm/tokens.ts';
+import { splitName } from '../../actions/safety/effects/tokens.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
 import { parseParameter } from '../../planning/runbooks/parameters.ts';
 import { listRunbooks, requireRunbookVersion } from '../../planning/runbooks/store.ts';

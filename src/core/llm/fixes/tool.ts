@@ -19,7 +19,7 @@ const rules = `Checks a plan and returns its diff, or why it is refused. It chan
 The steps run in order, and are approved and rolled back as one. Any object in scope can be a target. A runbook or an AWS action must be the only step.`;
 
 const kubernetesNotes = `object.patch edits any field of a workload, ConfigMap, Service, route, autoscaler or limit, and creates a missing ConfigMap. Examples of \`path\`: containers[app].env[TIMEOUT].value, containers[app].args[1], spec.template.metadata.annotations[example.com/key], data[nginx.conf], spec.ports[http].targetPort. With \`replace\`, \`value\` takes the place of that text, which must occur once. Without \`value\`, the field is removed. The consumers of a ConfigMap are restarted for you.
-You can choose numbers, switches, words and paths, and add variables, annotations and lines. The approver confirms everything but a size, count or time separately. You can never write an image, command, address, identity, Secret reference or security setting. Restore its earlier value, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`.
+You can choose numbers, switches, words and paths, and add variables, annotations and lines. The approver confirms everything but a moderate increase of capacity separately. You can never write an image, command, address, identity, Secret reference or security setting. Restore its earlier value, or set \`ask\` on that edit: the approver then chooses the value, so give the narrowest \`path\` or \`replace\`.
 change.revert undoes a recorded change: \`change\` is its ID, and \`fields\` (parts of paths) limits it to the fields at fault. A rollback restores only the pod template. pod.evict and pod.delete: the target is the workload of the pods.`;
 
 /** Describes the fixes that a model may propose for an incident. */
@@ -47,8 +47,7 @@ export const createProposeTool = (subject: InvestigationSubject): AgentTool<z.in
 function describeResult(plan: z.infer<typeof ProposedPlan>, subject: InvestigationSubject): string[] {
   if (findRecommendedCandidate(plan, subject)) return ['Accepted.'];
   const analysis = createEmptyAnalysis({ kind: 'Unknown', name: '' }, { id: 'llm.other', title: '' });
-  // The confidence decides only whether a revert may widen access, and the answer states it.
-  const result = checkFix(plan, { ...analysis, ...llmAnalyzer, confidence: 1 }, subject);
+  const result = checkFix(plan, { ...analysis, ...llmAnalyzer }, subject);
   if ('refused' in result) return [`Refused: ${result.refused}`];
   return [`Accepted: ${result.action.message}. Repeat it as the \`plan\` of your answer.`, ...result.details];
 }

@@ -9,7 +9,7 @@ import { revertChange } from '../../../../src/core/actions/changes/release.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import type { ExecutionContext } from '../../../../src/core/execution/executors/executor.ts';
 import { gitExecutor } from '../../../../src/core/execution/executors/git.ts';
-import { toStep } from '../../../../src/core/planning/build-plan.ts';
+import { toSteps } from '../../../../src/core/planning/build-plan.ts';
 import { attachPullRequests } from '../../../../src/core/planning/gitops/plan-pull-requests.ts';
 import { adaptToManagers } from '../../../../src/core/planning/managed-objects.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
@@ -68,7 +68,7 @@ async function planUndo(healthy: KubeObject[], live: KubeObject[], commits = [so
     evidence: [],
     verification: {},
     reverses,
-    steps: draft.writes.map(toStep),
+    steps: toSteps(draft, 'history'),
   };
   const plan = adaptToManagers(direct as unknown as Plan, draft.writes);
   const { tenant } = Repository.parse(repository);

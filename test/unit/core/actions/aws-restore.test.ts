@@ -79,6 +79,9 @@ test('a masked value is replaced only in a step that cannot be rolled back', () 
   expect(plan).toMatchObject({ steps: [{ effect: 'irreversible' }], action: { risk: 'high' } });
 });
 
+const alias = (version: string) => ({ aliases: [{ name: 'live', version }] });
+const withAlias = (earlierVersions: string[]) =>
+  lambda({ aliases: [{ name: 'live', version: '3', splitsTraffic: false, earlierVersions }] });
 const migrated = service({}, {}, 'Applying shop.0042_currency... OK');
 test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
   ['was edited again', { ...lambda(), settings: { timeout: 5 } }, { timeout: 30 }, { timeout: 1 }],
@@ -86,13 +89,28 @@ test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
   ['the code changed with it', lambda(), { handler: 'a.run', code: '1' }, { handler: 'b.run', code: '2' }],
   ['stops the function', lambda(), { reservedConcurrency: 0 }, {}],
   ['never changes it', lambda(), { eventSources: [{ name: '1', enabled: true }] }, { eventSources: [] }],
-  ['deletes messages', queue(), { messageRetentionPeriod: 60 }, { messageRetentionPeriod: 600 }],
   ['target tracking', service({ hasTargetTracking: true }), { desiredCount: 8 }, { desiredCount: 4 }],
-  ['terminates instances', group(), { desiredCapacity: 1 }, { desiredCapacity: 2 }],
   ['is deregistered', service({ deregistered: 'web:39' }), release(39, 'a'), release(41, 'b')],
-  ['has migrated the database', migrated, release(39, 'a'), release(41, 'b')],
+  ['version 2 no longer exists', withAlias([]), alias('2'), alias('3')],
 ])('refuses with "%s"', ([reason, resource, before, after]) => {
   expect(undo(resource, before, after)).toMatchObject({ refused: expect.stringContaining(reason) });
+});
+
+test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
+  ['may keep less data', queue(), { messageRetentionPeriod: 60 }, { messageRetentionPeriod: 600 }],
+  ['terminates instances', group({ hasTargetTracking: false }), { desiredCapacity: 1 }, { desiredCapacity: 2 }],
+  ['has migrated the database', migrated, release(39, 'a'), release(41, 'b')],
+  ['AUTH_REQUIRED is switched off', lambda(), env({ AUTH_REQUIRED: 'false' }), env({ AUTH_REQUIRED: 'true' })],
+  ['runs with the IAM role admin', service(), { ...release(39, 'a'), role: 'admin' }, { ...release(41, 'a'), role: 'web' }],
+])('asks the approver to confirm "%s"', ([text, resource, before, after]) => {
+  expect(toPlan(undo(resource, before, after)).toConfirm).toEqual([expect.stringContaining(text)]);
+});
+
+test('says so if it could not check a version or a layer', () => {
+  const listUnchecked = (...args: Parameters<typeof undo>) => toPlan(undo(...args)).unchecked;
+  expect(listUnchecked(withAlias(['2']), alias('2'), alias('3'))).toBeUndefined();
+  expect(listUnchecked(withAlias(['2']), alias('9'), alias('3'))).toEqual([expect.stringContaining('version 9')]);
+  expect(listUnchecked(lambda(), { layers: ['tools:1'] }, { layers: ['tools:2'] })).toEqual([expect.stringContaining('layer tools:1')]);
 });
 
 test('a migration does not block the return to a task definition with the same image', () => {

@@ -12,7 +12,7 @@ import { findAction } from '../../../../src/core/actions/registry.ts';
 import { checkEdit } from '../../../../src/core/approvals/edits.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { canEarnAutonomy } from '../../../../src/core/learning/fixes.ts';
-import { buildPlan, createEmptyAnalysis, toStep } from '../../../../src/core/planning/build-plan.ts';
+import { buildPlan, createEmptyAnalysis, toSteps } from '../../../../src/core/planning/build-plan.ts';
 import { adaptToManagers } from '../../../../src/core/planning/managed-objects.ts';
 import { createEvidenceRedactor } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import type { Store } from '../../../../src/core/platform/ports/storage.ts';
@@ -125,7 +125,7 @@ describe('change.revert', () => {
     const context = { target: toTarget(after), cluster: toCluster({ objects: [after] }), guardrails };
     const { writes } = (findAction('change.revert')?.build({ fields: record(before, after) }, context) ??
       {}) as ActionDraft;
-    expect(adaptToManagers({ steps: writes.map(toStep) } as Plan, writes).steps).toMatchObject([
+    expect(adaptToManagers({ steps: toSteps({ writes }, 'history') } as Plan, writes).steps).toMatchObject([
       { type: 'git.change', changes: [{ before: 'web:2', after: 'web:1' }] },
     ]);
   });

@@ -427,11 +427,12 @@ describe('a release', () => {
     }));
     const { plan } = investigate({ ...broken, objects, changes });
     expect(plan && describePlan({ plan }).notices.map(({ text }) => text)).toEqual([
-      expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
       expect.stringMatching(/^ConfigMap settings is not restored/),
+      expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
+      expect.stringMatching(/^Whether image \S+ exists is not known/),
     ]);
     expect(plan && formatPlan({ plan }).split('\n')[1]).toContain('Stated reason');
-    expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[0]?.text).not.toContain('Reject');
+    expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[1]?.text).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
   });
 
@@ -744,7 +745,7 @@ it('starts a workload that was stopped for a stated reason only on request', () 
   ];
   const { finding, plan, optional } = investigate({ objects: [...callers, ...stopped], changes });
   expect(plan).toBeUndefined();
-  expect(finding?.actions[0]?.refusal).toContain('stopped on purpose: "compromised"');
+  expect(finding?.actions[0]?.refusal).toContain('its stated reason is "compromised"');
   expect(optional).toEqual(['Revert spec.replicas of Deployment prices']);
 });
 

@@ -327,7 +327,7 @@ describe('buildPlan', () => {
     [
       'a requested limit above the guardrail',
       [outOfMemory(), { action: raise('9Gi') }],
-      /limits\/memory is 9Gi; the guardrail allows 8Gi/,
+      /limits\.memory is 9Gi; the guardrail allows 8Gi/,
     ],
     [
       'a protected namespace',

@@ -5,7 +5,7 @@ import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts
 import { deriveActionCalls } from '../../../../src/core/diagnosis/causes/derive.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
-import { checkGuardrails } from '../../../../src/core/planning/guardrails.ts';
+import { checkDraftedSteps, checkGuardrails } from '../../../../src/core/planning/guardrails.ts';
 import { app, deployment, guardrails, outOfMemory, podTemplate } from '../../../support/builders/actions.ts';
 
 const analysis = outOfMemory();
@@ -34,7 +34,11 @@ const withChanges = (changes: FieldChange[], object = deployment()): Plan => ({
 });
 const bare = deployment(podTemplate(app({ resources: {} })));
 
-describe('checkGuardrails', () => {
+const check = (...args: Parameters<typeof checkGuardrails>) =>
+  [checkGuardrails(...args), checkDraftedSteps(...args)].find(({ ok }) => !ok) ?? { ok: true };
+const memoryLimit = 'spec.template.spec.containers.app.resources.limits.memory';
+
+describe('the guardrails', () => {
   test.each<[string, Plan]>([
     ['a generated plan', plan],
     [
@@ -58,8 +62,8 @@ describe('checkGuardrails', () => {
       'a patch that creates a parent',
       withChanges([{ path: `${container}/resources/limits/memory`, after: '1Gi' }], bare),
     ],
-  ])('allows %s', (_, good) => {
-    expect(checkGuardrails(good, guardrails)).toEqual({ ok: true });
+  ])('allow %s', (_, good) => {
+    expect(check(good, guardrails)).toEqual({ ok: true });
   });
 
   const add = { op: 'add', path: `${container}/image`, value: 'evil:1' } as const;
@@ -91,7 +95,7 @@ describe('checkGuardrails', () => {
       'a protected namespace',
       plan,
       { ...guardrails, protectedNamespaces: ['shop'] },
-      'operations.0.ref.namespace',
+      'namespace',
       'shop',
     ],
     [
@@ -105,14 +109,14 @@ describe('checkGuardrails', () => {
       'too many replicas',
       withChanges([{ path: '/spec/replicas', before: 3, after: 101 }]),
       guardrails,
-      'operations.0.changes/spec/replicas',
+      'spec.replicas',
       '101',
     ],
     [
       'a memory limit above the maximum',
       withChanges([{ path: `${container}/resources/limits/memory`, before: '64Mi', after: '8193Mi' }]),
       guardrails,
-      `operations.0.changes${container}/resources/limits/memory`,
+      memoryLimit,
       '8193Mi',
     ],
     [
@@ -125,14 +129,14 @@ describe('checkGuardrails', () => {
         },
       ]),
       guardrails,
-      'operations.0.changes/spec/template/spec/containers/0/resources/limits/memory',
+      memoryLimit,
       '1Ti',
     ],
     [
       'an invalid memory limit',
       withChanges([{ path: `${container}/resources/limits/memory`, before: '64Mi', after: 'lots' }]),
       guardrails,
-      `operations.0.changes${container}/resources/limits/memory`,
+      memoryLimit,
       'lots',
     ],
     [
@@ -177,8 +181,8 @@ describe('checkGuardrails', () => {
       'operations.0.inverse',
       container,
     ],
-  ])('rejects %s', (_, bad, limits, field, found) => {
-    expect(checkGuardrails(bad, limits)).toMatchObject({
+  ])('reject %s', (_, bad, limits, field, found) => {
+    expect(check(bad, limits)).toMatchObject({
       ok: false,
       field,
       found,

@@ -5,7 +5,7 @@ import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Write } from '../../../../src/core/actions/action.ts';
 import { draftRestarts } from '../../../../src/core/actions/consumers.ts';
 import { diffFields } from '../../../../src/core/actions/edit.ts';
-import { toStep } from '../../../../src/core/planning/build-plan.ts';
+import { toSteps } from '../../../../src/core/planning/build-plan.ts';
 import { adaptToManagers } from '../../../../src/core/planning/managed-objects.ts';
 import { withField } from '../../../../src/core/planning/source-changes.ts';
 import { app, deployment } from '../../../support/builders/actions.ts';
@@ -54,7 +54,7 @@ function restart(object: KubeObject): Write[] {
   return 'writes' in restarts ? restarts.writes : [];
 }
 
-const adapt = (...writes: Write[]) => adaptToManagers({ solution: '', steps: writes.map(toStep) } as Plan, writes);
+const adapt = (...writes: Write[]) => adaptToManagers({ solution: '', steps: toSteps({ writes }, 'history') } as Plan, writes);
 
 test.each<[string, Write[], RegExp]>([
   ['a usual value', [patch(workload(helm), memory(0), ...generated)], /set resources.limits.memory=1Gi\.$/],

@@ -136,7 +136,6 @@ test.each<[string, string, ...Edit[]]>([
   ['needs a value', '134', ['IngressClass', '/metadata/name', 'public']],
   ['cannot move until', '145'],
   ['fits on no other node', '264', ['Pod/sfu', '/spec/nodeSelector', { disk: 'none' }]],
-  ['no controller would recreate', '264', ['Pod/web', '/metadata/ownerReferences', []]],
   ['PodDisruptionBudget', '264', ['PodDisruptionBudget', '/status/disruptionsAllowed', 0]],
 ])('offers no plan: %s', async (reason, number, ...edits) => {
   const { plans, unplanned } = await planIncident(number, ...edits);

@@ -84,7 +84,7 @@ describe('the check of images, Secrets and identities', () => {
     ['workload.set-service-account', { name: 'admin' }],
     ['workload.set-reference', { ...replaceSecret, to: 'orders-db' }],
   ])('%s', (id, params) => {
-    test.each(['state', 'linked', 'calculation', 'estimate', 'default', 'typo', 'unknown'] as const)(
+    test.each(['state', 'linked', 'calculation', 'estimate', 'default', 'typo'] as const)(
       'is refused with a value from %s',
       (source) => {
         expect(getRefusal(id, params, source)).toContain('is not from the history of cart');
@@ -93,13 +93,10 @@ describe('the check of images, Secrets and identities', () => {
     test('is accepted with a value from a human', () => expect(getRefusal(id, params, 'human')).toBeUndefined());
   });
 
-  test.each(['typo', 'submitter'] as const)(
-    "a value from %s is refused only if it is another workload's own",
-    (source) => {
-      expect(getRefusal('workload.set-reference', replaceSecret, source)).toBeUndefined();
-      expect(getRefusal('workload.set-reference', replaceSecret, source, billing)).toContain('belongs to billing');
-    },
-  );
+  test("the correction of a typo is refused only if it is another workload's own", () => {
+    expect(getRefusal('workload.set-reference', replaceSecret, 'typo')).toBeUndefined();
+    expect(getRefusal('workload.set-reference', replaceSecret, 'typo', billing)).toContain('belongs to billing');
+  });
 });
 
 describe('a missing reference', () => {

@@ -1,14 +1,17 @@
-// Reverts that undo a restriction. The change may have closed a hole, so the approver is told what opens again.
+// Changes that widen access. Even a revert or a rule's fix that does so is confirmed, because it may reopen a hole.
+import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { getField } from '../../../evidence/changes/revert.ts';
+import { toTarget } from '../../../evidence/finding.ts';
+import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
-import { listReturningWorkloads } from '../effect.ts';
+import { listChangedSettings } from '../effect.ts';
 import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
-import { type SafetyRule, warn } from '../rule.ts';
-import { diffSettings, readConfigMapSettings, type SettingChange } from '../settings.ts';
+import { adviseAgainst, confirm, type SafetyRule } from '../rule.ts';
+import type { SettingChange } from '../settings.ts';
 
 type Test = (change: ValueChange) => boolean;
 const always: Test = () => true;
@@ -82,12 +85,8 @@ const listHosts = ({ spec }: KubeObject): unknown[] =>
     .filter(([path]) => /(?:host|hostnames\.\d+|path|path\.value)$/.test(path))
     .map(([, value]) => value);
 
-/**
- * Lists what a change to an object allows that is not allowed now, as clauses.
- *
- * @param skipsSecrets - Set if the `identity` rule reports the references to Secrets.
- */
-function listWidenings(before: KubeObject, after: KubeObject, skipsSecrets: boolean): string[] {
+/** Lists what a change to an object allows that is not allowed now, as clauses. */
+function listWidenings(before: KubeObject, after: KubeObject): string[] {
   const label = `${after.kind} ${after.metadata.name}`;
   const changes = listValueChanges(before, after);
   const has = (field: RegExp, test = always) => changes.some((change) => field.test(change.path) && test(change));
@@ -96,8 +95,6 @@ function listWidenings(before: KubeObject, after: KubeObject, skipsSecrets: bool
       return allowsMore(asRecord(before.spec), asRecord(after.spec))
         ? [`${label} may allow traffic that is blocked now`]
         : [];
-    case 'ConfigMap':
-      return diffSettings(readConfigMapSettings(before), readConfigMapSettings(after)).flatMap(describeOpenedSetting);
     case 'ServiceAccount':
       return has(/^metadata\.annotations\.|^imagePullSecrets/, isSet) || has(/^automount/, isNotFalse)
         ? [`the pods of ${label} may get a token, a cloud identity or a pull secret`]
@@ -129,13 +126,17 @@ function listWidenings(before: KubeObject, after: KubeObject, skipsSecrets: bool
     default: {
       const [old, template] = [before, after].map((object) => getField(object, getTemplatePath(object.kind)));
       return listValueChanges(old, template).flatMap((change) => {
-        if (skipsSecrets && secretReference.test(change.path)) return [];
+        // Another key of a Secret, or another variable for it, is no new access.
+        if (secretReference.test(change.path) && usesSecret(old, change.after)) return [];
         const [, effect, widens] = podFields.find(([field]) => field.test(change.path)) ?? [];
         return widens?.(change) ? [`the pods of ${label} ${effect}`] : [];
       });
     }
   }
 }
+
+const usesSecret = (template: unknown, name: unknown): boolean =>
+  [...flattenValues(template)].some(([path, value]) => secretReference.test(path) && value === name);
 
 /** A policy allows nothing new only if it isolates the same pods in the same directions, and gains no rule. */
 function allowsMore(before: Record<string, unknown>, after: Record<string, unknown>): boolean {
@@ -147,30 +148,37 @@ function allowsMore(before: Record<string, unknown>, after: Record<string, unkno
   return gainsRule || losesType || !isJsonEqual(before.podSelector, after.podSelector);
 }
 
-/**
- * Warns if a revert, a setting that a rollback restores, or any plan of an LLM widens access. Other actions of rules
- * make one kind of change, which their title names.
- */
+/** Asks for a confirmation of each change that widens access. */
 export const access: SafetyRule = {
   id: 'access',
   check(effect) {
-    const isFromLlm = effect.plan.origin === 'llm';
-    const { objects, created } = effect.isRevert || isFromLlm ? effect : { objects: [], created: [] };
-    const settings = (isFromLlm ? effect.workloads : listReturningWorkloads(effect))
-      .flatMap(({ containers }) => containers.flatMap(({ changedSettings }) => changedSettings))
-      .flatMap(describeOpenedSetting);
+    // While a rollout is stuck, the pods of the revision that the plan returns to still have their access.
+    const stillRunning = effect.workloads.filter(({ restored }) => restored?.availability === 'now');
+    const isNew = (resource: Resource) =>
+      !stillRunning.some(({ after }) => toObjectKey(after) === toTargetKey(resource));
     const clauses = [
-      ...settings,
-      ...objects.flatMap(({ before, after }) => listWidenings(before, after, isFromLlm)),
-      ...created.flatMap((after) => {
-        const { apiVersion, kind, metadata } = after;
-        // The pods that still run have the settings of a deleted ConfigMap. A copy of a Job has the access of the original.
-        if (kind === 'ConfigMap' || kind === 'Job') return [];
-        return kind === 'ServiceAccount'
-          ? [`every role that is still bound to ServiceAccount ${metadata.name} applies again`]
-          : listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, after, isFromLlm);
-      }),
+      ...listChangedSettings(effect)
+        .filter(({ resource }) => isNew(resource))
+        .flatMap(describeOpenedSetting),
+      ...effect.objects.flatMap(({ before, after }) => (isNew(toTarget(after)) ? listWidenings(before, after) : [])),
+      ...effect.created.flatMap((after) => listCreatedAccess(after, effect.isRevert)),
+      ...effect.effects.flatMap(({ resource, field }) =>
+        field && /^spec\.(?:role|executionRole)$/.test(field.schema) && field.after !== undefined
+          ? [`${formatResource(resource)} runs with the IAM role ${field.after}`]
+          : [],
+      ),
     ];
-    return clauses.flatMap((clause) => warn(`this widens access: ${clause}`));
+    // Together with another sign of intent, this shows that someone meant to close it.
+    const objectTo = effect.plan.reverses?.intent ? adviseAgainst : confirm;
+    return clauses.flatMap((clause) => objectTo(`this widens access: ${clause}`));
   },
 };
+
+function listCreatedAccess(object: KubeObject, isRevert: boolean): string[] {
+  const { apiVersion, kind, metadata } = object;
+  // The pods that still run have the settings of a deleted ConfigMap. A copy of a Job has the access of the original.
+  if (kind === 'ConfigMap' || kind === 'Job') return [];
+  if (kind === 'ServiceAccount')
+    return [`every role that is bound to ServiceAccount ${metadata.name} applies${isRevert ? ' again' : ''}`];
+  return listWidenings({ apiVersion, kind, metadata: { name: metadata.name } }, object);
+}

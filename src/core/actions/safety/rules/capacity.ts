@@ -1,4 +1,5 @@
 // Changes that take away pods or endpoints that still serve.
+
 import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
@@ -7,7 +8,7 @@ import { toTargetKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { resolveMaxUnavailable } from '../../workloads/workload.ts';
 import { findObject, listLastReadyPods, listSiblings, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirm, type SafetyRule, warn } from '../rule.ts';
 
 const getReplicas = ({ spec }: Deployment): number => spec.replicas ?? 1;
 
@@ -46,21 +47,20 @@ const downtime: SafetyRule = {
 
 const scaleDown: SafetyRule = {
   id: 'scale-down',
-  check: ({ workloads, plan }) => [
+  check: ({ workloads, effects }) => [
     ...workloads.flatMap(({ name, before, after, pods }) => {
       const [replicas, ready] = [getReplicas(after), pods.filter(isReady).length];
       if (replicas >= getReplicas(before) || replicas >= ready) return [];
-      return (replicas === 0 ? refuseUnlessChosen : warn)(
-        `${name} loses ${ready - replicas} of its ${ready} ready pods`,
-      );
+      return (replicas === 0 ? adviseAgainst : warn)(`${name} loses ${ready - replicas} of its ${ready} ready pods`);
     }),
-    ...plan.steps.flatMap((step) => {
-      if (step.type !== 'aws.change' || !('after' in step.change)) return [];
-      const [before, after] = [step.change.before, step.change.after].map((size) =>
-        typeof size === 'object' ? size.desired : size,
-      );
-      if (typeof before !== 'number' || typeof after !== 'number' || after >= before) return [];
-      return (after === 0 ? refuseUnlessChosen : warn)(`${step.ref.name} shrinks from ${before} to ${after}`);
+    ...effects.flatMap(({ resource, field }) => {
+      const isSize = field?.schema === 'spec.desiredCount' || field?.schema === 'spec.size.desired';
+      if (!isSize || !(Number(field.after) < Number(field.before))) return [];
+      const message = `${resource.name} shrinks from ${field.before} to ${field.after}`;
+      if (field.after === '0') return adviseAgainst(message);
+      return field.schema === 'spec.desiredCount'
+        ? warn(message)
+        : confirm(`${message}, which terminates instances and deletes their disks`, resource);
     }),
   ],
 };
@@ -93,7 +93,7 @@ const quorum: SafetyRule = {
       const stopped = countStoppedMembers(effect, members);
       const left = members.filter(isReady).length - stopped;
       if (size < 2 || stopped === 0 || left > size / 2) return [];
-      return refuseUnlessChosen(`${owner.name} would have ${left} of ${size} members ready, which is no quorum`);
+      return adviseAgainst(`${owner.name} would have ${left} of ${size} members ready, which is no quorum`);
     });
   },
 };

@@ -1,4 +1,5 @@
 // Changes that separate a workload from its data, or give the data to a version that cannot read it.
+
 import type { Container, Deployment, Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import { getPodOwner, isDaemonOrStaticPod } from '../../../evidence/cluster/nodes/node-pods.ts';
@@ -7,6 +8,7 @@ import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getPodConstraints, matchesNodeConstraints } from '../../../evidence/cluster/scheduling/constraints.ts';
 import { listNodeInfos } from '../../../evidence/cluster/scheduling/node-resources.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
+import { toTarget } from '../../../evidence/finding.ts';
 import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -15,7 +17,7 @@ import { listItems } from '../../workloads/workload.ts';
 import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '../effect.ts';
 import { hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirm, type Objection, type SafetyRule, warn } from '../rule.ts';
 import { diffSettings, readSettings, type SettingChange } from '../settings.ts';
 
 /** These paths belong to the node, and each node has its own. */
@@ -79,14 +81,16 @@ const nodeLocalData: SafetyRule = {
       const volumes = listLocalVolumes(cluster, pod);
       const describe = (label: string) => `${formatPod(pod)} keeps its data in ${label} on node ${node}`;
       if (isCordonedBy(effect, node)) {
-        if (volumes[0] !== undefined) return refuse(`${describe(volumes[0].label)}, and that data would stay behind`);
+        if (volumes[0] !== undefined)
+          return adviseAgainst(`${describe(volumes[0].label)}, and that data would stay behind`);
         const unread = listPvcReferences(pod).find(({ claim }) => findVolume(cluster, pod, claim).is === 'unknown');
         return unread ? warn(`the volume of PVC ${unread.claim} could not be read, and may exist only on ${node}`) : [];
       }
       const isPinned = volumes.some((volume) => volume.isPinned) || (isRollout && template.spec.nodeName === node);
       if (volumes[0] === undefined || isPinned || !canMove(cluster, pod, template)) return [];
-      return (isRollout ? warn : refuseUnlessChosen)(
+      return (isRollout ? confirm : adviseAgainst)(
         `${describe(volumes[0].label)}, and its replacement may start on another node without it`,
+        getPodOwner(pod),
       );
     });
   },
@@ -113,8 +117,9 @@ const ephemeralData: SafetyRule = {
         const isIntact = isReady(pod) || hasLostReadiness(pod);
         if (!isIntact && !volumes.some((volume) => 'emptyDir' in volume)) return [];
         const isServing = type === 'database' && isIntact && !expendable.includes(pod);
-        return (isServing ? refuseUnlessChosen : warn)(
+        return (isServing ? adviseAgainst : confirm)(
           `${getPodOwner(pod).name} has no persistent volume, so replacing ${formatPod(pod)} deletes its data`,
+          getPodOwner(pod),
         );
       }),
     );
@@ -163,14 +168,15 @@ function checkLocation(effect: PlanEffect, change: WorkloadChange, container: st
   const isEarlier = change.earlier.some(
     ({ template }) => list(template).join() === mounts.join() && !findMove(template),
   );
-  if (!isFromOwnHistory && !isEarlier) return refuseUnlessChosen(`${message}, and would start without its data`);
+  const resource = toTarget(change.workload.object);
+  if (!isFromOwnHistory && !isEarlier) return adviseAgainst(`${message}, and would start without its data`, resource);
   const leftBehind = `${message}, and what it has written there stays behind`;
   // The age of a revision does not show for how long it has had a value from a ConfigMap.
-  if (isJsonEqual(before.spec, after.spec)) return warn(leftBehind);
+  if (isJsonEqual(before.spec, after.spec)) return confirm(leftBehind, resource);
   // Going back can be the way to the data, if the current revision is the one that left it.
   const seconds = getProvenSeconds(cluster, change);
   if (seconds === undefined) return [];
-  return (seconds > 86_400 ? refuseUnlessChosen : warn)(leftBehind);
+  return (seconds > 86_400 ? adviseAgainst : confirm)(leftBehind, resource);
 }
 
 const dataLocation: SafetyRule = {
@@ -197,8 +203,9 @@ const dataVersion: SafetyRule = {
         const depth = /mysql|maria|percona|mongo|etcd/.test(before.image ?? '') ? 2 : 1;
         // A server that rejects the old format and exits has not converted it.
         if (hasWorked && getStoreType(before) && isDowngrade(before.image, after.image, depth))
-          return refuseUnlessChosen(
+          return adviseAgainst(
             `${after.image} cannot be expected to read the data that ${before.image} has written`,
+            toTarget(change.workload.object),
           );
         return warn(
           `${change.name} stores data on a volume, so make sure that ${after.image} can read what ${before.image} wrote`,

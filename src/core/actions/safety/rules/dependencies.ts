@@ -1,4 +1,5 @@
 // Plans that need a dependency which is not there: it has been removed since an earlier state, or it still fails.
+
 import { type KubeObject, type PodTemplate, Service } from '../../../../contracts/kubernetes/core.ts';
 import {
   type Address,
@@ -16,14 +17,8 @@ import {
 import { toObjectKey } from '../../../evidence/format.ts';
 import { findDependencyPath } from '../../../evidence/graph/dependency-path.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
-import {
-  listActivePods,
-  listReturningWorkloads,
-  type ObjectChange,
-  type PlanEffect,
-  type WorkloadChange,
-} from '../effect.ts';
-import { type Objection, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { listActivePods, type ObjectChange, type PlanEffect, type WorkloadChange } from '../effect.ts';
+import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 const addressName = /(?:host(?:name)?s?|ur[il]s?|addr(?:ess)?(?:es)?|endpoints?|servers?|brokers?|upstream|dsn)$/i;
 /** The name that a server gives itself or listens on is not one that it connects to. */
@@ -64,7 +59,7 @@ function checkAddresses({ cluster, getAfter }: PlanEffect, change: WorkloadChang
         const hasValidSuccessor = successors.some(({ to }) => to !== 'missing');
         // An address that nothing has replaced, or that ready pods have, may be one that the application can do without.
         const isNeeded = successors.length > 0 && change.restored?.availability !== 'now';
-        return (isNeeded && isServiceName(address.host, spec.template, hasValidSuccessor) ? refuseUnlessChosen : warn)(
+        return (isNeeded && isServiceName(address.host, spec.template, hasValidSuccessor) ? adviseAgainst : warn)(
           `${change.name} would connect to Service ${namespace}/${service}, which does not exist`,
         );
       }),
@@ -79,7 +74,7 @@ function checkRoute({ getAfter }: PlanEffect, before: KubeObject, after: KubeObj
     // With this port, the AWS Load Balancer Controller reads the name as that of an action.
     if (!isNew || port === 'use-annotation') return [];
     if (getAfter({ kind: 'Service', namespace, name: service }).is !== 'absent') return [];
-    return (known.some((backend) => backend.path === path) ? refuseUnlessChosen : warn)(
+    return (known.some((backend) => backend.path === path) ? refuse : warn)(
       `${after.kind} ${after.metadata.name} would send ${path} to Service ${service}, which does not exist`,
     );
   });
@@ -95,7 +90,7 @@ function checkSelector({ cluster }: PlanEffect, ...objects: [before: KubeObject,
   const pods = listActivePods(cluster, namespace);
   return pods.some(({ metadata }) => matchesServiceSelector(after, { labels: metadata.labels ?? {} }))
     ? []
-    : refuseUnlessChosen(
+    : adviseAgainst(
         `Service ${name} would select ${selector.map((pair) => pair.join('=')).join(',')}, which no pod has`,
       );
 }
@@ -109,20 +104,20 @@ function checkRestarts({ cluster, objects, isRevert }: PlanEffect): Objection[] 
     const path = findDependencyPath(cluster, [client]);
     const server = objects.find(({ before }) => before !== client && path.has(toObjectKey(before)))?.before;
     return server
-      ? refuseUnlessChosen(
+      ? adviseAgainst(
           `new pods of ${client.metadata.name} may not start while ${server.metadata.name} fails: restart one of them, and look again`,
         )
       : [];
   });
 }
 
-/** Refuses to restart a client with its server, or to go back to an address, backend or selector that leads nowhere. What was not read gives no objection. */
+/** Objects to restarting a client with its server, and to going back to an address, backend or selector that leads nowhere. What was not read gives no objection. */
 export const dependency: SafetyRule = {
   id: 'dependency',
   check: (effect) => [
     ...checkRestarts(effect),
-    ...listReturningWorkloads(effect).flatMap((change) => checkAddresses(effect, change)),
-    ...(effect.isRevert ? effect.objects : []).flatMap(({ before, after }) => {
+    ...effect.workloads.flatMap((change) => checkAddresses(effect, change)),
+    ...effect.objects.flatMap(({ before, after }) => {
       if (after.kind === 'Service') return checkSelector(effect, before, after);
       return after.kind === 'Ingress' || after.kind === 'HTTPRoute' ? checkRoute(effect, before, after) : [];
     }),

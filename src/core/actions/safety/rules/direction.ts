@@ -5,7 +5,7 @@ import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import type { ObjectChange, PlanEffect, WorkloadChange } from '../effect.ts';
 import { listValueChanges, type ValueChange } from '../fields.ts';
 import { listCurrentPods } from '../revisions.ts';
-import { type Objection, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, type SafetyRule, warn } from '../rule.ts';
 
 /** The fields that must not move against a symptom, by the causes that have it. */
 const needs: { causes: string[]; symptom: string; field: RegExp; needsLess?: true }[] = [
@@ -86,7 +86,7 @@ function checkAgainstFindings({ plan, findings, workloads }: PlanEffect, { befor
   const heaps = workloads.filter(({ workload }) => workload.object === before).flatMap(listHeapChanges);
   const changes = [...listValueChanges(before, after), ...heaps];
   // Another image may need less than the one that shows the symptom.
-  const objectTo = changes.some(({ path }) => path.endsWith('.image')) ? warn : refuseUnlessChosen;
+  const objectTo = changes.some(({ path }) => path.endsWith('.image')) ? warn : adviseAgainst;
   return needs
     .filter((need) => [plan.pattern, ...causes].some((cause) => need.causes.includes(cause)))
     .flatMap(({ symptom, field, needsLess }) => {
@@ -112,7 +112,7 @@ function checkAgainstKills({ cluster }: PlanEffect, change: WorkloadChange): Obj
       .filter(({ spec }) => spec.name === before.name)
       .filter(({ status }) => getRecentTermination(status, cluster.at)?.reason === 'OOMKilled')
       .flatMap(({ pod, spec }) => {
-        const objectTo = spec.image === after.image ? refuseUnlessChosen : warn;
+        const objectTo = spec.image === after.image ? adviseAgainst : warn;
         const killedAt = spec.resources?.limits?.memory;
         if (current.includes(pod) && compare({ before: old, after: limit }) < 0)
           return objectTo(

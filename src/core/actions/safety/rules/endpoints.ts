@@ -5,7 +5,7 @@ import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { parseServices } from '../../../evidence/state/parse.ts';
 import { listKnown } from '../../edit.ts';
 import { listActivePods, type ObjectChange, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { type Objection, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, type SafetyRule, warn } from '../rule.ts';
 
 type Port = string | number;
 
@@ -35,7 +35,7 @@ function checkService({ cluster }: PlanEffect, change: ObjectChange): Objection[
   if (dropped.length === 0) return [];
   return ready.some((pod) => isEndpoint(after, pod))
     ? warn(`Service ${name} stops sending traffic to ${dropped.length} of its ${serving.length} ready pods`)
-    : refuseUnlessChosen(`Service ${name} has ${serving.length} ready pods now, and would have none`);
+    : adviseAgainst(`Service ${name} has ${serving.length} ready pods now, and would have none`);
 }
 
 /** While a rollout is stuck, the old pods hide that the new template does not match the Service. */
@@ -49,13 +49,13 @@ function checkRollout({ cluster, getAfter }: PlanEffect, { name, after, replaced
     const next = (found.is === 'found' && Service.safeParse(found.object).data) || service;
     const subject = `the ready pods of ${name} would be replaced by pods`;
     if (!isSelected(next, template))
-      return refuseUnlessChosen(`${subject} that Service ${next.metadata.name} does not select`);
+      return adviseAgainst(`${subject} that Service ${next.metadata.name} does not select`);
     return listTargetPorts(next)
       .filter((port) => declaresPort(pod, port) && !declaresPort(template, port))
       .flatMap((port) => {
         // A probe that has left the port shows that the process has left it too.
         const isGone = typeof port === 'string' || (probesPort(pod, port) && !probesPort(template, port));
-        return (isGone ? refuseUnlessChosen : warn)(
+        return (isGone ? adviseAgainst : warn)(
           `${subject} without port ${port}, which Service ${next.metadata.name} uses`,
         );
       });

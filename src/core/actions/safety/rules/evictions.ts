@@ -1,4 +1,5 @@
 // Evictions, deletions and cordons that the rest of the cluster cannot absorb.
+
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { PodDisruptionBudget } from '../../../../contracts/kubernetes/workloads.ts';
 import { getPodOwner, isDaemonOrStaticPod } from '../../../evidence/cluster/nodes/node-pods.ts';
@@ -13,7 +14,7 @@ import { createListParser } from '../../../evidence/state/parse.ts';
 import { listKnown } from '../../edit.ts';
 import { isNodeReady } from '../../objects/disruption.ts';
 import { formatPod, isCordonedBy, listLastReadyPods, type PlanEffect } from '../effect.ts';
-import { refuse, refuseUnlessChosen, type SafetyRule } from '../rule.ts';
+import { adviseAgainst, confirm, refuse, type SafetyRule } from '../rule.ts';
 
 const parseBudgets = createListParser(PodDisruptionBudget);
 
@@ -22,7 +23,9 @@ const notRecreated: SafetyRule = {
   check: ({ removed }) =>
     removed
       .filter(({ metadata }) => !metadata.ownerReferences?.some(({ kind }) => kind !== 'Node'))
-      .flatMap((pod) => refuse(`no controller would recreate ${formatPod(pod)}`)),
+      .flatMap((pod) =>
+        confirm(`nothing will recreate ${formatPod(pod)}, so its work and whatever it holds are lost for good`),
+      ),
 };
 
 /** A dry run tests each eviction alone, so it would miss a plan that gets blocked halfway. */
@@ -74,7 +77,8 @@ const rescheduling: SafetyRule = {
     for (const pod of moving) {
       const results = filterNodes(cluster, pod, getPodConstraints(pod) ?? {}, nodes);
       const chosen = results.find(({ failures }) => failures.length === 0)?.nodeInfo;
-      if (chosen === undefined) return refuse(`${formatPod(pod)} fits on no other node: add capacity first`);
+      if (chosen === undefined)
+        return adviseAgainst(`${formatPod(pod)} fits on no other node, so it stays down until capacity is added`);
       const moved = { ...pod, spec: { ...pod.spec, nodeName: chosen.node.metadata.name } };
       nodes = nodes.map((info) => (info === chosen ? { ...info, pods: [...(info.pods ?? []), moved] } : info));
     }
@@ -95,7 +99,7 @@ const remainingNodes: SafetyRule = {
     const others = workers.filter((info) => !isClosed(effect, info));
     const down = others.filter((info) => isFaulty(effect, info));
     const left = others.filter((info) => !down.includes(info) && !info.node.spec?.unschedulable).length;
-    if (left === 0) return refuseUnlessChosen(`${name} is the last node that accepts pods`);
+    if (left === 0) return adviseAgainst(`${name} is the last node that accepts pods`);
     const serving = effect.removed.filter(isReady);
     const last = listLastReadyPods(effect);
     const isSameApplication = ({ pods = [] }: NodeInfo) =>
@@ -105,7 +109,7 @@ const remainingNodes: SafetyRule = {
     // In a large cluster, some node is always down.
     const other = left <= workers.length / 2 ? down[0] : down.find(isSameApplication);
     if (other === undefined || serving.length === 0) return [];
-    return refuseUnlessChosen(
+    return adviseAgainst(
       `${name} still runs ready pods while node ${other.node.metadata.name} is failing, and draining it would leave ${left} of ${workers.length} nodes: repair ${other.node.metadata.name} first`,
     );
   },

@@ -1,4 +1,5 @@
 // Templates whose pods would not be admitted or scheduled. A dry run sees only one pod, and no scheduler.
+
 import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { getQuotaUsagePerPod, listQuotaUsage } from '../../../evidence/cluster/admission/quotas.ts';
@@ -13,7 +14,7 @@ import { listKnown } from '../../edit.ts';
 import { listItems } from '../../workloads/workload.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
 import { listValueChanges } from '../fields.ts';
-import { refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, refuse, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 
 /** Lists the objects of a kind in a workload's namespace, as they are after the plan. */
 const listAfter = (effect: PlanEffect, kind: 'LimitRange' | 'ResourceQuota', { before }: WorkloadChange) =>
@@ -59,10 +60,12 @@ const quota: SafetyRule = {
           const own = change.pods.reduce((sum, pod) => sum + getQuotaUsagePerPod(pod, resource), 0n);
           const room = usage.remaining + own + (parseQuantity(asRecord(hard)[resource]) ?? usage.hard) - usage.hard;
           const needed = getTotal(change.after);
-          if (needed <= room || needed <= getTotal(change.before)) return [];
-          // Some of the pods are better than none.
+          const usedNow = getTotal(change.before);
+          // A lower request that still does not fit cannot end the fault. Pods that run already may exceed a new quota.
+          if (needed <= room || needed === usedNow || (needed < usedNow && needed <= own)) return [];
+          // For a workload that is stopped, some of the pods are better than none.
           const fitsOne = getQuotaUsagePerPod(change.after.spec.template, resource) <= room;
-          return (fitsOne && own === 0n ? warn : refuseUnlessChosen)(
+          return (fitsOne && usedNow === 0n ? warn : refuse)(
             `ResourceQuota ${object.metadata.name} has too little ${resource} left for the pods of ${change.name} after the change: raise it first`,
           );
         });
@@ -78,7 +81,7 @@ const isPermanent = (failure: FilterFailure): boolean =>
     ? failure.shortages.some(({ requested, allocatable }) => requested > allocatable)
     : ['node-affinity', 'taint', 'cordon', 'volume'].includes(failure.is);
 
-/** Says whether a node accepts a new pod once the workload's own pods are gone. Unknown nodes count as `now`. */
+/** Says whether a node accepts a new pod once the workload's own pods are gone. */
 function findRoom(cluster: ClusterState, { pods }: WorkloadChange, { metadata, spec }: Deployment) {
   const { template } = spec;
   const name = `${metadata.name}-0`;
@@ -94,7 +97,7 @@ function findRoom(cluster: ClusterState, { pods }: WorkloadChange, { metadata, s
     pods: info.pods?.filter((other) => !own.has(toObjectKey(other))),
   }));
   const constraints = getPodConstraints(pod);
-  if (nodes === undefined || constraints === undefined) return 'now';
+  if (nodes === undefined || constraints === undefined) return 'unknown';
   const results = filterNodes(cluster, pod, constraints, nodes);
   if (results.some(({ failures }) => failures.length === 0)) return 'now';
   return results.some(({ failures }) => !failures.some(isPermanent)) ? 'later' : 'never';
@@ -109,9 +112,10 @@ const nodeFit: SafetyRule = {
       if (restored?.availability === 'now' || !fields.some(({ field }) => placementFields.includes(field))) return [];
       const room = findRoom(cluster, change, after);
       if (room === 'now') return [];
+      if (room === 'unknown') return reportUnchecked(`whether a node accepts the new pods of ${name} is not known`);
       if (room === 'later' && restored === undefined)
         return warn(`no node has room for a pod of ${name} after the change, unless a node is added`);
-      return refuseUnlessChosen(`no node would accept a pod of ${name} after the change`);
+      return (room === 'later' ? adviseAgainst : refuse)(`no node would accept a pod of ${name} after the change`);
     }),
 };
 

@@ -13,7 +13,7 @@ import { findAutoscaler } from '../../workloads/rollouts.ts';
 import { isPodOf } from '../../workloads/workload.ts';
 import { findObject, type ObjectChange, type WorkloadChange } from '../effect.ts';
 import { flattenValues, listValueChanges } from '../fields.ts';
-import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 const toRef = ({ kind, metadata: { namespace, name } }: KubeObject) => ({ kind, namespace, name });
 
@@ -101,7 +101,7 @@ function checkAdmittedContainer(pod: Pod, { before, after }: WorkloadChange['con
       `VerticalPodAutoscaler ${name} overrides ${field} in new pods: ${verticalAutoscalerAdvice}`,
     );
   // A webhook that redirects images to a mirror keeps the tag.
-  return (isIneffective && path !== 'image' ? refuseUnlessChosen : warn)(
+  return (isIneffective && path !== 'image' ? adviseAgainst : warn)(
     `${field} differs between the template and its pods, so an admission webhook would probably override the change`,
   );
 }

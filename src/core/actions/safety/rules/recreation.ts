@@ -7,7 +7,7 @@ import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { listItems } from '../../workloads/workload.ts';
 import { listRecreatedWorkloads, type PlanEffect } from '../effect.ts';
-import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 import { listMissing } from './replacement.ts';
 
 function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment): Objection[] {
@@ -22,7 +22,7 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
     const claim = `${asRecord(template.metadata).name}-${firstPod}`;
     const found = cluster.get({ kind: 'PersistentVolumeClaim', namespace, name: claim });
     if (found.is !== 'found' || found.object.metadata.deletionTimestamp)
-      return refuseUnlessChosen(
+      return adviseAgainst(
         `PVC ${claim} ${found.is === 'unknown' ? 'could not be read' : 'is gone'}, so ${name} may start without its data`,
       );
   }
@@ -33,7 +33,7 @@ function checkRecreated({ cluster, getAfter }: PlanEffect, workload: Deployment)
       hasSelector && object.metadata.name !== name && matchesLabelSelector(selector, template.metadata?.labels),
   );
   if (successor !== undefined)
-    return refuseUnlessChosen(
+    return adviseAgainst(
       `${name} selects the pods of ${successor.object.metadata.name}, which has replaced it or was left running`,
     );
   const claims = listIdentities(spec.template).filter(({ kind }) => kind === 'PersistentVolumeClaim');

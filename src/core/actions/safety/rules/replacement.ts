@@ -6,7 +6,7 @@ import { asRecord } from '../../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { listAllContainers, listItems } from '../../workloads/workload.ts';
 import { formatPod, listSiblings, type PlanEffect, type WorkloadChange } from '../effect.ts';
-import { type Objection, refuse, refuseUnlessChosen, type SafetyRule } from '../rule.ts';
+import { adviseAgainst, type Objection, refuse, type SafetyRule } from '../rule.ts';
 import { countStoppedFirst } from './capacity.ts';
 
 /** Lists what a template needs and the cluster lacks. Secrets are never read, so they are not checked. */
@@ -72,11 +72,10 @@ function checkRollout(effect: PlanEffect, change: WorkloadChange): Objection[] {
     return refuse(`revision ${restored.number} needs ${missing[0]}, which no longer exists`);
   const known = listMissing(effect.cluster.get, namespace, before.spec.template);
   const added = missing.find((item) => !known.includes(item));
-  if (added !== undefined)
-    return refuseUnlessChosen(`the new pods of ${name} would need ${added}, which does not exist`);
+  if (added !== undefined) return refuse(`the new pods of ${name} would need ${added}, which does not exist`);
   const obstacle = countStoppedFirst(change) > 0 && findObstacle(effect, namespace, after.spec.template, pods);
   return obstacle
-    ? refuseUnlessChosen(`the rollout would stop a ready pod of ${name}, and its replacement needs ${obstacle}`)
+    ? adviseAgainst(`the rollout would stop a ready pod of ${name}, and its replacement needs ${obstacle}`)
     : [];
 }
 
@@ -87,7 +86,7 @@ export const replacement: SafetyRule = {
     ...effect.workloads.flatMap((change) => checkRollout(effect, change)),
     ...effect.removed.filter(isReady).flatMap((pod) => {
       const obstacle = findObstacle(effect, pod.metadata.namespace, pod, listSiblings(effect.cluster, pod));
-      return obstacle ? refuseUnlessChosen(`${formatPod(pod)} is ready, and its replacement needs ${obstacle}`) : [];
+      return obstacle ? adviseAgainst(`${formatPod(pod)} is ready, and its replacement needs ${obstacle}`) : [];
     }),
   ],
 };

@@ -6,7 +6,7 @@ import { isJsonEqual } from '../../../platform/common/json.ts';
 import { listKnown } from '../../edit.ts';
 import { listItems } from '../../workloads/workload.ts';
 import type { PlanEffect } from '../effect.ts';
-import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
 /** `before` is undefined for an object that is created. */
 function checkRestriction({ cluster }: PlanEffect, before: KubeObject | undefined, after: KubeObject): Objection[] {
@@ -18,7 +18,7 @@ function checkRestriction({ cluster }: PlanEffect, before: KubeObject | undefine
     case 'Node':
       return listAdded(old.taints, spec.taints).flatMap(({ key, effect }) =>
         effect === 'NoExecute'
-          ? refuseUnlessChosen(`taint ${key} would evict pods from ${name} without regard to PodDisruptionBudgets`)
+          ? adviseAgainst(`taint ${key} would evict pods from ${name} without regard to PodDisruptionBudgets`)
           : warn(`taint ${key} keeps new pods away from ${name}`),
       );
     case 'ResourceQuota':
@@ -30,7 +30,7 @@ function checkRestriction({ cluster }: PlanEffect, before: KubeObject | undefine
         ].map(parseQuantity);
         if (hard === undefined || (was !== undefined && hard >= was)) return [];
         return used !== undefined && used > hard
-          ? refuseUnlessChosen(
+          ? adviseAgainst(
               `more ${resource} is in use than ResourceQuota ${name} would allow, so no pod could be replaced`,
             )
           : warn(`ResourceQuota ${name} may reject pods that are admitted now`);
@@ -61,14 +61,11 @@ function checkRestriction({ cluster }: PlanEffect, before: KubeObject | undefine
   }
 }
 
-/** Objects to a revert that brings back a limit. */
+/** Objects to a change that adds a limit, or brings one back. */
 export const restriction: SafetyRule = {
   id: 'restriction',
-  check: (effect) =>
-    effect.isRevert
-      ? [
-          ...effect.objects.flatMap(({ before, after }) => checkRestriction(effect, before, after)),
-          ...effect.created.flatMap((object) => checkRestriction(effect, undefined, object)),
-        ]
-      : [],
+  check: (effect) => [
+    ...effect.objects.flatMap(({ before, after }) => checkRestriction(effect, before, after)),
+    ...(effect.isRevert ? effect.created : []).flatMap((object) => checkRestriction(effect, undefined, object)),
+  ],
 };

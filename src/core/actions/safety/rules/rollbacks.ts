@@ -13,7 +13,7 @@ import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type W
 import { isDowngrade } from '../images.ts';
 import { findAwsMigration, findMigration, isMigrationJob, listMigrationJobs, listOlderCode } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { type Objection, refuse, refuseUnlessChosen, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, type SafetyRule, warn } from '../rule.ts';
 
 /** A revision that has worked for this long did not cause a failure to start. */
 const provenSeconds = 6 * 3600;
@@ -44,7 +44,7 @@ const defineRule = (
 const revisionHealth = defineRule('revision-health', ({ restored, workload }, _origin, { cluster }) => {
   if (restored === undefined) return [];
   const failure = findRevisionFailure(cluster, workload, restored);
-  if (failure !== undefined) return refuse(`revision ${restored.number} fails too (${failure})`);
+  if (failure !== undefined) return adviseAgainst(`revision ${restored.number} fails too (${failure})`);
   // Other kinds infer that a revision was available from its age. A StatefulSet names the last one that rolled out.
   const { kind, status } = workload.normalized;
   const isInferred =
@@ -65,7 +65,7 @@ const revisionNotAtFault = defineRule('revision-not-at-fault', (change, origin, 
     );
   const message = `the current revision of ${change.name} has worked for ${formatAge(seconds)}`;
   return isOutsideCode
-    ? refuseUnlessChosen(`${message}, so it is not why new pods cannot start, and going back would be a downgrade`)
+    ? adviseAgainst(`${message}, so it is not why new pods cannot start, and going back would be a downgrade`)
     : warn(`${message}, so it may not be the cause`);
 });
 
@@ -76,7 +76,7 @@ const revisionAge = defineRule('revision-age', ({ current, earlier }, origin, { 
     return [];
   const seconds = secondsBetween(next, cluster.at);
   if (seconds < staleSeconds) return [];
-  return refuseUnlessChosen(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
+  return adviseAgainst(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
 });
 
 function checkOlderImage({ cluster, isFromOwnHistory }: PlanEffect, change: WorkloadChange): Objection[] {
@@ -89,9 +89,7 @@ function checkOlderImage({ cluster, isFromOwnHistory }: PlanEffect, change: Work
   if (found === undefined) return [];
   // Pods of the older version that are ready already work with whatever another workload has migrated.
   const isTolerated = origin?.availability === 'now' && !found.isOwn;
-  return (found.isLikely && !isTolerated ? refuseUnlessChosen : warn)(
-    `${found.message}, and a rollback does not undo that`,
-  );
+  return (found.isLikely && !isTolerated ? adviseAgainst : warn)(`${found.message}, and a rollback does not undo that`);
 }
 
 const schemaSetting = /(?:schema|migrations?|db|database|flyway|alembic)[-_.]?(?:version|revision|target|level)$/i;
@@ -111,7 +109,7 @@ function checkOlderSchema({ cluster, revertedChangeAt }: PlanEffect, change: Wor
   });
   return since === undefined
     ? warn(`${message}, which does not undo a migration that has run since`)
-    : refuseUnlessChosen(`${message}, but Job ${since.job.metadata.name} has migrated the database since the change`);
+    : adviseAgainst(`${message}, but Job ${since.job.metadata.name} has migrated the database since the change`);
 }
 
 function checkRecreatedImage({ cluster }: PlanEffect, workload: Deployment): Objection[] {
@@ -132,7 +130,7 @@ function checkOlderCode({ plan, cluster }: PlanEffect): Objection[] {
     const view = findAwsView(cluster, resource);
     const found = view && findAwsMigration(view);
     if (found === undefined) return [];
-    return (found.isLikely ? refuseUnlessChosen : warn)(`${found.message}, and a rollback does not undo that`);
+    return (found.isLikely ? adviseAgainst : warn)(`${found.message}, and a rollback does not undo that`);
   });
 }
 

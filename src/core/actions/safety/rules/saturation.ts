@@ -15,7 +15,7 @@ import { getDegradation } from '../../../evidence/metrics/degradation.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { type ClusterState, collectedNamespaces, type LogQuery } from '../../../evidence/types.ts';
 import { findObject, type ObjectChange } from '../effect.ts';
-import { refuse, type SafetyRule } from '../rule.ts';
+import { adviseAgainst, type SafetyRule } from '../rule.ts';
 
 /** Returns the workload that an object is or scales. */
 function findScaled(cluster: ClusterState, object: KubeObject): KubeObject[] {
@@ -86,7 +86,7 @@ const addsReplicas = ({ before, after }: ObjectChange): boolean =>
     (field) => Number(asRecord(after.spec)[field] ?? 1) > Number(asRecord(before.spec)[field] ?? 1),
   );
 
-/** Refuses more replicas, or higher bounds of an autoscaler, for a client of a saturated dependency. */
+/** Advises against more replicas, or higher bounds of an autoscaler, for a client of a saturated dependency. */
 export const saturation: SafetyRule = {
   id: 'saturation',
   check: ({ cluster, objects }) =>
@@ -96,7 +96,7 @@ export const saturation: SafetyRule = {
       .flatMap((workload) => {
         const sign = findSaturation(cluster, workload);
         return sign
-          ? refuse(`more replicas of ${workload.metadata.name} would overload a dependency further: ${sign}`)
+          ? adviseAgainst(`more replicas of ${workload.metadata.name} would overload a dependency further: ${sign}`)
           : [];
       }),
 };

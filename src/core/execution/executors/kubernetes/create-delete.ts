@@ -1,6 +1,7 @@
 import type { Json } from '../../../../contracts/common/json.ts';
 import { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { CreateStep, DeleteStep } from '../../../../contracts/remediation/step.ts';
+import { hasRollback } from '../../../../contracts/remediation/step.ts';
 import { templateKinds } from '../../../actions/workloads/workload.ts';
 import { dryRunPod } from '../../../planning/dry-run.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
@@ -30,7 +31,7 @@ export const createExecutor: Executor<CreateStep> = {
       forward: { ok: true, message: `dry run succeeded for creating ${name}` },
       rollback: { ok: true, message: `The rollback deletes ${name}.` },
       warnings: [...warnings, ...pod.warnings],
-      limitations: step.effect === 'reversible' ? [`whether ${name} can be deleted again: it does not exist yet`] : [],
+      limitations: hasRollback(step) ? [`whether ${name} can be deleted again: it does not exist yet`] : [],
     };
   },
 

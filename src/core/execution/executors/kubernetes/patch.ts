@@ -3,6 +3,7 @@ import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import { parseInstant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { PatchStep } from '../../../../contracts/remediation/step.ts';
+import { hasRollback } from '../../../../contracts/remediation/step.ts';
 import { restoreCredentials } from '../../../actions/credentials.ts';
 import { canRollBack, changesPodTemplate, guardRollback, isPatchApplied } from '../../../actions/patch.ts';
 import { isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -64,7 +65,7 @@ async function dryRunPatch(stored: PatchStep, context: DryRunContext): Promise<S
   const { object: after, warnings } = await cluster.patch(step.ref, [...earlierOps, ...step.patch], options);
   const result = {
     forward: { ok: true, message: `dry run succeeded for ${name}` },
-    ...(step.effect === 'reversible' && { rollback: validateRollback(step, before, after) }),
+    ...(hasRollback(step) && { rollback: validateRollback(step, before, after) }),
     warnings,
   };
   if (!changesPodTemplate(step)) return result;

@@ -57,7 +57,7 @@ async function planRunbook(
     sources,
     preconditions: [buildLlmPrecondition(analysis, call)],
   };
-  // Compiling assumed that a human has chosen the values.
-  const [refusal] = (await checkLivePlan(ports, { plan, cluster }, incident, now)).refusals;
-  return refusal === undefined ? { plans: [plan], refusals: [] } : refuse(refusal.message);
+  // Compiling assumed that a user has chosen the values.
+  const checked = await checkLivePlan(ports, { plan, cluster }, incident, now);
+  return 'refused' in checked ? refuse(checked.refused) : { plans: [checked.plan], refusals: [] };
 }

@@ -9,7 +9,7 @@ import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
 import type { FieldChange, GitStep, PatchStep, PlanStep } from '../../../../contracts/remediation/step.ts';
-import { unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { hasRollback, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import type { ActionRefusal, Write } from '../../../actions/action.ts';
 import { renderFields } from '../../../actions/aws/preview.ts';
 import { redactConfigMap } from '../../../actions/credentials.ts';
@@ -20,10 +20,9 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import { type AppliedStep, canUndo, listAppliedSteps } from '../../../execution/applied-steps.ts';
 import { isCreatedByPlan } from '../../../execution/executors/kubernetes/create-delete.ts';
 import { computeBlastRadius } from '../../../planning/blast-radius.ts';
-import { toStep } from '../../../planning/build-plan.ts';
+import { toSteps } from '../../../planning/build-plan.ts';
 import { renderDiff } from '../../../planning/diff.ts';
 import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
-import { isProtected } from '../../../planning/guardrails.ts';
 import { checkLivePlan, fetchStepState } from '../../../planning/live-state.ts';
 import { adaptToManagers } from '../../../planning/managed-objects.ts';
 import { survivesReconciliation } from '../../../planning/manual-commands.ts';
@@ -45,7 +44,7 @@ export async function draftUndoProposal(
   request: UndoSource,
 ): Promise<DraftResult> {
   const id = request.proposal;
-  const { store, settings } = ports;
+  const { store } = ports;
   const { incident, now } = options;
   const { tenant } = incident;
   const fix = (await requireItem(store, schemas.proposal, keys.proposal(tenant, incident.id, id), `proposal ${id}`))
@@ -60,16 +59,12 @@ export async function draftUndoProposal(
     fix,
     operations.map(({ value }) => value),
   );
-  const guardrails = (await settings.read(tenant, 'guardrails')).value;
-  const guarded = applied.find(({ step }) => isProtected(step.ref.namespace, fix.plan.action.id, guardrails));
-  if (guarded) return { refused: `namespace ${guarded.step.ref.namespace} is protected` };
-
   const built = buildUndoPlan(request, fix, applied, await fetchStepState(ports, fix, incident, now));
   if ('refused' in built) return built;
   const { cluster, demo } = fix;
-  const { refusals, warnings } = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
-  if (refusals[0]) return { refused: refusals[0].message };
-  const plan = { ...built, ...(warnings.length > 0 && { warnings }) };
+  const checked = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
+  if ('refused' in checked) return { refused: checked.refused };
+  const { plan } = checked;
   const proposal = createProposal({ ...options, incident: { ...incident, cluster } }, { plan, demo });
   return { proposal: await attachPullRequests(ports, proposal, 'request') };
 }
@@ -85,10 +80,10 @@ function buildUndoPlan(
   const writes = cluster ? buildUndoWrites(fix, undoable, cluster) : [];
   if ('refused' in writes) return writes;
   const others = undoable.flatMap(({ step }) => buildSwappedStep(step) ?? []);
-  const steps = [
-    ...writes.map(({ contentHash, ...write }) => ({ ...toStep(write), ...(contentHash && { contentHash }) })),
-    ...others.map(({ step }) => step),
-  ];
+  const steps = toSteps({ writes, steps: others.map(({ step }) => step) }, 'history').map((step, index) => {
+    const { contentHash } = writes[index] ?? {};
+    return { ...step, ...(contentHash && { contentHash }) };
+  });
   if (steps.length === 0) return { refused: 'its changes are no longer in effect' };
   const remaining = applied.filter((item) => !canUndo(item)).map(({ step }) => `"${step.title}"`);
   const caveat = remaining.length > 0 ? ` Mendgate cannot undo ${remaining.join(', ')}.` : '';
@@ -101,7 +96,7 @@ function buildUndoPlan(
     basis: `the inverse of proposal ${fix.id}`,
     confidence: 0,
     pattern,
-    action: { id: undoActionId, params: { proposal: fix.id, at }, risk: action.risk },
+    action: { id: undoActionId, params: { proposal: fix.id, action: action.id, at }, risk: action.risk },
     sources: { fields: 'history' },
     target,
     preconditions: [],
@@ -109,7 +104,7 @@ function buildUndoPlan(
     verification: { type: 'none' },
     diff: [...writes.map(renderDiff), ...others.map(({ diff }) => diff)].join(''),
     preview: '',
-    ...(steps.some(({ effect }) => effect === 'reversible') && {
+    ...(steps.some(hasRollback) && {
       rollback: 'If a step fails, restore the values of the fix.',
     }),
     blastRadius: cluster ? computeBlastRadius(writes, cluster) : blastRadius,
@@ -192,7 +187,10 @@ function buildSwappedStep(step: PlanStep): { step: PlanStep; diff: string } | un
   const title = `Undo: ${step.title}`;
   if (step.type === 'aws.change') {
     const change = invertChange(step.change);
-    return change && { step: { ...step, title, change }, diff: renderFields(step.ref, listChangedValues(change)) };
+    const details = step.details?.map(({ path, before, after }) => ({ path, before: after, after: before }));
+    return (
+      change && { step: { ...step, title, change, details }, diff: renderFields(step.ref, listChangedValues(change)) }
+    );
   }
   if (!('change' in step && 'after' in step.change)) return undefined;
   const { before: after, after: before } = step.change;

@@ -14,7 +14,7 @@ const maxAddedLength = 400;
  *
  * @param follows - Whether a change only follows from the planned one.
  */
-export function listEffects(
+export function listSideEffects(
   { label: object, before, after, changes, reorders }: Difference,
   follows: (change: SourceChange) => boolean,
 ): RenderedEffect[] {

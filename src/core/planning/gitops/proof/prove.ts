@@ -12,7 +12,7 @@ import { isOwner, listReferenced } from '../objects.ts';
 import type { FileEdit } from '../sources/checkout.ts';
 import { type Difference, describeDifference, listDeviations, listDifferences, type Renderings } from './compare.ts';
 import { isDefinition, parseObjects } from './documents.ts';
-import { listEffects } from './effects.ts';
+import { listSideEffects } from './effects.ts';
 import { type Declared, listDeclared, listOtherApplications, listOtherSources, type Survey } from './environments.ts';
 import { buildMappingSource, buildOwnerSource, type OwnerContext } from './owners.ts';
 import { listInputs, type RenderSource, renderSource } from './render.ts';
@@ -453,7 +453,7 @@ function checkObject(
   const deviations = listDeviations(target, planned);
   const missed = deviations.find(({ path }) => planned.some((change) => overlaps(change.path, path)));
   if (missed) return disprove(`gives ${formatFieldPath(missed.path)} of ${label} a value that is not planned`);
-  const effects = listEffects(
+  const effects = listSideEffects(
     { ...target, changes: deviations },
     (change) => isChecksum(change) || isVersionLabel(change, planned),
   );
@@ -482,7 +482,7 @@ function checkOtherObjects(
       if (place !== own) return disprove(`also ${describeDifference(other)} in namespace ${place}`);
       if (isOwner(object)) return disprove(`also ${describeDifference(other)}, which deploys other objects`);
     }
-    effects.push(...listEffects(other, follows));
+    effects.push(...listSideEffects(other, follows));
   }
   return collectFindings({ effects });
 }

@@ -153,7 +153,7 @@ const listReverts = ([current]: KubeObject[]) =>
     diffObjects(web(state)[0], current).map((field) => ({
       action: 'change.revert',
       params: { fields: [field] },
-      source: JSON.stringify(field).includes('billing') ? ('linked' as const) : ('history' as const),
+      source: JSON.stringify(field).includes('billing') ? ('submitter' as const) : ('history' as const),
     })),
   );
 
@@ -175,7 +175,10 @@ function checkCalls(
     .map((call) => toInput({ objects: [...objects, ...surroundings], ...call }))
     .filter((input) => typeof input !== 'string');
   const listAccepted = (rules: typeof safetyRules) =>
-    plans.filter((input) => checkSafety(input, rules).refusals.length === 0).map(({ plan }) => plan.steps);
+    plans.flatMap((input) => {
+      const { refusals, advice } = checkSafety(input, rules);
+      return refusals.length === 0 && advice === undefined ? [input.plan.steps] : [];
+    });
 
   const accepted = listAccepted(safetyRules);
   if (!mayRefuseAll) expect(accepted).not.toEqual([]);

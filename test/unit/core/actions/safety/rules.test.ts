@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { SourcedCall } from '../../../../../src/contracts/remediation/plan.ts';
 import { SafetyRuleId } from '../../../../../src/contracts/remediation/safety.ts';
-import { checkSafety, findNewObjection, safetyRules } from '../../../../../src/core/actions/safety/check-safety.ts';
+import { checkSafety, safetyRules } from '../../../../../src/core/actions/safety/check-safety.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
 import { createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import { fetchPlanningState } from '../../../../../src/core/planning/live-state.ts';
@@ -12,34 +12,38 @@ import { object, type Release, type Scenario, toInput, toTarget, workload } from
 
 const names = fc.stringMatching(/^w[a-z]{2,8}(?:-[a-z]{2,6})?x$/);
 
-function check(scenario: Scenario, isHumanChoice = false, rules = safetyRules) {
+function check(scenario: Scenario, rules = safetyRules) {
   const input = toInput(scenario);
   if (typeof input === 'string') throw new Error(`the scenario has no plan: ${input}`);
-  return checkSafety({ ...input, isHumanChoice }, rules);
+  return checkSafety(input, rules);
+}
+
+/** Returns the strictest level of any objection. */
+function getLevel({ refusals, advice, warnings }: ReturnType<typeof check>): Harm[1] | undefined {
+  if (refusals.length > 0) return 'refusal';
+  if (advice !== undefined) return 'advice';
+  return warnings[0] && (warnings[0].needsConfirmation ? 'confirmation' : 'warning');
 }
 
 /** Holds if the rules stop the harm at its level, whichever of them does. */
 const isStopped = ([, level, , build]: Harm, rules = safetyRules) =>
-  fc.property(names, fc.boolean(), (name, isHumanChoice) => {
-    const { refusals, warnings } = check(build(name, true), isHumanChoice, rules);
-    const isRefused = level === 'refusal' || (level === 'overridable' && !isHumanChoice);
-    return isRefused ? refusals.length > 0 : refusals.length === 0 && warnings.length > 0;
-  });
-const runs = { numRuns: 6, examples: [['web', true] as [string, boolean], ['web', false] as [string, boolean]] };
+  fc.property(names, (name) => getLevel(check(build(name, true), rules)) === level);
+const runs = { numRuns: 3, examples: [['web'] as [string]] };
 
 describe.each(harms.map((harm) => [harm[2], harm] as const))('a plan that %s', (_, harm) => {
   const [rule, , , build] = harm;
 
-  test('is stopped, with one sentence from its rule', () => {
+  test('is stopped, with a message from its rule', () => {
+    expect(getLevel(check(build('web', true)))).toBe(harm[1]);
     fc.assert(isStopped(harm), runs);
     const { refusals, warnings } = check(build('web', true));
     expect([...refusals, ...warnings].find((item) => item.rule === rule)?.message).toMatch(
-      /^(?!.*(?:undefined|\w\. )).{20,250}$/,
+      /^(?!.*undefined).{20,250}$/,
     );
   });
 
   test('passes without the hazard', () => {
-    expect(check(build('web', false))).toEqual({ refusals: [], warnings: [] });
+    expect(check(build('web', false))).toMatchObject({ refusals: [], warnings: [] });
   });
 });
 
@@ -62,19 +66,9 @@ test.each(harms.filter(([rule, , text]) => rule === 'saturation' && !text.includ
     const analysis = createEmptyAnalysis(input.plan.target, { id: 'external', title: 'Submitted' });
     const actions = [{ ...input.plan.action, source: 'submitter' } as SourcedCall];
     const cluster = await fetchPlanningState(client as Cluster, [{ analysis, actions }], input.cluster.at);
-    expect(checkSafety({ ...input, cluster }).refusals).toMatchObject([{ rule: 'saturation' }]);
+    expect(checkSafety({ ...input, cluster }).warnings).toContainEqual(expect.objectContaining({ rule: 'saturation' }));
   },
 );
-
-test('only a refusal or a new kind of warning stops an approved plan', () => {
-  const seen = [{ rule: 'downtime', message: 'All 3 ready pods terminate.' }];
-  const again = { refusals: [], warnings: [{ rule: 'downtime', message: 'All 2 ready pods terminate.' }] };
-  expect(findNewObjection(again, seen)).toBeUndefined();
-  expect(findNewObjection(again)).toContain('needs a new approval: All 2');
-  expect(findNewObjection({ ...again, refusals: [{ rule: 'quorum', message: 'no quorum' }] }, seen)).toContain(
-    'no quorum',
-  );
-});
 
 test('a revert may restore a shared Secret and a mount path that only the change history shows', () => {
   const release = (mountPath: string, secrets: string[]): Release => ({
@@ -89,7 +83,7 @@ test('a revert may restore a shared Secret and a mount path that only the change
   const listRefusals = (source: 'history' | 'linked') =>
     check({ objects, action: 'change.revert', params: { fields }, source }).refusals.map(({ rule }) => rule);
   expect(listRefusals('history')).toEqual([]);
-  expect(listRefusals('linked')).toEqual(['data-location', 'identity']);
+  expect(listRefusals('linked')).toEqual(['source']);
 });
 
 test('a warning starts with a capital letter, unless it starts with a name', () => {
@@ -101,7 +95,7 @@ test('a warning starts with a capital letter, unless it starts with a name', () 
 
 test('a Service that could not be listed is not taken for deleted', () => {
   const [, , , build] = harms.find(([, , description]) => description.startsWith('restores the URL')) as Harm;
-  expect(check({ ...build('web', true), unread: ['Service'] })).toEqual({ refusals: [], warnings: [] });
+  expect(check({ ...build('web', true), unread: ['Service'] })).toMatchObject({ refusals: [], warnings: [] });
 });
 
 test('recreating a ConfigMap changes no setting of its consumers', () => {
@@ -109,5 +103,5 @@ test('recreating a ConfigMap changes no setting of its consumers', () => {
   const container = { envFrom: [{ configMapRef: { name: 'settings' } }] };
   const objects = workload('web', [{ container, pods: ['crashing'] }]);
   const result = check({ objects, target: toTarget(manifest), action: 'change.recreate', params: { manifest } });
-  expect(result).toEqual({ refusals: [], warnings: [] });
+  expect(result).toMatchObject({ refusals: [], warnings: [] });
 });

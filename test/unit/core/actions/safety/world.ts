@@ -6,9 +6,9 @@ import { Kind, type KubeObject } from '../../../../../src/contracts/kubernetes/c
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import { attributeValues, type ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
 import { findAction } from '../../../../../src/core/actions/registry.ts';
-import type { SafetyInput } from '../../../../../src/core/actions/safety/check-safety.ts';
+import type { PlanInIncident } from '../../../../../src/core/actions/safety/effect.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
-import { toStep } from '../../../../../src/core/planning/build-plan.ts';
+import { toSteps } from '../../../../../src/core/planning/build-plan.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
 
 export type Fields = Record<string, unknown>;
@@ -145,7 +145,8 @@ export interface Scenario {
   cause?: string;
   /** Where the parameters come from. Defaults to `history`. */
   source?: ValueSource;
-  findings?: SafetyInput['findings'];
+  findings?: PlanInIncident['findings'];
+  reverses?: PlanInIncident['plan']['reverses'];
   /** The log of container `app`, by pod. */
   logs?: Record<string, string>;
   /** The kinds that were not listed. */
@@ -182,7 +183,7 @@ export const toTarget = ({ kind, metadata: { namespace, name } }: KubeObject): T
 });
 
 /** Builds the steps of a scenario, without any check. Returns the reason if the action itself does not apply. */
-export function toInput(scenario: Scenario): SafetyInput | string {
+export function toInput(scenario: Scenario): PlanInIncident | string {
   const { objects, params = {}, cause = 'external', findings } = scenario;
   const target = scenario.target ?? toTarget(objects[0] as KubeObject);
   const cluster = toCluster(scenario);
@@ -195,7 +196,7 @@ export function toInput(scenario: Scenario): SafetyInput | string {
   const call = { id: action.id, params: params as Record<string, Json>, risk: action.risk };
   const sources = attributeValues(params, scenario.source ?? 'history');
   return {
-    plan: { steps: draft.writes.map(toStep), target, pattern: cause, action: call, sources },
+    plan: { steps: toSteps(draft, scenario.source ?? 'history'), target, pattern: cause, action: call, sources, reverses: scenario.reverses },
     cluster,
     findings,
   };

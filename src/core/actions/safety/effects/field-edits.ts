@@ -1,9 +1,9 @@
-// What a plan really writes, whatever its action and parameters are.
+// Compares two versions of an object by field, and of a field by line and by token.
 
 import { diffArrays } from 'diff';
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
-import { diffSettings, readConfigMapSettings } from '../../actions/safety/settings.ts';
-import { type ChangedField, listChangedFields } from '../../evidence/changes/fields.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import { type ChangedField, listChangedFields } from '../../../evidence/changes/fields.ts';
+import { diffSettings, readConfigMapSettings } from '../settings.ts';
 import { splitTokens, type Token } from './tokens.ts';
 
 /** A changed field, with the settings that it holds. */
@@ -21,16 +21,20 @@ const maxEditLength = 200;
 
 /** Lists the fields in which two versions of an object differ, apart from those of a restart. */
 export function listFieldEdits(object: KubeObject | undefined, result: KubeObject): FieldEdit[] {
-  return listChangedFields(object, result).flatMap((edit) => {
-    const { schema, name, before, after } = edit;
-    const isRestart =
-      schema === 'spec.template.metadata.annotations.*' &&
-      restartAnnotations.includes(name) &&
-      restartValue.test(after ?? '');
-    const isEmptyMap = !before && !after && /\.(?:annotations|resources)$/.test(schema);
-    return isEmptyMap || isRestart ? [] : { ...edit, settings: listSettings(edit) };
-  });
+  const changed = listChangedFields(object, result);
+  // An empty map is no field of its own if it gains or has lost one.
+  const parents = new Set(changed.flatMap(({ path }) => path.map((_, end) => JSON.stringify(path.slice(0, end)))));
+  const isEmptyMap = ({ path, schema, before, after }: ChangedField) =>
+    !before && !after && (parents.has(JSON.stringify(path)) || /\.(?:annotations|resources)$/.test(schema));
+  return changed
+    .filter((edit) => !isEmptyMap(edit) && !isRestartAnnotation(edit))
+    .map((edit) => ({ ...edit, settings: listSettings(edit) }));
 }
+
+const isRestartAnnotation = ({ schema, name, after }: ChangedField): boolean =>
+  schema === 'spec.template.metadata.annotations.*' &&
+  restartAnnotations.includes(name) &&
+  restartValue.test(after ?? '');
 
 function listSettings({ path, schema, name, before, after }: ChangedField): string[] {
   if (schema.endsWith('.env.*.name')) return [after ?? before ?? ''];

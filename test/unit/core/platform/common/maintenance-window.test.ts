@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { toInstant, toMillis } from '../../../../src/contracts/common/time.ts';
-import { WorkflowSettings } from '../../../../src/contracts/config/settings.ts';
-import { getEarliestRunTime } from '../../../../src/core/policy/maintenance-window.ts';
+import { toInstant, toMillis } from '../../../../../src/contracts/common/time.ts';
+import { WorkflowSettings } from '../../../../../src/contracts/config/settings.ts';
+import { getEarliestRunTime } from '../../../../../src/core/platform/common/maintenance-window.ts';
 
 type Windows = WorkflowSettings['windows'];
 const weekdays: Windows = [{ days: [1, 2, 3, 4, 5], from: '09:00', to: '17:00' }];

@@ -1,5 +1,5 @@
-import { type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
-import type { WorkflowSettings } from '../../contracts/config/settings.ts';
+import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
+import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
 
 const minute = 60_000;
 const day = 24 * 60 * minute;

@@ -1,0 +1,138 @@
+// What a plan would do, read from the steps that it runs. Every check and restriction uses this list.
+
+import { listChangedValues } from '../../../../contracts/aws/changes.ts';
+import type { FieldDiff, FieldPath } from '../../../../contracts/changes/change.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
+import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
+import type { Plan } from '../../../../contracts/remediation/plan.ts';
+import { patchActionId, sequenceActionId } from '../../../../contracts/remediation/sequence.ts';
+import { type GitStep, type PatchStep, type PlanStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { isDerived, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
+import { asRecord, asRecords } from '../../../evidence/state/parse.ts';
+import { formatPointer, parsePointer } from '../../../platform/common/json.ts';
+import { flattenValues } from '../fields.ts';
+import { type FieldEdit, listFieldEdits } from './field-edits.ts';
+
+/** One thing that a plan does to one resource. */
+export interface Effect {
+  /** `opaque` is a runbook's command or an edit that could not be rendered. `run` is an operation without a new value. */
+  type: 'edit' | 'restart' | 'create' | 'delete' | 'evict' | 'run' | 'opaque';
+  step: PlanStep;
+  resource: Resource;
+  /** The field with its values before and after. Only an `edit` has one. */
+  field?: FieldEdit;
+  /** Where the new value comes from or, without one, who chose the operation. */
+  source: ValueSource;
+}
+
+/** The parts of a plan that determine its effects. */
+export type EffectivePlan = Pick<Plan, 'steps'> & Partial<Pick<Plan, 'finalSteps' | 'action' | 'sources'>>;
+
+/** Lists the effects of a plan's steps and final steps, in order. It needs no cluster state. */
+export function listEffects(plan: EffectivePlan): Effect[] {
+  const entered = listEnteredValues(plan);
+  return [...plan.steps, ...(plan.finalSteps ?? [])].flatMap(listStepEffects).map((effect) => {
+    const { after } = effect.field ?? {};
+    const isUsed = ({ text }: { text: string }) => after === text || (text.length > 2 && after?.includes(text));
+    return isDerived(effect.source) ? { ...effect, source: entered.find(isUsed)?.source ?? effect.source } : effect;
+  });
+}
+
+/** A rule or a runbook can take a parameter from a user or a model. The fields that get its value have that source. */
+function listEnteredValues({ action, sources = {} }: EffectivePlan): { text: string; source: ValueSource }[] {
+  // The steps of these record the source of each field.
+  if (action === undefined || action.id === sequenceActionId || action.id === patchActionId) return [];
+  return Object.entries(sources)
+    .filter(([, source]) => !isDerived(source))
+    .flatMap(([name, source]) =>
+      [...flattenValues(action.params[name]).values()].map((value) => ({ text: String(value), source })),
+    );
+}
+
+/** Policy reads the effects of a plan several times for each decision. */
+const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
+  const direct = unwrapGitStep(step);
+  const { source = 'unknown', fieldSources = {} } = direct;
+  const toEffect = (type: Effect['type'], resource: Resource = step.ref): Effect => ({ type, step, resource, source });
+  const toEdits = (fields: readonly FieldEdit[]): Effect[] =>
+    fields.map((field) => ({ ...toEffect('edit'), field, source: fieldSources[field.id] ?? source }));
+  const rendered = step.type === 'git.change' ? listRenderedEffects(step) : [];
+  switch (direct.type) {
+    case 'kubernetes.patch': {
+      const diffs = direct.changes.map((change) => ({ ...change, path: toFieldPath(change.path, direct) }));
+      const edits = toEdits(compareSides(diffs));
+      return [...(edits.length > 0 ? edits : [toEffect('restart')]), ...rendered];
+    }
+    case 'kubernetes.create': {
+      // A new Job is a copy of a failed one, so it has no values of its own.
+      const fields = direct.ref.kind === 'Job' ? [] : listFieldEdits(undefined, direct.manifest as KubeObject);
+      return [toEffect('create'), ...toEdits(fields), ...rendered];
+    }
+    case 'kubernetes.delete':
+      return [toEffect('delete')];
+    case 'kubernetes.evict':
+      return direct.pods.map(({ namespace, name }) => toEffect('evict', { kind: 'Pod', namespace, name }));
+    case 'aws.change': {
+      const { change, details = [] } = direct;
+      if (change.action === 'ecs.redeploy') return [toEffect('restart')];
+      if (change.action === 'sqs.redrive') return [toEffect('run')];
+      const diffs = [...listChangedValues(change), ...details];
+      return toEdits(compareSides(diffs.map((diff) => ({ ...diff, path: ['spec', ...diff.path] }))));
+    }
+    case 'docker.change':
+      return 'after' in direct.change
+        ? toEdits(compareSides([{ ...direct.change, path: ['spec', 'resources', 'limits', 'memory'] }]))
+        : [toEffect('restart')];
+    case 'runbook.step':
+      return direct.effect === 'read_only' ? [] : [{ ...toEffect('opaque'), source: 'runbook' }];
+  }
+});
+
+/** Lists what the chart or overlay of a Git step changes besides the planned fields. */
+function listRenderedEffects(step: GitStep): Effect[] {
+  const common = { step, source: 'linked' } as const;
+  const effects = (step.effects ?? [])
+    .filter(({ isMetadata }) => !isMetadata)
+    .map(({ type, object, field: id, before, after }): Effect => {
+      const [kind = '', name = ''] = object.split(' ');
+      const resource = { kind, namespace: step.ref.namespace, name };
+      if (id === undefined) return { ...common, resource, type: type === 'removed' ? 'delete' : 'create' };
+      const schema = id.replace(/\[[^\]]*\]/g, '.*');
+      return {
+        ...common,
+        resource,
+        type: 'edit',
+        field: { id, path: [id], schema, name: id, before, after, settings: [] },
+      };
+    });
+  const isUnrendered = step.pullRequest?.unprovenReason !== undefined;
+  return isUnrendered ? [...effects, { ...common, resource: step.ref, type: 'opaque' }] : effects;
+}
+
+/** Names the list elements in a JSON Pointer. A patch tests the name of each element that it edits. */
+function toFieldPath(pointer: string, { patch }: PatchStep): FieldPath {
+  const keys = parsePointer(pointer) ?? [];
+  return keys.map((key, index) => {
+    // A key of a map can be a number too.
+    if (!/^\d+$/.test(key) || /^(?:data|labels|annotations)$/.test(keys[index - 1] ?? '')) return key;
+    const path = formatPointer([...keys.slice(0, index + 1), 'name']);
+    const test = patch.find((op) => op.op === 'test' && op.path === path);
+    return { key: 'name', value: test?.op === 'test' ? String(test.value) : key };
+  });
+}
+
+/** Builds two objects that have only the given fields, and lists the single values in which they differ. */
+function compareSides(diffs: readonly Pick<FieldDiff, 'path' | 'before' | 'after'>[]): FieldEdit[] {
+  const build = (side: 'before' | 'after') =>
+    diffs.reduce<unknown>((object, diff) => withField(object, diff.path, diff[side]), { metadata: {} }) as KubeObject;
+  return listFieldEdits(build('before'), build('after'));
+}
+
+function withField(parent: unknown, [part, ...rest]: FieldPath, value: unknown): unknown {
+  if (part === undefined) return value;
+  if (typeof part === 'string') return { ...asRecord(parent), [part]: withField(asRecord(parent)[part], rest, value) };
+  const items = asRecords(parent);
+  const item = items.find((other) => other[part.key] === part.value) ?? { [part.key]: part.value };
+  return [...items.filter((other) => other !== item), withField(item, rest, value)];
+}

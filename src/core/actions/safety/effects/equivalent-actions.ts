@@ -1,0 +1,78 @@
+// Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
+import type { Plan } from '../../../../contracts/remediation/plan.ts';
+import { listCalls } from '../../../../contracts/remediation/sequence.ts';
+import { createsObject } from '../../../../contracts/remediation/step.ts';
+import type { Effect } from './effects.ts';
+import { listEffects } from './effects.ts';
+
+/** The action for each field, matched as `KIND SCHEMA`. Every match counts. */
+const actionsByField: [field: RegExp, action: string][] = [
+  [/ spec\.replicas$/, 'workload.scale'],
+  [/ spec\.paused$/, 'rollout.resume'],
+  [/ spec\.strategy\b/, 'workload.set-strategy'],
+  [/ontainers\.\*\.resources\b/, 'workload.set-resources'],
+  [/ontainers\.\*\.image/, 'workload.set-image'],
+  [/ontainers\.\*\.\w+Probe\b/, 'workload.set-probe'],
+  [/ontainers\.\*\.env/, 'workload.set-env'],
+  [/ontainers\.\*\.(?:command|args|lifecycle)\b/, 'workload.set-command'],
+  [/\.(?:configMap|secret)(?:Key)?(?:Ref)?\.(?:name|secretName|key)$/, 'workload.set-reference'],
+  [/\.volume(?:s|Mounts)\./, 'workload.set-volumes'],
+  [/\.spec\.imagePullSecrets\b/, 'workload.set-pull-secret'],
+  [/\.serviceAccount(?:Name)?$/, 'workload.set-service-account'],
+  [
+    /\.(?:nodeSelector|nodeName|affinity|tolerations|topologySpreadConstraints|priorityClassName)\b/,
+    'workload.set-scheduling',
+  ],
+  [/\.securityContext\b/, 'workload.set-security-context'],
+  [/\.terminationGracePeriodSeconds$/, 'workload.set-grace-period'],
+  [/\.dns(?:Policy|Config)\b/, 'workload.use-cluster-dns'],
+  [/^CronJob spec\.(?:schedule|timeZone|concurrencyPolicy|.*DeadlineSeconds)$/, 'job.set-fields'],
+  [/^Service spec\.selector\b/, 'service.set-selector'],
+  [/^Service spec\.ports\b/, 'service.set-port'],
+  [/^Service spec\.\w+TrafficPolicy$/, 'service.set-traffic'],
+  [/^Service spec\.externalName$/, 'service.set-external-name'],
+  [/^(?:Ingress|HTTPRoute) .*[bB]ackend/, 'ingress.set-backend'],
+  [/^Ingress spec\.ingressClassName$/, 'ingress.set-class'],
+  [/^(?:Ingress|HTTPRoute) .*\.path(?:Type|\.\w+)?$/, 'ingress.set-path'],
+  [/^Ingress metadata\.annotations\b/, 'ingress.set-proxy'],
+  [/^ConfigMap data\b/, 'configuration.set-value'],
+  [/^HorizontalPodAutoscaler spec\b/, 'autoscaler.update'],
+  [/^PodDisruptionBudget spec\b/, 'pdb.update'],
+  [/^ResourceQuota spec\b/, 'quota.set-limits'],
+  [/^LimitRange spec\b/, 'limit-range.set-bounds'],
+  [/^NetworkPolicy spec\b/, 'network-policy.set-peers'],
+  [/^NetworkPolicy spec\.egress\b/, 'network-policy.allow-egress'],
+  [/^PersistentVolumeClaim spec\.resources\b/, 'pvc.expand'],
+  [/^PersistentVolumeClaim spec\.storageClassName$/, 'pvc.set-class'],
+];
+
+/** The action for each other effect, by `TYPE KIND`. */
+const actionsByOperation: Readonly<Record<string, string>> = {
+  'delete Pod': 'pod.delete',
+  'delete Job': 'job.delete',
+  'create Job': 'job.recreate',
+  'create Service': 'service.create',
+  'create ServiceAccount': 'service-account.create',
+  'create StorageClass': 'storage-class.create',
+};
+
+/** Lists the IDs of the actions that would have an effect by themselves. It is empty if there is none. */
+export function listEquivalentActions({ type, step, resource: { kind }, field }: Effect): string[] {
+  if (step.type === 'aws.change') return [step.change.action];
+  if (step.type === 'docker.change') return [`container.${step.change.action}`];
+  if (type === 'restart') return ['workload.restart'];
+  if (type === 'evict') return step.ref.kind === 'Node' ? ['pod.evict', 'node.drain'] : ['pod.evict'];
+  if (field === undefined) return [actionsByOperation[`${type} ${kind}`] ?? []].flat();
+  const isOn = field.after === 'true';
+  if (field.schema === 'spec.suspend') return [isOn ? 'job.suspend' : 'cron.resume'];
+  if (field.schema === 'spec.unschedulable') return [isOn ? 'node.cordon' : 'node.uncordon'];
+  // The fields of a new object belong to its creation, unless they are configuration.
+  if (createsObject(step) && kind !== 'ConfigMap' && kind !== 'NetworkPolicy') return [];
+  return actionsByField.filter(([pattern]) => pattern.test(`${kind} ${field.schema}`)).map(([, action]) => action);
+}
+
+/** Lists every action that a plan calls or amounts to, beginning with its own. */
+export function listPlanActions(plan: Pick<Plan, 'action' | 'steps'>): string[] {
+  const called = [plan.action, ...listCalls(plan.action)].map(({ id }) => id);
+  return [...new Set([...called, ...listEffects(plan).flatMap(listEquivalentActions)])];
+}

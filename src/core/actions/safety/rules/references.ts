@@ -1,0 +1,79 @@
+// Versions that a plan points to, and what Mendgate cannot see. The rule `replacement` checks the objects that pods need.
+
+import { formatResource } from '../../../../contracts/common/resource.ts';
+import { unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { findAwsView } from '../../../evidence/aws/view.ts';
+import { listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
+import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { normalizeWorkload } from '../../../evidence/cluster/workloads/normalize.ts';
+import { toTarget } from '../../../evidence/finding.ts';
+import { lookUpVersion } from '../../aws/versions.ts';
+import type { PlanEffect } from '../effect.ts';
+import { findObject } from '../effect.ts';
+import type { Effect } from '../effects/effects.ts';
+import { type Objection, refuse, reportUnchecked, type SafetyRule } from '../rule.ts';
+
+/** Fields whose new value names something that Mendgate may not read. */
+const unreadReferences: [field: RegExp, what: string][] = [
+  [/\.(?:secret(?:Key)?Ref\.name|secretName|imagePullSecrets\.\*\.name)$/, 'Secret'],
+  [/\.image$/, 'image'],
+  [/^spec\.layers\./, 'layer'],
+];
+
+function checkEffect({ cluster, workloads }: PlanEffect, { type, step, resource, field }: Effect): Objection[] {
+  if (type === 'opaque') return reportUnchecked(`Mendgate cannot tell what "${step.title}" changes`);
+  if (field?.after === undefined) return [];
+  const name = field.after;
+  if (step.type === 'aws.change' && /^spec\.(?:aliases\.|taskDefinition$)/.test(field.schema)) {
+    const view = findAwsView(cluster, resource);
+    const found = view && lookUpVersion(step.change, view.state);
+    if (found?.is === 'absent') return refuse(found.message);
+    return found?.is === 'found'
+      ? []
+      : reportUnchecked(`whether version ${name} of ${resource.name} still exists is not known`);
+  }
+  const [, what] = unreadReferences.find(([pattern]) => pattern.test(field.schema)) ?? [];
+  // A ready pod shows that its image and Secrets exist.
+  const isInUse = workloads.some(({ pods }) =>
+    pods
+      .filter(isReady)
+      .flatMap(listIdentities)
+      .some((item) => item.name === name),
+  );
+  return what === undefined || isInUse ? [] : reportUnchecked(`whether ${what} ${name} exists is not known`);
+}
+
+/** Without its object, the other rules have nothing to compare. */
+function checkObject({ cluster, objects, workloads, plan }: PlanEffect): Objection[] {
+  const unread = plan.steps
+    .map(unwrapGitStep)
+    .filter((step) => step.type === 'kubernetes.patch')
+    .filter(({ ref }) => findObject(cluster, ref).length === 0 && cluster.get(ref).is === 'unknown')
+    .map(({ ref }) => `${formatResource(ref)} could not be read`);
+  const invalid = objects
+    .filter(
+      ({ before }) =>
+        'value' in normalizeWorkload(before) && !workloads.some(({ workload }) => workload.object === before),
+    )
+    .map(({ after }) => `${formatResource(toTarget(after))} would not be a valid ${after.kind}`);
+  return [...unread, ...invalid].flatMap((reason) =>
+    refuse(`the effects of the plan cannot be determined, because ${reason}`),
+  );
+}
+
+function checkSecrets({ plan: { reverses }, objects }: PlanEffect): Objection[] {
+  const usesSecret = objects.some(({ after }) => /"secret(?:Ref|KeyRef)?":\{/.test(JSON.stringify(after.spec ?? null)));
+  return reverses?.revision && usesSecret
+    ? reportUnchecked('Mendgate does not read Secrets, so one that this release changed keeps its new value')
+    : [];
+}
+
+/** Refuses a plan that points to something that is gone, and names what could not be checked. */
+export const reference: SafetyRule = {
+  id: 'reference',
+  check: (effect) => [
+    ...checkObject(effect),
+    ...checkSecrets(effect),
+    ...effect.effects.flatMap((item) => checkEffect(effect, item)),
+  ],
+};

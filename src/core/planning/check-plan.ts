@@ -1,0 +1,79 @@
+import type { Guardrails } from '../../contracts/config/settings.ts';
+import type { Plan } from '../../contracts/remediation/plan.ts';
+import type { SafetyWarning } from '../../contracts/remediation/safety.ts';
+import type { PlanStep } from '../../contracts/remediation/step.ts';
+import type { ActionRefusal } from '../actions/action.ts';
+import { checkSafety } from '../actions/safety/check-safety.ts';
+import type { KnownFault } from '../actions/safety/effect.ts';
+import { toTargetKey } from '../evidence/format.ts';
+import type { ClusterState } from '../evidence/types.ts';
+import { checkGuardrails } from './guardrails.ts';
+
+/** What a plan is checked against. */
+export interface CheckContext {
+  cluster: ClusterState;
+  guardrails: Guardrails;
+  /** All findings of the incident, including those that the plan is not for. */
+  findings?: readonly KnownFault[] | undefined;
+}
+
+/** A plan with what its approver must know and confirm. With `advice`, a clause, the rules do not recommend it. */
+export interface CheckedPlan {
+  plan: Plan;
+  advice?: string | undefined;
+}
+
+/** Why a plan must not run. */
+export interface CheckRefusal extends ActionRefusal {
+  /** `manual` means that the change is sound, but that only a user may make it. */
+  is: 'manual' | 'restricted' | 'unsafe';
+}
+
+/**
+ * Checks a plan's effects against the safety rules and the guardrails. Every plan passes this when it is made, and again
+ * before it runs, whoever proposed it.
+ */
+export function checkPlan(plan: Plan, { cluster, guardrails, findings }: CheckContext): CheckedPlan | CheckRefusal {
+  const { refusals, warnings, advice, unchecked, lossy } = checkSafety({ plan, cluster, findings });
+  const [refusal] = refusals;
+  if (refusal?.rule === 'unknown-effect') return { refused: refusal.message, is: 'unsafe' };
+  // A sound change becomes a command for the user, which nobody confirms.
+  const manual = warnings.some(({ rule }) => rule === 'unknown-effect') ? 'restricted' : 'manual';
+  const check = checkGuardrails(plan, guardrails);
+  if (!check.ok && check.field === 'namespace') return { refused: `namespace ${check.found} is protected: fix it manually`, is: manual };
+  // The change is still right if it is made in the operator's resource.
+  if (refusal !== undefined)
+    return {
+      refused: refusal.message,
+      is: refusal.rule === 'operator' && refusals.length === 1 && !advice ? manual : 'unsafe',
+    };
+  if (!check.ok) return { refused: check.message, is: 'restricted' };
+
+  const toConfirm = warnings.filter(({ needsConfirmation }) => needsConfirmation).map(({ message }) => message);
+  const isLossy = ({ effect, ref }: PlanStep) =>
+    effect === 'reversible' && lossy.some((resource) => toTargetKey(resource) === toTargetKey(ref));
+  const { warnings: _warnings, toConfirm: _toConfirm, unchecked: _unchecked, ...rest } = plan;
+  const checked: Plan = {
+    ...rest,
+    steps: plan.steps.map((step) => (isLossy(step) ? { ...step, effect: 'lossy' } : step)),
+    ...(warnings.length > 0 && { warnings }),
+    ...(toConfirm.length > 0 && { toConfirm }),
+    ...(unchecked.length > 0 && { unchecked }),
+  };
+  return { plan: checked, advice };
+}
+
+/**
+ * Says why an approved plan must be planned again: a refusal, or a kind of warning or confirmation that its approver has
+ * not seen. They are compared by rule, because they name pods and counts that change all the time.
+ */
+export function findNewObjection(
+  result: CheckedPlan | CheckRefusal,
+  approved: Pick<Plan, 'warnings'>,
+): string | undefined {
+  if ('refused' in result) return `the safety check now refuses the plan: ${result.refused}`;
+  const isSeen = ({ rule, needsConfirmation }: SafetyWarning) =>
+    approved.warnings?.some((other) => other.rule === rule && (other.needsConfirmation || !needsConfirmation));
+  const warning = result.plan.warnings?.find((item) => !isSeen(item));
+  return warning && `the safety check has a new warning, so the plan needs a new approval: ${warning.message}`;
+}

@@ -1,0 +1,234 @@
+// Tells a change that did what its author wanted from one that broke something. Neither the names of settings nor the
+// words of a reason can tell, so this looks at behavior: a deliberate change stops or refuses work, and nothing malfunctions.
+
+import { stemmer } from 'stemmer';
+import { changeCause, type Intent, type ReleasePart } from '../../contracts/changes/revert.ts';
+import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
+import type { Json } from '../../contracts/common/json.ts';
+import { isAwsResource } from '../../contracts/common/resource.ts';
+import { secondsBetween } from '../../contracts/common/time.ts';
+import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { listReferences } from '../actions/consumers.ts';
+import { findObject } from '../actions/safety/effect.ts';
+import { listDifferences } from '../diagnosis/changes/differences.ts';
+import { describeFailure, type Failure } from '../diagnosis/changes/failures.ts';
+import { listWorkloadSummaries } from '../evidence/cluster/network/services.ts';
+import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
+import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { findDependencyPath } from '../evidence/graph/dependency-path.ts';
+import { getDependencyEdges } from '../evidence/graph/edges.ts';
+import { readContainerLogs } from '../evidence/logs/container-log.ts';
+import { parseLogEntries } from '../evidence/logs/entries.ts';
+import { findNovelLogs } from '../evidence/logs/novelty.ts';
+import type { LogSignalKind } from '../evidence/logs/signal.ts';
+import type { PodLogSignal } from '../evidence/logs/workload-signals.ts';
+import { getLogSignals } from '../evidence/logs/workload-signals.ts';
+import type { ClusterState } from '../evidence/types.ts';
+import { collectedNamespaces } from '../evidence/types.ts';
+import { quote } from './reversal.ts';
+
+/** Errors that mean that a server has understood its client, and said no. */
+const refusalKinds: readonly LogSignalKind[] = [
+  'authentication-failed',
+  'access-denied',
+  'read-only',
+  'rate-limited',
+  'protocol-mismatch',
+];
+/** Source: RFC 9110, RFC 6585 and RFC 7725. */
+const refusalStatuses = [401, 402, 403, 405, 407, 410, 423, 426, 429, 451];
+/** RFC 9110 reserves this status for overload and scheduled maintenance. */
+const unavailableStatus = 503;
+
+/** Adds to each suspect of a finding the sign that it was intended, if the evidence has one. */
+export function addIntents(cluster: ClusterState, analysis: AnalysisResult): AnalysisResult {
+  if (analysis.suspects === undefined) return analysis;
+  return { ...analysis, suspects: analysis.suspects.map((suspect) => addIntent(cluster, suspect)) };
+}
+
+/** Returns a suspect with the sign that it was intended. One that it already has is kept, because later logs may not show it. */
+export function addIntent(cluster: ClusterState, suspect: Suspect): Suspect {
+  const intent = suspect.intent ?? findIntent(cluster, suspect);
+  return intent ? { ...suspect, intent } : suspect;
+}
+
+function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined {
+  const parts = listParts(suspect);
+  const changed = [...new Set(parts.flatMap((part) => listConfiguredWorkloads(cluster, part)))];
+  const failures = changed.flatMap((workload) => describeFailure(cluster, workload) ?? []);
+  const reason = findStatedReason(cluster, suspect, changed);
+  const toIntent = (sign: string, isLikely: boolean): Intent => ({
+    message: reason === undefined ? sign : `${sign}, and its stated reason is "${quote(reason)}"`,
+    isLikely,
+  });
+
+  const stopped = parts.find(isStop);
+  if (stopped !== undefined) {
+    // A reason that came with a new version is about that version.
+    const isAboutStop = suspect.stopReason !== undefined || (reason !== undefined && !parts.some(changesPods));
+    return toIntent(
+      `it ${stopped.manifest ? 'deleted' : 'stopped'} ${stopped.object.kind} ${stopped.object.name}`,
+      isAboutStop,
+    );
+  }
+  if (!failures.every(isRunning)) return undefined;
+  for (const failure of failures) {
+    const refusal = findRefusal(cluster, failure, parts);
+    // A new version can also refuse its clients by mistake.
+    if (refusal !== undefined) return toIntent(refusal.message, refusal.isLikely && (reason !== undefined || !parts.some(changesImage)));
+  }
+  if (suspect.reason === 'dangling' || failures.some((failure) => malfunctions(cluster, failure, parts, reason)))
+    return undefined;
+  const unavailable = failures.find((failure) => findAnswer(cluster, failure, parts, [unavailableStatus]));
+  if (unavailable !== undefined)
+    return toIntent(
+      `${unavailable.view.name} answers ${unavailableStatus} without any error of its own`,
+      reason !== undefined,
+    );
+  return reason === undefined ? undefined : toIntent('what it changed runs without an error of its own', false);
+}
+
+/** Lists the workloads that run with a changed object: the object itself, or the consumers of a ConfigMap. */
+const listConfiguredWorkloads = (cluster: ClusterState, { object: ref }: ReleasePart): KubeObject[] =>
+  (isAwsResource(ref) || ref.namespace === undefined ? [] : listWorkloadSummaries(cluster, ref.namespace))
+    .filter(({ object, template }) =>
+      ref.kind === 'ConfigMap'
+        ? listReferences(template.spec, ref.name).length > 0
+        : toObjectKey(object) === toTargetKey(ref),
+    )
+    .map(({ object }) => object);
+
+/** `kubectl annotate` is a command of its own, and the history may notice it at another read than the change. */
+const annotationSeconds = 120;
+
+/** Finds the reason that was given with a change, on a changed object or on a workload that runs with it. */
+function findStatedReason(
+  cluster: ClusterState,
+  suspect: Suspect,
+  workloads: readonly KubeObject[],
+): string | undefined {
+  const { object, at, stopReason, staleReasons = [] } = suspect;
+  if (isAwsResource(object)) return undefined;
+  const edited = listParts(suspect).flatMap((part) => (part.fields ? part.object : []));
+  const keys = [...edited.map(toTargetKey), ...workloads.map(toObjectKey)];
+  const recorded = listDifferences(cluster, object.namespace)
+    .filter(
+      (other) =>
+        at && Math.abs(secondsBetween(other.at, at)) <= annotationSeconds && keys.includes(toTargetKey(other.target)),
+    )
+    .flatMap(({ fields }) => fields)
+    .findLast(({ path }) => path.at(-1) === changeCause)?.after;
+  const present = edited
+    .filter((ref) => !staleReasons.some((stale) => toTargetKey(stale) === toTargetKey(ref)))
+    .flatMap((ref) => findObject(cluster, ref))
+    .map(({ metadata }) => metadata.annotations?.[changeCause]);
+  return [stopReason, ...present, recorded].find(
+    (reason): reason is string => typeof reason === 'string' && reason !== '',
+  );
+}
+
+/** The fields that exist to stop work, with the value that does. No typo has these effects. */
+const stopSwitches: Readonly<Record<string, Json>> = {
+  replicas: 0,
+  suspend: true,
+  paused: true,
+  unschedulable: true,
+  desiredCount: 0,
+  desiredCapacity: 0,
+  reservedConcurrency: 0,
+  enabled: false,
+};
+
+const isStop = ({ object, fields = [], manifest }: ReleasePart): boolean =>
+  manifest === undefined
+    ? fields.some(
+        ({ path, after }) => after !== undefined && path.length <= 3 && stopSwitches[String(path.at(-1))] === after,
+      )
+    : isWorkloadKind(object.kind);
+
+const changesPods = ({ fields = [] }: ReleasePart): boolean =>
+  fields.some(({ path }) => path.includes('template') && !path.includes('metadata'));
+
+/** Whether the application runs. It may fail its readiness probe, which is refused like any other request. */
+const isRunning = ({ stages }: Failure): boolean =>
+  [...stages].every((stage) => stage === 'requests' || stage === 'not-ready');
+
+const listSignals = (cluster: ClusterState, { view }: Failure): PodLogSignal[] => [
+  ...getLogSignals(cluster, view).signals,
+  ...getLogSignals(cluster, view, { healthy: true }).signals.filter(({ persistent }) => persistent),
+];
+const isRefusal = ({ kind }: PodLogSignal): boolean => refusalKinds.includes(kind);
+
+/** Finds the sign that a changed workload refuses its clients: in their logs, or in its own answers. */
+function findRefusal(cluster: ClusterState, server: Failure, parts: readonly ReleasePart[]): Intent | undefined {
+  const { object, name } = server.view;
+  // A client with a wrong password passes on the refusals that it gets. A server that refuses logs the same words.
+  const mayBeRefused = listSignals(cluster, server).some(isRefusal) && getDependencyEdges(cluster, object).length > 0;
+  for (const { object: client } of listWorkloadSummaries(cluster, collectedNamespaces)) {
+    const failure = toObjectKey(client) === toObjectKey(object) ? undefined : describeFailure(cluster, client);
+    const signal = failure && failure.shows !== 'nothing' ? listSignals(cluster, failure).find(isRefusal) : undefined;
+    if (signal && findDependencyPath(cluster, [client]).has(toObjectKey(object)))
+      return {
+        message: `${name} now refuses ${client.metadata.name} ("${quote(signal.line)}"), so a revert opens what the change has closed`,
+        isLikely: !mayBeRefused,
+      };
+  }
+  const status = mayBeRefused ? undefined : findAnswer(cluster, server, parts, refusalStatuses);
+  if (status === undefined) return undefined;
+  return {
+    message: `${name} now refuses requests with status ${status}, so a revert opens what the change has closed`,
+    isLikely: true,
+  };
+}
+
+/** Some clients are always refused, so a status explains a failure only if a good part of the requests get it. */
+const answerLimits = { count: 3, shareOfRequests: 0.1, shareOfFailures: 0.8 };
+
+/** Returns the status with which a workload now fails its requests or its probe, if it is one of the given ones. */
+function findAnswer(
+  cluster: ClusterState,
+  { view, text }: Failure,
+  parts: readonly ReleasePart[],
+  wanted: readonly number[],
+): number | undefined {
+  const statuses = readContainerLogs(cluster, view)
+    .filter(({ container }) => view.pods.includes(container.pod))
+    .flatMap(({ templates }) => [...templates.values()].flat())
+    .flatMap(({ request }) => (request && !request.upstream ? request.status : []));
+  const failed = statuses.filter((status) => status >= 400);
+  const matching = failed.filter((status) => wanted.includes(status));
+  const { count, shareOfRequests, shareOfFailures } = answerLimits;
+  if (matching.length >= Math.max(count, statuses.length * shareOfRequests, failed.length * shareOfFailures))
+    return matching[0];
+  // Without an access log, the probe or the new text can still name the status.
+  const written = parts
+    .flatMap(({ fields = [] }) => fields)
+    .map(({ after }) => (typeof after === 'string' ? after : ''));
+  const isNamed = (status: number) =>
+    (text.includes(`statuscode: ${status}`) && !parts.some(changesProbe)) ||
+    (failed.length === 0 && written.some((value) => value.split(/[^\w.:-]+/).includes(String(status))));
+  return wanted.find(isNamed);
+}
+
+const changesImage = ({ fields = [] }: ReleasePart): boolean => fields.some(({ path }) => path.at(-1) === 'image');
+
+const changesProbe = ({ fields = [] }: ReleasePart): boolean =>
+  fields.some(({ path }) => path.some((key) => /Probe$|^(?:ports|resources)$/.test(String(key))));
+
+/** Whether a workload shows a defect: a known kind of error, a new error that its reason does not announce, or a wrong probe. */
+function malfunctions(cluster: ClusterState, failure: Failure, parts: readonly ReleasePart[], reason = ''): boolean {
+  if (failure.stages.has('not-ready') && parts.some(changesProbe)) return true;
+  if (listSignals(cluster, failure).some(({ kind }) => kind !== 'requests-failed')) return true;
+  const announced = listStems(reason);
+  return findNovelLogs(cluster, failure.view).some(
+    ({ isOngoing, sample }) =>
+      isOngoing && !isAccessLog(sample, cluster) && !listStems(sample).some((stem) => announced.includes(stem)),
+  );
+}
+
+const isAccessLog = (line: string, { at }: ClusterState): boolean =>
+  parseLogEntries(line, at).some(({ request }) => request);
+
+/** Shorter words are mostly grammar. */
+const listStems = (text: string): string[] => (text.toLowerCase().match(/[a-z]{5,30}/g) ?? []).map((word) => stemmer(word));
