@@ -7,6 +7,7 @@ import { keys } from '../../../../src/core/platform/store/keys.ts';
 import { createItem, schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { getDefaultWebhooks, setUpWebhook } from '../../../../src/runtime/local/bootstrap.ts';
 import { expectProblem, type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
+import { addClient, administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, webhookSecret } from '../../../support/server/test-server.ts';
 
 const newWebhook = { id: 'dog', source: 'alertmanager', auth: { kind: 'header', header: 'x-dog' }, cluster: 'demo' };
@@ -170,6 +171,16 @@ describe('webhooks', () => {
       items: { id: string }[];
     };
     expect(items.map(({ id }) => id)).toEqual(AlertSource.options.toSorted());
+  });
+
+  test('lets only the same tenant use the ID of a removed webhook again', async () => {
+    const server = await startTestServer();
+    await administer(server, 'POST', '/tenants', { id: 'acme', owner: { id: 'ana' } });
+    const other = await addClient(server, 'mallory', { tenant: 'acme', roles: ['owner'] });
+    await add(server);
+    await administer(server, 'DELETE', `/webhooks/${newWebhook.id}`);
+    expectProblem(await other('POST', '/webhooks', { ...newWebhook, cluster: undefined }), 409, 'Conflict');
+    expect((await add(server)).status).toBe(201);
   });
 
   test('rejects deliveries until rotation if the secret could not be stored', async () => {

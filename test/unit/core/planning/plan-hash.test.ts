@@ -67,6 +67,11 @@ describe('computePlanHash', () => {
     expect(new Set(hashes).size).toBe(hashes.length);
   });
 
+  test('changes with what the approver confirms', () => {
+    const plans = [base, { ...base, toConfirm: ['Sets an image.'] }, { ...base, toConfirm: ['Sets a command.'] }];
+    expect(new Set(plans.map(computePlanHash)).size).toBe(3);
+  });
+
   test('ignores descriptive fields', () => {
     const unhashedPaths = paths.filter(([first]) => !hashedFields.includes(String(first)));
     expect(unhashedPaths.length).toBeGreaterThan(8);
