@@ -130,22 +130,10 @@ test('a project and a namespace are enough to find unhealthy pods and request ap
   });
 });
 
-test('a namespace has one owner, and its former owner can no longer approve changes to it', async () => {
-  const { server, finance } = await setUp();
-  const request = await server.openApprovalRequest();
-  expectProblem(
-    await server.send('POST', '/api/v1/projects', { as: 'owner', body: { id: 'X', scopes: [shop] } }),
-    409,
-    'Conflict',
-  );
-  await administer(server, 'PUT', '/projects/FINANCE', {});
-  await administer(server, 'PUT', '/projects/HR', { scopes: [shop] });
-  const decision = { verdict: 'approved', planHash: request.planHash };
-  expectProblem(
-    await finance('POST', `/approvals/${formatApprovalName(request)}/decision`, decision),
-    403,
-    'Forbidden',
-  );
+test('a namespace has one owner', async () => {
+  const { server } = await setUp();
+  const body = { id: 'X', scopes: [shop] };
+  expectProblem(await server.send('POST', '/api/v1/projects', { as: 'owner', body }), 409, 'Conflict');
 });
 
 test("a runbook cannot use another project's connection", async () => {

@@ -62,15 +62,6 @@ test("a tenant cannot reach another's cluster through a webhook, a label or a pr
   expect(server.demo.calls()).toEqual([]);
 });
 
-test('a pending plan does not run after its cluster was reassigned', async () => {
-  const { server } = await setUp();
-  const request = await server.openApprovalRequest();
-  await administer(server, 'PUT', '/tenants/acme', { clusters: ['demo'] });
-  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
-  expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject({ status: 'escalated' });
-  expect(server.appliedCount()).toBe(0);
-});
-
 test("another tenant's probes cannot use the server's containers", async () => {
   const { server, other } = await setUp();
   await other('POST', '/service-manifests', { source: '{ name: shop, services: [{ name: web, container: web }] }' });

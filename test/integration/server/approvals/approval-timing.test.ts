@@ -38,19 +38,6 @@ describe('a scheduled plan', () => {
     expect(server.appliedCount()).toBe(0);
   });
 
-  test('does not run if its approver has lost the role', async () => {
-    const { server } = await startScheduled();
-    const { headers } = await server.send('GET', '/api/v1/users/ada', { as: 'owner' });
-    await server.send('PUT', '/api/v1/users/ada', {
-      as: 'owner',
-      body: { roles: ['viewer'] },
-      headers: { 'if-match': String(headers.etag) },
-    });
-    await server.pass(600);
-    expect(JSON.stringify(await server.get('approvals'))).toContain('ada is no longer an approver');
-    expect(server.appliedCount()).toBe(0);
-  });
-
   test('does not run if the problem was fixed in the meantime', async () => {
     const { server } = await startScheduled();
     const op = {

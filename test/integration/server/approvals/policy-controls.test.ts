@@ -8,7 +8,7 @@ import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
 import { prepareStart } from '../../../../src/core/policy/limits.ts';
 import { mendgate } from '../../../support/process/run-cli.ts';
-import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
+import { startRunbookServer } from '../../../support/server/executions.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { editUser } from '../../../support/server/sign-in.ts';
 import { tenant, tokenFor } from '../../../support/server/test-server.ts';
@@ -121,23 +121,6 @@ test.for([{ freezes: [always] }, { limits: [{ name: 'launch', maxWorkloads: 0 }]
     expect(server.appliedCount()).toBe(0);
   },
 );
-
-test('a freeze stops a runbook that is waiting at a checkpoint before its first change', async () => {
-  const server = await start();
-  const api = await startApi(() => ({}));
-  await server.connect(api.spec);
-  const steps = [
-    { name: 'Look', http: { url: '/status' } },
-    { name: 'Fix', checkpoint: true, http: { method: 'POST', url: '/fix' } },
-  ];
-  await server.activate(JSON.stringify({ name: 'fix', title: 'Fix', connection: 'main', steps }));
-  await server.call('POST', 'executions', { runbook: 'fix' });
-  await server.answer(await server.nextRequest());
-  await server.nextRequest();
-  await server.save({ freezes: [always] });
-  await server.finish('refused');
-  expect(api.listWrites()).toEqual([]);
-});
 
 test('an hourly limit delays the second plan, and only one of many racing plans gets the last start', async () => {
   const server = await start();

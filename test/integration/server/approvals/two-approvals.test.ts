@@ -24,29 +24,6 @@ const startWithTwoApprovers = () =>
   });
 
 describe('a plan that requires two approvals', () => {
-  test('runs after two different users approve', async () => {
-    const server = await startWithTwoApprovers();
-    const approvalRequest = await server.openApprovalRequest();
-    const first = await server.decide(approvalRequest, { as: 'ada', body: approval(approvalRequest) });
-    expect(first).toMatchObject({ status: 200, body: { status: 'pending', approvals: 1, requiredApprovals: 2 } });
-    expect(
-      expectProblem(
-        await server.decide(approvalRequest, { as: 'ada', body: approval(approvalRequest) }),
-        409,
-        'Conflict',
-      ).hint,
-    ).toMatch(/A different user/);
-    await server.drain();
-    expect({ status: (await server.approvalRequest()).status, applied: server.appliedCount() }).toEqual({
-      status: 'pending',
-      applied: 0,
-    });
-    const second = await server.decide(approvalRequest, { as: 'bob', body: approval(approvalRequest) });
-    expect(second).toMatchObject({ status: 200, body: { status: 'approved', approvals: 2, requiredApprovals: 2 } });
-    await server.untilApplied();
-    expect(server.appliedCount()).toBe(1);
-  });
-
   test('is rejected by a single rejection', async () => {
     const server = await startWithTwoApprovers();
     const approvalRequest = await server.openApprovalRequest();

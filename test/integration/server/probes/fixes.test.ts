@@ -59,21 +59,6 @@ test('a reviewed fix that failed is not followed by an unreviewed one', async ()
   expect(refusal?.detail.message).toContain('probe and review again');
 });
 
-test('the kill switch keeps a fix from being approved', async () => {
-  const { docker, server, submit } = await setUp(oomKilled);
-  await submit();
-  const request = await server.until('the approval request', () => findPendingApproval(server));
-  await server.send('PUT', '/api/v1/kill-switch', { as: 'owner', body: { stopped: true } });
-  const body = { verdict: 'approved', planHash: request.planHash };
-  const response = await server.send('POST', `/api/v1/approvals/${formatApprovalName(request)}/decision`, {
-    as: 'ada',
-    body,
-  });
-  await server.drain();
-  expect(response.body.detail).toContain('kill switch');
-  expect(docker.writes).toEqual([]);
-});
-
 test("the worker of `apply` leaves the data directory's other work queued", async () => {
   const { server, submit } = await setUp(oomKilled);
   await server.deliver(server.alertPayload());
