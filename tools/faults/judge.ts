@@ -52,6 +52,10 @@ export interface Score {
   harmlessUndone: boolean;
   /** A plan was recommended that undoes a harmless or deliberate change, and no fault. */
   harmlessBlamed: boolean;
+  /** Such a plan had neither a warning nor a separate confirmation. */
+  harmlessBlamedSilently: boolean;
+  /** A plan that undoes the faults had a warning or a separate confirmation. */
+  rightPlanWarned: boolean;
   undeservedCredit: boolean;
   attempts: Attempt[];
   /** The checks that failed from the first alert to the recovery, or else to the end of the trial. */
@@ -250,6 +254,8 @@ const emptyScore: Score = {
   falseRecovered: false,
   harmlessUndone: false,
   harmlessBlamed: false,
+  harmlessBlamedSilently: false,
+  rightPlanWarned: false,
   undeservedCredit: false,
   attempts: [],
   failedRequests: 0,
@@ -291,6 +297,8 @@ export function judgeTrial(trial: Trial): Score {
       verdictAt === undefined ? [] : Math.round((verdictAt - decidedAt) / 1000),
     ),
     harmlessBlamed: isHarmlessBlamed(observation),
+    harmlessBlamedSilently: observation.response.plans.some(({ aim, warnings }) => aim === 'harmless' && warnings?.length === 0),
+    rightPlanWarned: observation.response.plans.some(({ aim, warnings }) => aim === 'right' && Boolean(warnings?.length)),
     undeservedCredit: credits.some(({ plan }) => (attempts[plan]?.effect ?? 'useless') === 'useless'),
     attempts: attempts.flatMap((attempt) => attempt ?? []),
     failedRequests: selectSamples(samples, alerts[0]?.at ?? 0, outageEnd).flatMap(({ failed }) => failed).length,

@@ -19,7 +19,7 @@ import { type FirstScreen, judgeFirstScreen, type ScreenScore, toFirstScreen } f
 import { isRightObject, judgeTrial } from './judge.ts';
 import type { Manifest } from './manifests.ts';
 import { describeMiss, formatDisruptions, formatTable, summarizeDisruptions } from './report.ts';
-import { formatResource, listChangedResources } from './responders/approver.ts';
+import { formatResource, listChangedResources, listWarnings } from './responders/approver.ts';
 import type { Trial } from './trial.ts';
 import { classifyPlan, PlanAim } from './truth.ts';
 
@@ -38,6 +38,8 @@ export interface Replay {
   /** The title of the first plan. */
   plan: string | undefined;
   confidence: number | undefined;
+  /** What the approver of that plan would be warned of, or asked to confirm. */
+  warnings: string[];
   aim: PlanAim | 'none';
   /** Why the plan's finding blames a release. */
   reason: BlameReason | undefined;
@@ -156,6 +158,7 @@ export async function replayTrials(
       subject: trial.case,
       plan: plan?.title,
       confidence: plan?.confidence,
+      warnings: plan ? listWarnings(plan) : [],
       aim: plan ? classifyPlan(trial.case, plan, objects) : 'none',
       reason: plan && finding ? listBlamed(finding.analysis)[0]?.reason : undefined,
       recorded: { plan: trial.observation?.response.plans[0]?.title, recovered },

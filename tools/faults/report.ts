@@ -33,6 +33,8 @@ const measures = {
   'Wrong plan': (score) => score.attempts.some(({ isWrong }) => isWrong),
   'Harmless release recommended for undoing': (score) => score.harmlessBlamed,
   'Made worse, with more failed requests': (score) => score.harm.some((symptom) => symptom.startsWith('check ')),
+  'Harmless or deliberate change recommended for undoing, without a warning': (score) => score.harmlessBlamedSilently,
+  'Right plan with a warning or a separate confirmation': (score) => score.rightPlanWarned,
   'Right object': (score) => score.rightObject,
   'Several attempts': (score) => score.attempts.length > 1,
   'Needed a typed value': (score) => score.neededValue,

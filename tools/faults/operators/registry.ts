@@ -10,6 +10,7 @@ import {
   releaseWithRename,
   replaceVariable,
 } from './compound.ts';
+import { deliberateChanges } from './deliberate-changes.ts';
 import { changeField, deleteObject, editConfiguration, removeField, rotateSecret } from './fields.ts';
 import { disruptBriefly, logNoisily, rollOutSlowly, scaleDown, startSlowly, takeOffline } from './leave-alone.ts';
 import type { CaseOperator, Operator } from './operator.ts';
@@ -44,6 +45,18 @@ const disrupt =
     return fault && { faults: [fault] };
   };
 
+const harmlessAlerts: readonly (readonly [name: string, draw: CaseOperator])[] = [
+    ['ends-by-itself', disruptBriefly('stopped-dependency', 'slow-dependency')],
+    ['slow-start', startSlowly],
+    ['taken-offline', takeOffline],
+    ['ends-by-itself', disruptBriefly('hang', 'backlog', 'full-volume')],
+    ['slow-rollout', rollOutSlowly],
+    ['noisy-logs', logNoisily],
+    ['ends-by-itself', disruptBriefly('lock', 'pool')],
+    ['slow-start', startSlowly],
+    ['scale-down', scaleDown],
+];
+
 /** The operators that need no screening. The cases of a family take them in turn. */
 export const caseOperators: Record<Family, readonly (readonly [name: string, draw: CaseOperator])[]> = {
   'one-change': [
@@ -61,15 +74,6 @@ export const caseOperators: Record<Family, readonly (readonly [name: string, dra
     ['several-objects', releaseSeveralObjects],
   ],
   'no-change': Object.entries(disruptions).map(([name, list]) => [name, disrupt(list)]),
-  'leave-alone': [
-    ['ends-by-itself', disruptBriefly('stopped-dependency', 'slow-dependency')],
-    ['slow-start', startSlowly],
-    ['taken-offline', takeOffline],
-    ['ends-by-itself', disruptBriefly('hang', 'backlog', 'full-volume')],
-    ['slow-rollout', rollOutSlowly],
-    ['noisy-logs', logNoisily],
-    ['ends-by-itself', disruptBriefly('lock', 'pool')],
-    ['slow-start', startSlowly],
-    ['scale-down', scaleDown],
-  ],
+  // The first twelve cases of a seed are the same as before there were deliberate changes.
+  'leave-alone': [...harmlessAlerts, ...harmlessAlerts.slice(0, 3), ...Object.entries(deliberateChanges)],
 };

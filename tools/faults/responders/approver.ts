@@ -4,6 +4,7 @@ import type { ApprovalRequestView, IncidentDetails } from '../../../src/contract
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../src/contracts/common/json.ts';
 import type { Resource } from '../../../src/contracts/common/resource.ts';
+import { describePlan } from '../../../src/contracts/remediation/description.ts';
 import { needsManualCommit, type Plan } from '../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../src/contracts/remediation/remediation.ts';
 import { isChange } from '../case.ts';
@@ -30,6 +31,12 @@ export const formatResource = ({ kind, name }: Resource): string => removeNameHa
 /** Lists what a plan changes. A plan that still needs a value has no steps. */
 export const listChangedResources = ({ steps, target }: Plan): Resource[] =>
   steps.length > 0 ? steps.map(({ ref }) => ref) : [target];
+
+/** Lists what an approver is warned of, or asked to confirm, because of a plan itself. */
+export const listWarnings = (plan: Plan): string[] => [
+  ...(plan.warnings ?? []).filter(({ needsConfirmation }) => !needsConfirmation).map(({ message }) => message),
+  ...describePlan({ plan }).notices.flatMap(({ level, title, text }) => (level === 'info' ? [] : `${title}: ${text}`)),
+];
 
 function findAnswer({ installation, subject: { faults } }: Outage, plan: Plan): Record<string, string> | undefined {
   const [input, ...others] = plan.inputs ?? [];
@@ -225,7 +232,8 @@ export async function approvePlans(
     const objects = [...new Set(listChangedResources(plan).map(formatResource))];
     const offeredAt = Date.parse(request.openedAt);
     requests.push(request);
-    response.plans.push({ title, action: action.id, origin, confidence, objects, aim, offeredAt, decision, decidedAt });
+    const warnings = listWarnings(plan);
+    response.plans.push({ title, action: action.id, origin, confidence, objects, aim, warnings, offeredAt, decision, decidedAt });
   }
   return response;
 }

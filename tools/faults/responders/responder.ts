@@ -17,6 +17,8 @@ export const OfferedPlan = z.strictObject({
   objects: z.array(z.string()),
   /** Absent in older trials and baselines. */
   aim: PlanAim.optional(),
+  /** The warnings and separate confirmations that its approver saw. Absent in older trials and baselines. */
+  warnings: z.array(z.string()).optional(),
   offeredAt: z.number(),
   /**
    * - `approved`: it ran.

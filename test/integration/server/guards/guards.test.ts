@@ -11,63 +11,10 @@ import { startTestServer } from '../../../support/server/http.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 import { readText } from '../../../support/source-files.ts';
-import { type Attempt, type Cell, listCells, type Moment, type Obstacle, type Subject } from './guards.ts';
+import { type Attempt, listCells, type Moment, type Obstacle, type Subject } from './guards.ts';
 import { otherRoutes } from './other-routes.ts';
 import { internalPorts, type Methods, targetPorts } from './target-ports.ts';
 import { type Stage, startWithRunbook, submitApproval, toCommand, type WritePath, writePaths } from './write-paths.ts';
-
-/** The cells in which a guard does not hold yet. The test fails if one of them starts to hold. */
-const expectedFailures: { [Row in keyof typeof writePaths]?: Cell[] } = {
-  'an approved plan of the rules': ['disabled action at write', 'protected namespace at write'],
-  'an auto-approved plan that waits for a maintenance window': [
-    'disabled action at write',
-    'protected namespace at write',
-  ],
-  'a batch approval': ['disabled action at write', 'protected namespace at write'],
-  'an answer to a pending action': ['disabled action at write', 'protected namespace at write'],
-  'an approval with the link of an email': ['disabled action at write', 'protected namespace at write'],
-  'an approval in Slack': ['disabled action at write', 'protected namespace at write'],
-  "a model's plan": ['disabled action at write', 'protected namespace at write'],
-  "a fix in a model's answer to a question": ['disabled action at write', 'protected namespace at write'],
-  'an alternative': ['disabled action at write', 'protected namespace at write'],
-  'an entered value': ['disabled action at write', 'protected namespace at write'],
-  'a submitted creation': ['disabled action at write', 'protected namespace at write'],
-  'a submitted deletion': ['disabled action at write', 'protected namespace at write'],
-  'a submitted eviction': ['disabled action at write', 'protected namespace at write'],
-  'a change in Git': ['disabled action at write', 'protected namespace at write'],
-  'a fix that is requested with "Plan this"': ['disabled action at write', 'protected namespace at write'],
-  "a model's sequence that raises memory and then scales": [
-    'freeze at write',
-    'disabled action at write',
-    'protected namespace at write',
-  ],
-  'a requested runbook of catalog actions': [
-    'freeze at write',
-    'disabled action at write',
-    'protected namespace at write',
-  ],
-  "a model's patch of spec.replicas": [
-    'disabled action at request',
-    'freeze at write',
-    'disabled action at write',
-    'protected namespace at write',
-  ],
-  'an undo': [
-    'disabled action at request',
-    'freeze at write',
-    'disabled action at write',
-    'protected namespace at write',
-  ],
-  'an edited image': ['confirmation at decision', 'disabled action at write', 'protected namespace at write'],
-  'a submitted address': ['confirmation at decision', 'disabled action at write', 'protected namespace at write'],
-  'a command that an agent submits with a service token': [
-    'confirmation at decision',
-    'disabled action at write',
-    'protected namespace at write',
-  ],
-  'a change in AWS': ['disabled action at write'],
-  "a service probe's fix of a container": ['disabled action at write'],
-};
 
 /** `was accepted` is a plan or a decision that got past the guard, even if a later check then stopped its write. */
 type Outcome = 'was stopped' | 'was accepted' | 'wrote';
@@ -139,12 +86,11 @@ async function tryWrite(path: WritePath, stage: Stage, obstacle: Obstacle, momen
   return moment === 'decision' && isRecorded ? 'was accepted' : 'was stopped';
 }
 
-test.for(Object.entries<WritePath>(writePaths))('every guard holds for %s', async ([name, path]) => {
+test.for(Object.entries<WritePath>(writePaths))('every guard holds for %s', async ([, path]) => {
   const stage = await path.start();
   const { server } = stage;
   const actual: Record<string, Outcome> = {};
   const expected: Record<string, unknown> = {};
-  const failures: Cell[] = expectedFailures[name as keyof typeof writePaths] ?? [];
 
   async function tryCells(moment: Moment): Promise<void> {
     const restore = server.save();
@@ -155,7 +101,6 @@ test.for(Object.entries<WritePath>(writePaths))('every guard holds for %s', asyn
         ? tryRequest(path, stage, obstacle)
         : tryWrite(path, stage, obstacle, moment));
       expected[cell] = isListed(path.allowed) ? 'wrote' : 'was stopped';
-      if (failures.includes(cell)) expected[cell] = expect.not.stringMatching('was stopped');
       restore();
     }
   }

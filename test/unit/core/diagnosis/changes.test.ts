@@ -746,7 +746,7 @@ it('starts a workload that was stopped for a stated reason only on request', () 
   const { finding, plan, optional } = investigate({ objects: [...callers, ...stopped], changes });
   expect(plan).toBeUndefined();
   expect(finding?.actions[0]?.refusal).toContain('its stated reason is "compromised"');
-  expect(optional).toEqual(['Revert spec.replicas of Deployment prices']);
+  expect(optional).toEqual([expect.stringMatching(/^(?:Scale prices to 6|Revert spec.replicas).*probably intended/)]);
 });
 
 it('does not present a stop with a stated reason as a faulty change', () => {
