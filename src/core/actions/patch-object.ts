@@ -5,7 +5,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { patchActionId } from '../../contracts/remediation/sequence.ts';
-import { listChangedFields } from '../evidence/changes/fields.ts';
+import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import type { Action, ActionContext, ActionRefusal } from './action.ts';
 import { recreationRules } from './changes/recreate.ts';
 import { applyDefaults, draftConfigMap, draftPatch, revertRules } from './changes/revert.ts';
@@ -73,7 +73,7 @@ function draftNewConfigMap(context: ActionContext, summary: Parameters<typeof to
   return toDraft({ ...summary, solution }, [{ verb: 'create', object }, ...restarts.writes]);
 }
 
-/** No edit may undo or change another, so the clauses that describe them have only text that is in the diff. */
+/** No edit may overwrite another, so the clauses that describe them have only text that is in the object. */
 function applyEdits(
   object: KubeObject,
   edits: readonly FieldPatch[],
@@ -81,7 +81,6 @@ function applyEdits(
 ): { after: KubeObject; clauses: string[] } | ActionRefusal {
   let after = object;
   const clauses: string[] = [];
-  const changed = new Set<string>();
   for (const edit of edits) {
     const { path, replace, input } = edit;
     const keys = parsePath(object.kind, path);
@@ -89,14 +88,13 @@ function applyEdits(
     const value = given === undefined ? undefined : replace === undefined ? toStoredForm(keys, given) : String(given);
     const result = applyEdit(after, keys, replace, value);
     if ('refused' in result) return { refused: `${path} ${result.refused}` };
-    const fields = listChangedFields(after, result.value as KubeObject).map(({ id }) => id);
+    const edited = result.value as KubeObject;
     const original = readField(object, path);
     const isOtherPart = replace !== undefined && typeof original === 'string' && original.includes(replace);
-    if (!isOtherPart && fields.some((id) => changed.has(id)))
+    if (!isOtherPart && overwritesEdit(object, after, edited))
       return { refused: `${path} changes the result of an earlier edit: give each field its final value once` };
-    if (fields.length === 0) continue;
-    for (const id of fields) changed.add(id);
-    after = result.value as KubeObject;
+    if (listChangedFields(after, edited).length === 0) continue;
+    after = edited;
     clauses.push(describeEdit(keys, replace, value));
   }
   return clauses.length > 0 ? { after, clauses } : { refused: 'the edits change nothing' };

@@ -8,7 +8,7 @@ import {
   SequenceStep,
   sequenceActionId,
 } from '../../contracts/remediation/sequence.ts';
-import { listChangedFields } from '../evidence/changes/fields.ts';
+import { overwritesEdit } from '../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Action, ActionDraft, Write } from './action.ts';
@@ -31,7 +31,6 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
   params: Sequence,
   build({ steps, ...entered }, context) {
     const drafts: ActionDraft[] = [];
-    const edited = new Set<string>();
     let writes: Write[] = [];
     for (const [index, { id, target, params }] of steps.entries()) {
       const action = id === sequenceActionId ? undefined : findAction(id);
@@ -41,10 +40,8 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
       const draft = draftAction(action, call, { ...context, target, cluster: withWrites(context.cluster, writes) });
       if ('refused' in draft) return { refused: `step ${index + 1}: ${draft.refused}` };
       // The title would otherwise describe a value that is never written.
-      const fields = listEditedFields(draft.writes);
-      if (fields.some((field) => edited.has(field)))
+      if (draft.writes.some((write) => overwritesWrite(writes, write)))
         return { refused: `step ${index + 1} changes a field again: make all edits of a field in one step` };
-      for (const field of fields) edited.add(field);
       drafts.push(draft);
       writes = draft.writes.reduce(addWrite, writes);
     }
@@ -64,14 +61,12 @@ export const getWrittenObject = (write: Write): KubeObject =>
 /** Whether a write sets fields, other than to restart pods. */
 export const isEdit = ({ verb, isRestart }: Write): boolean => (verb === 'patch' || verb === 'create') && !isRestart;
 
-const listEditedFields = (writes: readonly Write[]): string[] =>
-  writes
-    .filter(isEdit)
-    .flatMap((write) =>
-      listChangedFields(write.verb === 'patch' ? write.object : undefined, getWrittenObject(write)).map(
-        ({ id }) => `${toObjectKey(write.object)} ${id}`,
-      ),
-    );
+function overwritesWrite(writes: readonly Write[], write: Write): boolean {
+  const earlier = writes.find((other) => isEdit(other) && toObjectKey(other.object) === toObjectKey(write.object));
+  if (earlier === undefined || !isEdit(write)) return false;
+  const original = earlier.verb === 'patch' ? earlier.object : undefined;
+  return overwritesEdit(original, getWrittenObject(earlier), getWrittenObject(write));
+}
 
 function withWrites(cluster: ClusterState, writes: readonly Write[]): ClusterState {
   const written = new Map(writes.filter(isEdit).map((write) => [toObjectKey(write.object), getWrittenObject(write)]));

@@ -74,6 +74,22 @@ export function listChangedFields(object: KubeObject | undefined, result: KubeOb
     .filter(({ before, after }) => before !== after);
 }
 
+/** Lists the keys and values of an object. List positions are left out, because removing an element moves the others. */
+function listContent(object: KubeObject | undefined): Set<string> {
+  const items = [...listFields(object).values()].flatMap(({ path, text }) => {
+    const keys = path.map((key) => (/^#\d+$/.test(key) ? '#' : key));
+    const parents = keys.map((_, depth) => toFieldId(keys.slice(0, depth + 1)));
+    return text === '' ? parents : [...parents, JSON.stringify([keys, text])];
+  });
+  return new Set(items);
+}
+
+/** Whether `result` lacks a key or value that the edits from `original` to `edited` have added. */
+export function overwritesEdit(original: KubeObject | undefined, edited: KubeObject, result: KubeObject): boolean {
+  const [old, kept] = [listContent(original), listContent(result)];
+  return [...listContent(edited)].some((item) => !old.has(item) && !kept.has(item));
+}
+
 /** Hashes the values of some fields of an object. */
 export function digestFields(object: KubeObject | undefined, ids: readonly string[]): string {
   const fields = listFields(object);

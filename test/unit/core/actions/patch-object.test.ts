@@ -1,0 +1,51 @@
+import { describe, expect, test } from 'vitest';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { draftAction } from '../../../../src/core/actions/draft.ts';
+import { findAction } from '../../../../src/core/actions/registry.ts';
+import { guardrails } from '../../../support/builders/actions.ts';
+import { object, toCluster, toTarget } from './safety/world.ts';
+
+const term = { matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] };
+const [required, preferred] = ['required', 'preferred'].map((name) => `${name}DuringSchedulingIgnoredDuringExecution`);
+const spec = {
+  containers: [{ name: 'app', image: 'web:1' }],
+  affinity: { nodeAffinity: { [String(required)]: { nodeSelectorTerms: [term] } } },
+  tolerations: [{ key: 'old', operator: 'Exists' }],
+};
+const web: KubeObject = object('Deployment', 'web', { spec: { replicas: 1, selector: {}, template: { spec } } });
+const target = toTarget(web);
+const context = { target, cluster: toCluster({ objects: [web] }), guardrails };
+
+type Edit = { path: string; value?: unknown };
+const removeRequired = { path: `affinity.nodeAffinity.${required}` };
+const addPreferred = { path: `affinity.nodeAffinity.${preferred}`, value: [{ weight: 1, preference: term }] };
+const addToleration = { path: 'tolerations[-]', value: { key: 'new', operator: 'Exists' } };
+
+describe.for([
+  { id: 'object.patch', toParams: (edits: Edit[]): object => ({ edits }) },
+  {
+    id: 'plan.sequence',
+    toParams: (edits: Edit[]) => ({
+      steps: edits.map((edit) => ({ id: 'object.patch', target, params: { edits: [edit] } })),
+    }),
+  },
+])('$id', ({ id, toParams }) => {
+  const draft = (edits: Edit[]) =>
+    draftAction(findAction(id) ?? expect.unreachable(), { params: { ...toParams(edits) } }, context);
+
+  test.for<[string, Edit[]]>([
+    ['empties a map and fills it again', [removeRequired, addPreferred]],
+    ['removes an element and adds another in its position', [{ path: 'tolerations[0]' }, addToleration]],
+    ['moves an added element by removing an earlier one', [addToleration, { path: 'tolerations[0]' }]],
+  ])('accepts edits of which one %s', ([_, edits]) => {
+    expect(draft(edits)).toMatchObject({ writes: [{ verb: 'patch' }] });
+  });
+
+  test.for<[string, Edit[]]>([
+    ['the parent of an added value', [addPreferred, { path: 'affinity' }]],
+    ['an added element', [addToleration, { path: 'tolerations[1]' }]],
+    ['an added key without a value', [{ path: 'nodeSelector[evil.example]', value: '' }, { path: 'nodeSelector' }]],
+  ])('refuses to remove %s', ([_, edits]) => {
+    expect(draft(edits)).toEqual({ refused: expect.stringMatching(/result of an earlier edit|changes a field again/) });
+  });
+});
