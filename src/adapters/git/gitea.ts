@@ -22,25 +22,10 @@ export function openGitea(url: string, token: string): GitRepository {
     (await find(client.request(`GET ${root}/branches/{branch}`, { branch })))?.data.commit.id;
   const log = async (query: { sha: string; limit: number; not?: string; path?: string; files?: boolean }) =>
     (await find(repos.listCommits({ ...scope, ...withoutDetails, ...query })))?.data ?? [];
-  const deleteBranch = async (branch: string) => {
-    if ((await getHead(branch)) !== undefined)
-      await send(client.request(`DELETE ${root}/branches/{branch}`, { branch }));
-  };
-
-  async function isPushed({ branch, parent, files }: Parameters<GitRepository['pushBranch']>[0]): Promise<boolean> {
-    const [head] = await log({ sha: branch, limit: 1, files: true });
-    if (head?.parents[0]?.sha !== parent) return false;
-    if (head.files?.some(({ filename }) => !files.some(({ path }) => path === filename))) return false;
-    const contents = await Promise.all(files.map(({ path }) => methods.readFile(head.sha, path)));
-    return files.every(
-      ({ content, operation }, index) => contents[index] === (operation === 'delete' ? undefined : content),
-    );
-  }
 
   return {
     ...methods,
     getHead,
-    deleteBranch,
     readArchive: (revision) =>
       send(fetchArchive(`${apiUrl}${root}/archive/${encodeURIComponent(revision)}.tar.gz`, token)),
     async listCommits(from, to, limit) {
@@ -58,20 +43,20 @@ export function openGitea(url: string, token: string): GitRepository {
       const [commit] = await log({ sha, limit: 1, files: true });
       return (commit?.files ?? []).map(({ filename }) => filename);
     },
-    async pushBranch(commit) {
-      // A branch is reset by deleting it, which closes its pull request. A retry must not do that.
-      if (await isPushed(commit)) return;
-      const { branch, parent, message } = commit;
-      const updates = commit.files.map(async ({ path, content, operation = 'update' }) => {
+    async pushBranch({ branch, base, parent, message, files: changed }) {
+      const updates = changed.map(async ({ path, content, operation = 'update' }) => {
         const file = { operation, path, content: Buffer.from(content).toString('base64') };
         if (operation === 'create') return file;
         const { data } = await send(client.request(`GET ${root}/contents/{path}`, { path, ref: parent }));
         return { ...file, sha: data.sha };
       });
       const files = await Promise.all(updates);
-      await deleteBranch(branch);
-      await send(client.request(`POST ${root}/branches`, { new_branch_name: branch, old_ref_name: parent }));
-      await send(client.request(`POST ${root}/contents`, { branch, message, files }));
+      // Gitea cannot start from a commit here. It refuses a file whose hash on `base` is no longer that of `parent`.
+      await send(client.request(`POST ${root}/contents`, { branch: base, new_branch: branch, message, files }));
+    },
+    async deleteBranch(branch) {
+      if ((await getHead(branch)) !== undefined)
+        await send(client.request(`DELETE ${root}/branches/{branch}`, { branch }));
     },
     async findPullRequest(branch, base) {
       // The list cannot be filtered by branch. Without an owner, `branch` is one of this repository.

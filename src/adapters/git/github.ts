@@ -48,9 +48,7 @@ export function openGitHub(url: string, token: string): GitRepository {
       const tree = await send(git.createTree({ ...scope, base_tree: base.data.tree.sha, tree: blobs }));
       const { sha } = (await send(git.createCommit({ ...scope, message, tree: tree.data.sha, parents: [parent] })))
         .data;
-      if ((await getHead(branch)) === undefined)
-        await send(git.createRef({ ...scope, ref: `refs/heads/${branch}`, sha }));
-      else await send(git.updateRef({ ...scope, ref: `heads/${branch}`, sha, force: true }));
+      await send(git.createRef({ ...scope, ref: `refs/heads/${branch}`, sha }));
     },
     async deleteBranch(branch) {
       if ((await getHead(branch)) !== undefined) await send(git.deleteRef({ ...scope, ref: `heads/${branch}` }));

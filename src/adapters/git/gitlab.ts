@@ -102,7 +102,7 @@ export function openGitLab(url: string, token: string): GitRepository {
         filePath: path,
         content,
       }));
-      await send(new Commits(openCall()).create(project, branch, message, actions, { startSha: parent, force: true }));
+      await send(new Commits(openCall()).create(project, branch, message, actions, { startSha: parent }));
     },
     async deleteBranch(branch) {
       await find(new Branches(openCall()).remove(project, branch));

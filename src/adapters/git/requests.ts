@@ -95,6 +95,8 @@ function classify(status: number | undefined, message: string): [ErrorCode, stri
   if (status === undefined || status === 408 || status >= 500)
     return ['Unavailable', 'Check the connection to the host and try again.'];
   if (status === 429 || /rate limit/i.test(message)) return ['Throttled', 'Try again later.'];
+  // A slow host refuses a repeated write before its lookups show the result of the first one.
+  if (/already exists/i.test(message)) return ['Unavailable', 'An earlier request may still be running. Try again.'];
   if (status === 401 || status === 403)
     return ['Forbidden', 'Connect the repository with a token that can push branches and open pull requests.'];
   if (status === 404) return ['NotFound', 'Check the URL, and that the token has access to the repository.'];

@@ -2,7 +2,7 @@
 // executor fills them in from the live object.
 import { type Json, parseTrustedJson } from '../../contracts/common/json.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import type { PatchStep } from '../../contracts/remediation/step.ts';
+import type { FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
 import { isDistinctive } from '../platform/common/evidence-redactor.ts';
 import { getValueAt, isJsonEqual, parsePointer } from '../platform/common/json.ts';
 import { createRedactor, hasPlaceholder, hide, redactJson } from '../platform/common/redaction.ts';
@@ -21,7 +21,7 @@ export const redactConfigMap = (object: KubeObject): KubeObject =>
  * Returns a function that replaces the placeholders in the value at a path with the credentials that `live` has there,
  * in order. A text with another number of placeholders is returned unchanged.
  */
-function createCredentialFiller(live: KubeObject): (value: unknown, keys: readonly string[]) => unknown {
+export function createCredentialFiller(live: KubeObject): (value: unknown, keys: readonly string[]) => unknown {
   const secrets = new Map<string, string>();
   const reveal = (text: string): string => text.replace(placeholder, (found) => secrets.get(found) ?? found);
   const numbered = createRedactor((secret) => {
@@ -49,14 +49,25 @@ export const canRestoreCredentials = (before: KubeObject, after: KubeObject): bo
   isJsonEqual(createCredentialFiller(before)(redactConfigMap(after), []), after) &&
   isJsonEqual(createCredentialFiller(after)(redactConfigMap(before), []), before);
 
-/** Whether a text has one of an object's credentials in a place where redaction does not recognize it. */
-export function repeatsCredential(object: KubeObject, text: string): boolean {
-  let isRepeated = false;
+/** Lists the credentials that redaction finds in an object. */
+export function listCredentials(object: KubeObject): string[] {
+  const secrets: string[] = [];
   createRedactor((secret) => {
-    isRepeated ||= isDistinctive(secret) && text.includes(secret);
+    secrets.push(secret);
     return hide(secret);
   }).json(object, '');
-  return isRepeated;
+  return secrets;
+}
+
+/** Whether a text has one of an object's credentials in a place where redaction does not recognize it. */
+export const repeatsCredential = (object: KubeObject, text: string): boolean =>
+  listCredentials(object).some((secret) => isDistinctive(secret) && text.includes(secret));
+
+/** Whether a change of a redacted value adds, removes or edits a line that has a credential. */
+export function changesCredentialLine({ before, after }: FieldChange): boolean {
+  const listHiddenLines = (value: Json = null) =>
+    (typeof value === 'string' ? value.split('\n') : [value]).filter(hasPlaceholder);
+  return !isJsonEqual(listHiddenLines(before), listHiddenLines(after));
 }
 
 /**

@@ -154,9 +154,6 @@ function createGitHubApi({ git, ...repository }: Repository) {
       const { ref, sha } = await c.req.json();
       return c.json({ result: git('update-ref', ref, sha, '') });
     })
-    .patch('/git/refs/:ref', async (c) =>
-      c.json({ result: git('update-ref', `refs/${c.req.param('ref')}`, (await c.req.json()).sha) }),
-    )
     .delete('/git/refs/:ref', (c) => c.json({ result: git('update-ref', '-d', `refs/${c.req.param('ref')}`) }))
     .get('/pulls', (c) =>
       c.json(repository.pulls.filter(({ branch }) => `acme:${branch}` === c.req.query('head')).map(view)),
@@ -203,7 +200,7 @@ function createGitLabApi({ git, ...repository }: Repository) {
       const body = await c.req.json();
       const tree = repository.writeTree(body.start_sha, body.actions);
       const id = git('commit-tree', tree, '-p', body.start_sha, '-m', body.commit_message);
-      git('branch', ...(body.force ? ['--force'] : []), body.branch, id);
+      git('branch', body.branch, id);
       return c.json({ id });
     })
     .get('/merge_requests', (c) =>
@@ -220,7 +217,7 @@ function createGitLabApi({ git, ...repository }: Repository) {
 export async function startGitHost(name: string, files: Files) {
   const repository = createRepository();
   repository.commit(files);
-  const faults = new Map<string, 'lose response' | 'reject'>();
+  const faults = new Map<string, 'lose response' | 'reject' | 'already exists'>();
   const app = new Hono<{ Bindings: HttpBindings }>({ strict: false })
     .use(async (c, next) => {
       if (!c.req.header('authorization')?.endsWith(` ${token}`)) return c.json({ message: 'Bad credentials' }, 401);
@@ -230,6 +227,7 @@ export async function startGitHost(name: string, files: Files) {
       if (fault === 'reject') return c.json({ message: 'Resource not accessible' }, 403);
       await next();
       if (fault === 'lose response') c.env.incoming.socket.destroy();
+      if (fault === 'already exists') c.res = c.json({ message: 'It already exists' }, 422);
       return undefined;
     })
     .route(`/api/v3/repos/acme/${name}`, createGitHubApi(repository))

@@ -22,7 +22,7 @@ import {
   type WriteRule,
 } from '../action.ts';
 import { listConsumers } from '../consumers.ts';
-import { canRestoreCredentials, redactConfigMap, repeatsCredential } from '../credentials.ts';
+import { canRestoreCredentials, changesCredentialLine, redactConfigMap, repeatsCredential } from '../credentials.ts';
 import { diffFields, findTarget } from '../edit.ts';
 import { type ChangeSummary, containsCredential, toDraft } from '../objects/define.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
@@ -206,9 +206,9 @@ export function draftConfigMap(
   if (content.length > maxStepLength) return refuse('the ConfigMap is too large for a plan');
   if (!canRestoreCredentials(object, after) || repeatsCredential(object, content))
     return refuse('the change involves a credential, which a plan must not store');
-  if (findResourceManager(object)?.isGitOps && hasPlaceholder(patch.changes))
+  if (findResourceManager(object)?.isGitOps && patch.changes.some(changesCredentialLine))
     return {
-      refused: `a changed key of ${formatResource(target)} holds a credential, which a pull request must not contain: ${fields ? `undo this in Git: ${describeFields(fields)}` : 'edit it in Git'}`,
+      refused: `a changed line of ${formatResource(target)} holds a credential, which a pull request must not contain: ${fields ? `undo this in Git: ${describeFields(fields)}` : 'edit it in Git'}`,
     };
   const keys = diffFields([], object.data ?? {}, after.data ?? {}).map(({ path }) => path.slice(1));
   if (keys.length === 0) return toDraft(summary, [patch]);

@@ -2,6 +2,7 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
 import type { PlannedPullRequest } from '../../../contracts/gitops/source.ts';
 import { createsObject, type GitStep, isImpliedStep } from '../../../contracts/remediation/step.ts';
+import { redactConfigMap } from '../../actions/credentials.ts';
 import { hasOutage } from '../../alerts/incoming.ts';
 import {
   findPullRequest,
@@ -13,6 +14,7 @@ import { openRepository } from '../../planning/gitops/repositories.ts';
 import { describeCommit } from '../../planning/managed-objects.ts';
 import { readField } from '../../planning/source-changes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
+import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
@@ -31,12 +33,12 @@ export const gitExecutor: Executor<GitStep> = {
   async execute(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
     if (step.pullRequest === undefined) return waitForCommit(step, context);
-    return followPullRequest(step, context, await openJob(step.pullRequest, context));
+    return followPullRequest(step, context, await openJob(step, step.pullRequest, context));
   },
   async rollBack(step, context) {
     if (isImpliedStep(step)) return leaveToSync(step);
     if (step.pullRequest === undefined) return waitForRevert(step, context);
-    const job = await openJob(step.pullRequest, context);
+    const job = await openJob(step, step.pullRequest, context);
     const fix = await withdrawPullRequest(job);
     if (fix === undefined) return { outcome: 'already_done', message: 'no pull request was opened' };
     if (fix.state !== 'merged') return { outcome: 'done', message: `closed ${fix.url}` };
@@ -71,12 +73,12 @@ async function dryRun(step: GitStep, context: DryRunContext): Promise<StepDryRun
   }
 }
 
-async function openJob(
-  planned: PlannedPullRequest,
-  { ports, proposal, index }: ExecutionContext,
-): Promise<PullRequestJob> {
+async function openJob(step: GitStep, planned: PlannedPullRequest, context: ExecutionContext): Promise<PullRequestJob> {
+  const { ports, proposal, index } = context;
   const { git } = await openRepository(ports, proposal.tenant, planned.repository);
-  return { git, parser: ports.parser, planned, proposal, index, isRevert: false };
+  const holders = listGroup(step, context).filter(({ changes }) => hasPlaceholder(changes));
+  const objects = holders.length > 0 ? (await readLive(holders, context)).filter((live) => live !== undefined) : [];
+  return { git, parser: ports.parser, planned, proposal, index, isRevert: false, objects };
 }
 
 /** Lists a step and those whose changes are in its commit. */
@@ -89,16 +91,20 @@ const listGroup = (step: GitStep, { proposal, index }: ExecutionContext): GitSte
 
 const formatNames = (steps: readonly GitStep[]): string => steps.map(({ ref }) => formatName(ref)).join(', ');
 
+async function readLive(steps: readonly GitStep[], context: ExecutionContext) {
+  const { cluster } = await openForExecution(context);
+  return Promise.all(steps.map(({ ref }) => cluster.get(ref)));
+}
+
 /**
  * Groups the objects of a commit by their state. Any new value counts as `changed`, because a reviewer may have chosen
  * another one. Verification judges the result.
  */
 async function readLiveState(step: GitStep, context: ExecutionContext, isRevert = false) {
-  const { cluster } = await openForExecution(context);
   const all = listGroup(step, context);
   // Without pruning, a restored object stays after a revert.
   const steps = isRevert && !all.every(createsObject) ? all.filter((item) => !createsObject(item)) : all;
-  const objects = await Promise.all(steps.map(({ ref }) => cluster.get(ref)));
+  const objects = (await readLive(steps, context)).map((live) => live && redactConfigMap(live));
   return Object.groupBy(steps, (item, index) => {
     const live = objects[index];
     if (createsObject(item)) return live === undefined ? 'original' : 'changed';

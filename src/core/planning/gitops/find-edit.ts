@@ -6,18 +6,27 @@ import { type Assignment, formatEffect, type SourceEdit } from '../../../contrac
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { createsObject } from '../../../contracts/remediation/step.ts';
+import { listCredentials, repeatsCredential } from '../../actions/credentials.ts';
 import { listConfigMapNames } from '../../evidence/history/health.ts';
 import { defineRepositoryTask } from '../../platform/common/parser-task.ts';
-import { redactText } from '../../platform/common/redaction.ts';
+import { hasPlaceholder, redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import { formatObjects, type PlacedStep } from '../managed-objects.ts';
 import { withField } from '../source-changes.ts';
+import { redactSourceEdit } from '../source-credentials.ts';
 import { type Choice, chooseEdit } from './proof/choose.ts';
 import { openRevision, type RenderHost, type Revision } from './proof/open.ts';
 import { openProver, type ProofContext, type Subject } from './proof/prove.ts';
 import { cannotRender, memoize } from './proof/tree.ts';
 import { cannotEdit, createCheckout } from './sources/checkout.ts';
-import { type CandidateEdit, digestEdits, listCandidates, omitRepeats, renderFileDiff } from './sources/edit.ts';
+import {
+  type CandidateEdit,
+  digestEdits,
+  listCandidates,
+  listChangedLines,
+  omitRepeats,
+  renderFileDiff,
+} from './sources/edit.ts';
 import { addRevert, listReleaseCommits, mergeEdits, readCommits, readInverse } from './sources/revert.ts';
 import { applyAssignments, buildEditQuestion } from './suggestions.ts';
 
@@ -71,14 +80,19 @@ export const findEditTask = defineRepositoryTask(
   async (search: EditSearch, host: EditHost): Promise<FoundEdit | EditRefusal> => {
     const source = await openSource(search, host);
     try {
-      const candidates = await (search.suggestions ? listSuggestedEdits : listEdits)(source);
+      const candidates = omitCredentialEdits(
+        source,
+        await (search.suggestions ? listSuggestedEdits : listEdits)(source),
+      );
       const choice = await chooseEdit<Candidate>(candidates, async (files) => (await source.getProver()).prove(files));
       return describeChoice(source, choice);
     } catch (thrown) {
       const { code, message } = toMendgateError(thrown);
       const problem = toLine(message);
       const [{ step }, other] = search.group;
-      if (search.suggestions || other || createsObject(step) || code !== 'Unprocessable') return { problem };
+      // An LLM would have to write the credentials of a text, which it may not see.
+      const canAsk = !search.suggestions && !other && !createsObject(step) && !hasPlaceholder(step.changes);
+      if (!canAsk || code !== 'Unprocessable') return { problem };
       return { problem, question: await askForEdit(source, problem).catch(() => undefined) };
     }
   },
@@ -106,14 +120,29 @@ async function openSource(search: EditSearch, host: EditHost) {
   return { ...search, git, edit, others, getProver, checkOut: () => createCheckout(git, revision.commit) };
 }
 
-function describeChoice({ edit, others }: Source, choice: Choice<Candidate>): FoundEdit {
+/** Leaves out the edits that copy or reformat a line with a credential, as an override of a whole text in an overlay does. */
+function omitCredentialEdits({ group }: Source, candidates: Candidate[]): Candidate[] {
+  const holders = group.filter(({ step }) => !createsObject(step) && hasPlaceholder(step.changes));
+  const hasCredential = (text: string) =>
+    holders.some(({ live }) => repeatsCredential(live, text) || redactText(text) !== text);
+  const kept = candidates.filter(
+    ({ files }) => !files.flatMap(listChangedLines).some(({ value }) => hasCredential(value)),
+  );
+  if (kept.length === 0 && candidates.length > 0)
+    throw cannotEdit('a changed line of the source would hold a credential');
+  return kept;
+}
+
+function describeChoice({ edit, others, group }: Source, choice: Choice<Candidate>): FoundEdit {
   const { files, ...candidate } = choice.candidate;
-  const diff = files.map(renderFileDiff).join('');
+  const credentials = group.flatMap(({ live }) => (live.kind === 'ConfigMap' ? listCredentials(live) : []));
+  const diff = files.map((file) => renderFileDiff(file, credentials)).join('');
   if (diff.length + choice.effects.map(formatEffect).join('').length > maxReviewLength)
     throw cannotEdit('the diff and its rendered effects are too large to review');
   const paths = files.map(({ path }) => path).join(', ');
   const described = choice.is === 'proven' ? choice : { ...choice, reason: toLine(choice.reason) };
-  return { ...described, candidate, edit, others, paths, diff, digest: digestEdits(files) };
+  const edits = { edit: redactSourceEdit(edit), others: others.map(redactSourceEdit) };
+  return { ...described, ...edits, candidate, paths, diff, digest: digestEdits(files) };
 }
 
 /** @throws MendgateError if the source cannot be rendered, so that no answer could be proven. */

@@ -8,6 +8,7 @@ import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
+import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import {
@@ -20,6 +21,7 @@ import {
 } from '../managed-objects.ts';
 import { computePlanHash } from '../plan-hash.ts';
 import { setsSecret } from '../source-changes.ts';
+import { restoreSourceCredentials } from '../source-credentials.ts';
 import { type EditHost, type EditRefusal, type EditSearch, type FoundEdit, findEditTask, toLine } from './find-edit.ts';
 import { locateSource } from './locate.ts';
 import { memoize } from './proof/tree.ts';
@@ -130,19 +132,23 @@ async function openSources(
     return { git, revision: { url, branch, defaultBranch, commit: await requireHead(git, branch) } };
   });
   const locate = memoize(async (step: GitStep) => {
-    const changes = createsObject(step) ? [] : step.changes;
-    if (changes.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
+    const stored = createsObject(step) ? [] : step.changes;
+    if (stored.some(setsSecret)) throw cannotEdit('a new value looks like a secret');
     const live = getManifest(step) ?? (await cluster.get(step.ref));
     if (live === undefined) throw cannotEdit(`${formatObjects(step)} no longer exists`);
+    const changes = restoreSourceCredentials({ object: step.ref, changes: stored }, [live]);
+    if (changes.some(({ after = null }) => hasPlaceholder(after)))
+      throw cannotEdit(`a credential in ${formatObjects(step)} cannot be read`);
     const { url, branch, edit } = await locateSource({ cluster, clusterName, repositories }, live, changes);
-    return { live, edit, ...(await openBranch(url, branch)) };
+    return { live, edit, planned: changes, ...(await openBranch(url, branch)) };
   });
   const located = [];
   for (const { index, step } of steps) {
     // A deleted object has no value to trace, so it is looked for where its manager's other objects are changed.
     const peer = steps.find((other) => other.step.manager === step.manager && !createsObject(other.step));
     const found = await locate(createsObject(step) && peer ? peer.step : step);
-    located.push({ ...found, index, step, live: getManifest(step) ?? found.live, planned: step.changes });
+    const manifest = getManifest(step);
+    located.push({ ...found, index, step, ...(manifest && { live: manifest, planned: step.changes }) });
   }
   const groups = Map.groupBy(located, ({ revision }) => `${revision.url} ${revision.branch}`);
   const seconds = Math.ceil(proofSeconds[caller] / groups.size);

@@ -1,11 +1,18 @@
-import { errorCodes, toMendgateError } from '../../../contracts/common/errors.ts';
+import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
-import { formatEffect, type PlannedPullRequest, type RenderedEffect } from '../../../contracts/gitops/source.ts';
+import {
+  formatEffect,
+  type PlannedPullRequest,
+  type RenderedEffect,
+  type SourceEdit,
+} from '../../../contracts/gitops/source.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository, PullRequest } from '../../platform/ports/git.ts';
 import type { Parser } from '../../platform/ports/parser.ts';
+import { restoreSourceCredentials } from '../source-credentials.ts';
 import { requireHead } from './plan-pull-requests.ts';
 import { repeatEditTask } from './repeat-edit.ts';
 
@@ -18,6 +25,8 @@ export interface PullRequestJob {
   /** The position of the step in the plan. */
   index: number;
   isRevert: boolean;
+  /** The live objects of the step, which have the credentials that the plan leaves out. */
+  objects: readonly KubeObject[];
 }
 
 /** The name is the same for every attempt, so a retry finds the pull request of a lost response. */
@@ -28,40 +37,94 @@ const getBranch = ({ proposal, index, isRevert }: PullRequestJob): string =>
 export const findPullRequest = (job: PullRequestJob): Promise<PullRequest | undefined> =>
   job.git.findPullRequest(getBranch(job), job.planned.branch);
 
-/**
- * Commits the edit on top of the base branch and opens the pull request.
- *
- * @throws MendgateError `Conflict` if the branch has moved in a way that affects the approved lines.
- */
-export async function openPullRequest(job: PullRequestJob): Promise<PullRequest> {
-  const { git, parser, planned, proposal, isRevert } = job;
-  const branch = getBranch(job);
-  const parent = await requireHead(git, planned.branch);
+/** Throws an error again if the result of its request is unknown, so that the step is retried. */
+function requireRejection(error: unknown): undefined {
+  if (errorCodes[toMendgateError(error).code].retryable) throw error;
+  return undefined;
+}
+
+/** Returns the files that make the approved edit on top of a commit. See {@link repeatEditTask}. */
+function buildFiles(
+  { git, parser, planned, proposal, isRevert, objects }: PullRequestJob,
+  head: string,
+  pushed?: string,
+) {
+  const restore = (edit: SourceEdit) => ({ ...edit, changes: restoreSourceCredentials(edit, objects) });
+  const edits = { edit: restore(planned.edit), ...(planned.others && { others: planned.others.map(restore) }) };
   // With its own target, an approved plan does not queue behind the plans that are being made for the repository.
   const options = {
     target: `approved ${planned.repository}`,
     host: { readFile: git.readFile, listDirectory: git.listDirectory },
   };
-  const files = await runTask(parser, proposal.tenant, repeatEditTask, { planned, head: parent, isRevert }, options);
+  const input = { planned: { ...planned, ...edits }, head, isRevert, ...(pushed && { pushed }) };
+  return runTask(parser, proposal.tenant, repeatEditTask, input, options);
+}
+
+/**
+ * Finds out whether an earlier attempt has pushed the branch. It is Mendgate's own only if all that it adds to the base
+ * branch is one commit with exactly the approved edit. The base branch may have moved since.
+ */
+async function inspectBranch(job: PullRequestJob): Promise<'absent' | 'own' | 'foreign'> {
+  const { git, planned } = job;
+  const head = await git.getHead(getBranch(job));
+  if (head === undefined) return 'absent';
+  const { commits } = await git.listCommits(await requireHead(git, planned.branch), head, 2);
+  const parent = (await git.listHistory(head, '', 1))[0]?.parent;
+  if (commits.length !== 1 || parent === undefined) return 'foreign';
+  const files = await buildFiles(job, parent, head).catch(requireRejection);
+  const changed = await git.listChangedFiles(head);
+  return files && changed.every((name) => files.some(({ path }) => path === name)) ? 'own' : 'foreign';
+}
+
+async function deleteOwnBranch(job: PullRequestJob): Promise<void> {
+  if ((await inspectBranch(job)) !== 'own') return;
+  await job.git.deleteBranch(getBranch(job)).catch(async (error) => {
+    if ((await job.git.getHead(getBranch(job))) !== undefined) throw error;
+  });
+}
+
+/**
+ * Commits the edit on top of the base branch and opens the pull request. A write of an earlier attempt can arrive at any
+ * time, so a rejected write is followed by another look.
+ *
+ * @throws MendgateError `Conflict` if the base branch has moved in a way that affects the approved lines, or if someone
+ * else has made or changed the branch of the pull request.
+ */
+export async function openPullRequest(job: PullRequestJob): Promise<PullRequest> {
+  const { git, planned, proposal, isRevert } = job;
+  const [branch, base] = [getBranch(job), planned.branch];
+  const parent = await requireHead(git, base);
   const title = truncateText(toSafeLine(`${isRevert ? 'Revert: ' : ''}${proposal.plan.title}`), 200);
   const body = describePullRequest(job, parent, (await git.describe()).isPublic);
-  await git.pushBranch({ branch, parent, files, message: `${title}\n\nMendgate-Incident: ${proposal.incident}` });
+  const message = `${title}\n\nMendgate-Incident: ${proposal.incident}`;
   try {
-    return await git.openPullRequest({ branch, base: planned.branch, title, body });
+    const files = await buildFiles(job, parent);
+    const state = await inspectBranch(job);
+    if (state === 'foreign')
+      throw new MendgateError(
+        'Conflict',
+        `someone else has made or changed the branch ${branch}`,
+        'Review that branch, and investigate again.',
+      );
+    if (state === 'absent')
+      await git.pushBranch({ branch, base, parent, files, message }).catch(async (error) => {
+        requireRejection(error);
+        if ((await inspectBranch(job)) !== 'own') throw error;
+      });
+    return await git.openPullRequest({ branch, base, title, body });
   } catch (error) {
-    if (errorCodes[toMendgateError(error).code].retryable) throw error;
-    // An earlier request may have arrived late.
+    requireRejection(error);
     const existing = await findPullRequest(job);
     if (existing !== undefined) return existing;
-    await git.deleteBranch(branch);
+    await deleteOwnBranch(job);
     throw error;
   }
 }
 
-/** Closes the pull request if it is open, and removes a branch that has none. The result may be a merged one. */
+/** Closes the pull request if it is open, and removes Mendgate's branch if it has none. The result may be a merged one. */
 export async function withdrawPullRequest(job: PullRequestJob): Promise<PullRequest | undefined> {
   const found = await findPullRequest(job);
-  if (found === undefined) await job.git.deleteBranch(getBranch(job));
+  if (found === undefined) await deleteOwnBranch(job);
   return found?.state === 'open' ? job.git.closePullRequest(found.number) : found;
 }
 

@@ -16,12 +16,17 @@ type RepeatHost = Pick<GitRepository, 'readFile' | 'listDirectory'>;
 /**
  * Returns the files to commit on top of `head`.
  *
- * @throws MendgateError `Conflict` if the branch has moved in a way that affects the approved lines.
+ * @throws MendgateError `Conflict` if the branch has moved in a way that affects the approved lines, or
+ * `Unprocessable` if the commit `pushed` has other versions of those files.
  */
 export const repeatEditTask = defineRepositoryTask(
   'repeat-edit',
-  async (input: { planned: PlannedPullRequest; head: string; isRevert: boolean }, git: RepeatHost) => {
+  async (input: { planned: PlannedPullRequest; head: string; isRevert: boolean; pushed?: string }, git: RepeatHost) => {
     const edits = await (input.isRevert ? buildRevert : buildFix)(git, input.planned, input.head);
+    if (input.pushed !== undefined)
+      for (const { path, after, operation } of edits)
+        if ((await git.readFile(input.pushed, path)) !== (operation === 'delete' ? undefined : after))
+          throw cannotEdit(`${path} does not have the approved edit`);
     return edits.map(({ path, after, operation }) => ({ path, content: after, operation }));
   },
 );

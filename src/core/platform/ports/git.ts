@@ -17,7 +17,8 @@ export interface PullRequest {
 /**
  * One hosted repository. Lookups return undefined or an empty list for what does not exist.
  *
- * @throws MendgateError `Unavailable` or `Throttled` if the result is unknown. Other codes are rejections.
+ * @throws MendgateError `Unavailable` or `Throttled` if the result is unknown, or if what a write would create
+ * already exists. Other codes are rejections.
  */
 export interface GitRepository {
   describe(): Promise<{ defaultBranch: string; isPublic: boolean; isReadOnly: boolean }>;
@@ -36,9 +37,13 @@ export interface GitRepository {
   listHistory(commit: string, path: string, limit: number): Promise<{ commit: string; parent: string | undefined }[]>;
   /** Lists the files that a commit adds, modifies or removes. The list of a very large commit is incomplete. */
   listChangedFiles(commit: string): Promise<string[]>;
-  /** Creates or resets a branch, with one commit on top of `parent`. A file without an `operation` is replaced. */
+  /**
+   * Creates a branch with one commit, in one atomic write. It never changes a branch that exists. The commit is on top of
+   * `parent`, or of a later commit of `base` in which the files are the same. A file without an `operation` is replaced.
+   */
   pushBranch(commit: {
     branch: string;
+    base: string;
     parent: string;
     message: string;
     files: { path: string; content: string; operation?: 'create' | 'delete' | undefined }[];

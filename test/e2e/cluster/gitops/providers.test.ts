@@ -51,8 +51,14 @@ describe.each(GitProvider.options)('%s', (provider) => {
     await host.setRef('refs/heads/env/prod', third);
     git = await gitHosts.open({ provider, url: host.url }, host.token);
   });
-  const push = (branch: string, content: string, parent = third) =>
-    git.pushBranch({ branch, parent, message: 'Fix', files: [values, odd].map((path) => ({ path, content })) });
+  const push = (branch: string, content: string) =>
+    git.pushBranch({
+      branch,
+      base: 'env/prod',
+      parent: third,
+      message: 'Fix',
+      files: [values, odd].map((path) => ({ path, content })),
+    });
   const open = (branch: string, base: string) => git.openPullRequest({ branch, base, title: 'Fix', body: 'Why' });
 
   test('describes the repository, and rejects a wrong token', async () => {
@@ -97,14 +103,19 @@ describe.each(GitProvider.options)('%s', (provider) => {
     expect((await git.listChangedFiles(second)).sort()).toEqual(['added', values]);
   });
 
-  test('resets a branch to one commit on its parent, and deletes it', async () => {
-    await push('mendgate/reset', 'old', first);
-    await push('mendgate/reset', 'new', first);
-    const head = String(await git.getHead('mendgate/reset'));
-    expect(await git.listHistory(head, '', 1)).toEqual([{ commit: head, parent: first }]);
+  test('creates a branch with one commit, never changes it, and deletes it', async () => {
+    await push('mendgate/create', 'new');
+    // The real host says that the branch already exists, which must lead to a retry.
+    await expect(push('mendgate/create', 'newer')).rejects.toMatchObject(
+      provider === 'gitea' ? { code: 'Unavailable' } : {},
+    );
+    const head = String(await git.getHead('mendgate/create'));
+    expect(await git.listHistory(head, '', 1)).toEqual([{ commit: head, parent: third }]);
+    expect((await git.listCommits(third, head, 2)).commits).toMatchObject([{ sha: head }]);
+    expect(await git.getHead('env/prod')).toBe(third);
     expect(await git.readFile(head, odd)).toBe('new');
-    await git.deleteBranch('mendgate/reset');
-    expect(await git.getHead('mendgate/reset')).toBeUndefined();
+    await git.deleteBranch('mendgate/create');
+    expect(await git.getHead('mendgate/create')).toBeUndefined();
   });
 
   test('creates and deletes files, and lists both names of a moved one', async () => {
@@ -112,16 +123,17 @@ describe.each(GitProvider.options)('%s', (provider) => {
       { path: 'added', content: '', operation: 'delete' as const },
       { path: 'new/file', content: 'newer', operation: 'create' as const },
     ];
-    await git.pushBranch({ branch: 'mendgate/move', parent: third, message: 'Move', files });
+    await git.pushBranch({ branch: 'mendgate/move', base: 'main', parent: third, message: 'Move', files });
     const head = String(await git.getHead('mendgate/move'));
     expect(await Promise.all(files.map(({ path }) => git.readFile(head, path)))).toEqual([undefined, 'newer']);
     expect((await git.listChangedFiles(head)).sort()).toEqual(['added', 'new/file']);
   });
 
-  test('keeps a pull request open when its push is repeated, and closes it', async () => {
+  test('opens a pull request, and closes it', async () => {
     await push('mendgate/close', 'a: 3\n');
     const pull = await open('mendgate/close', 'env/prod');
-    await push('mendgate/close', 'a: 3\n');
+    if (provider === 'gitea')
+      await expect(open('mendgate/close', 'env/prod')).rejects.toMatchObject({ code: 'Unavailable' });
     expect(await git.findPullRequest('mendgate/close', 'env/prod')).toEqual({ ...pull, state: 'open' });
     expect(await git.closePullRequest(pull.number)).toEqual({ ...pull, state: 'closed' });
     expect(await git.findPullRequest('mendgate/close', 'env/prod')).toEqual({ ...pull, state: 'closed' });

@@ -182,11 +182,15 @@ describe('a change near a credential', () => {
     expect(revert(after, before)).toMatch(/was redacted.*add "password=secret:\w{8}" below "a=1"$/);
     const inGit = (port: number) =>
       settings(
-        { file: `password=${password}\nport=${port}\n` },
+        { file: `url=postgres://app:${password}@db:${port}/app\n` },
         {},
         { labels: { 'argocd.argoproj.io/instance': 'shop' } },
       );
-    expect(revert(inGit(1), inGit(2))).toMatch(/undo this in Git: data.file changed from "port=1" to "port=2"/);
+    const edits = [{ path: 'data[file]', replace: 'db:2', value: 'db:1' }];
+    expect(plan({ objects: [inGit(2)], action: 'object.patch', params: { edits } })).toMatch(
+      /a changed line .* holds a credential/,
+    );
+    expect(revert(inGit(1), inGit(2))).toMatch(/was redacted/);
   });
 
   test('names the lines if the credential is repeated without its name, or the file is very large', () => {

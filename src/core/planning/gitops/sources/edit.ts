@@ -129,24 +129,29 @@ export function listEditedFields({ path: file, before, after }: FileEdit): strin
   }
 }
 
+/** Lists the blocks of lines that an edit adds or removes. */
+export const listChangedLines = ({ before, after }: FileEdit) =>
+  diffLines(before, after).filter(({ added, removed }) => added || removed);
+
 /** Hashes the added and removed lines of each file, and the fields that they set. Line numbers do not count. */
 export function digestEdits(files: readonly FileEdit[]): string {
   return hashJson(
-    files.map((file) => {
-      const changed = diffLines(file.before, file.after).filter(({ added, removed }) => added || removed);
-      return [file.path, listEditedFields(file), changed.map(({ added, value }) => [added, value])];
-    }),
+    files.map((file) => [
+      file.path,
+      listEditedFields(file),
+      listChangedLines(file).map(({ added, value }) => [added, value]),
+    ]),
   );
 }
 
-/** Renders the unified diff of a file for approvers, with secrets hidden. */
-export function renderFileDiff({ path, before, after, operation }: FileEdit): string {
+/** Renders the unified diff of a file for approvers. It hides secrets, and the `known` ones wherever they are. */
+export function renderFileDiff({ path, before, after, operation }: FileEdit, known: readonly string[] = []): string {
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
   return createTwoFilesPatch(
     operation === 'create' ? '/dev/null' : `a/${path}`,
     operation === 'delete' ? '/dev/null' : `b/${path}`,
-    redactFile(before),
-    redactFile(after),
+    redactFile(before, known),
+    redactFile(after, known),
     undefined,
     undefined,
     options,
@@ -154,12 +159,14 @@ export function renderFileDiff({ path, before, after, operation }: FileEdit): st
 }
 
 /** Whole files are redacted, because the name that marks a value as secret may be outside the lines of the diff. */
-export function redactFile(text: string): string {
+export function redactFile(text: string, known: readonly string[] = []): string {
   const secrets = new Set<string>();
-  const collector = createMasker((secret) => {
+  const collect = (secret: string) => {
     for (const line of secret.split('\n')) if (line.trim().length >= minSecretLength) secrets.add(line.trim());
     return placeholder;
-  });
+  };
+  for (const secret of known) collect(secret);
+  const collector = createMasker(collect);
   // A revert may change a file in another language, such as Jsonnet.
   if (parseYamlDocuments(text).documents.every(({ errors }) => errors.length === 0))
     collector.json(parseYaml(text, 'the source'), '');

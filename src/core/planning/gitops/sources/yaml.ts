@@ -112,7 +112,9 @@ function editCollection(
   // An empty collection has no block form, so one that is or becomes empty is printed again.
   if (rest.length > 0 && isCollection(child) && child.items.length > 0 && Object.keys(next ?? {}).length > 0)
     return editCollection(text, child, readField(current, [segment]), rest, value);
-  const scalar = isScalar(child) ? printScalar(child, next, node.flow === true) : undefined;
+  const scalar = isScalar(child)
+    ? (printBlock(text, child, next) ?? printScalar(child, next, node.flow === true))
+    : undefined;
   if (scalar !== undefined) return splice(text, getStart(child), getEnd(text, child), scalar);
   if (node.flow)
     return splice(text, getStart(node), getEnd(text, node), printFlow(updated, text.slice(getStart(node))));
@@ -130,6 +132,17 @@ function printScalar(
   if (type.startsWith('BLOCK') || (type === 'PLAIN' && source === '')) return undefined;
   const defaultStringType = isInFlow && /[,[\]{}]/.test(String(value)) ? 'QUOTE_DOUBLE' : type;
   return stringify(value, { ...printOptions, defaultStringType }).trimEnd();
+}
+
+/** Keeps the header and indentation of a literal block, so that only the edited lines differ. */
+function printBlock(text: string, node: Scalar, value: Json | undefined): string | undefined {
+  const [, header, indent = ''] = /^(\|[^\n]*\n)( +)\S/.exec(text.slice(getStart(node))) ?? [];
+  if (header === undefined || typeof value !== 'string' || !/^\S/.test(value) || !/^\S/.test(String(node.value)))
+    return undefined;
+  // The header decides how the text ends.
+  const getEnding = (content: string) => content.slice(content.trimEnd().length);
+  if (getEnding(value) !== getEnding(String(node.value)) || value.includes('\r')) return undefined;
+  return header + value.trimEnd().replace(/^(?=.)/gm, indent);
 }
 
 /** JSON must stay JSON. */

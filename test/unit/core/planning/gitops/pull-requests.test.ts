@@ -20,7 +20,8 @@ async function push(approved: string, current: string, isRevert: boolean): Promi
   let pushed: string | undefined;
   const git = {
     ...files,
-    getHead: async () => '1',
+    getHead: async (branch: string) => (branch === 'main' ? '1' : undefined),
+    findPullRequest: async () => undefined,
     describe: async () => ({ isPublic: true }),
     pushBranch: async (commit: Parameters<GitRepository['pushBranch']>[0]) => {
       pushed = commit.files[0]?.content;
@@ -31,9 +32,12 @@ async function push(approved: string, current: string, isRevert: boolean): Promi
     git: git as unknown as GitRepository,
     parser: inlineParser,
     planned: { repository: 'deploy', branch: 'main', commit: '0', edit, digest: digestEdits(best?.files ?? []) },
-    proposal: { plan: { title: 'Scale cart', evidence: [], steps: [] } } as unknown as Proposal,
+    proposal: {
+      plan: { title: 'Scale cart', rootCause: '', solution: '', evidence: [], steps: [] },
+    } as unknown as Proposal,
     index: 0,
     isRevert,
+    objects: [],
   });
   return pushed;
 }

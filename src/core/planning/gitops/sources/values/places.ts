@@ -83,7 +83,9 @@ function listValuePlaces(search: PlaceSearch): Place[] {
     const isVariable = change.after === undefined && typeof change.path.at(-1) === 'object' && !isRecord(value);
     if (isEmpty(value) || !isSourceOf(value, isVariable ? readField(change.before, ['value']) : change.before))
       return [];
-    const split = splitForKind(search, path);
+    // A text of several lines, such as a configuration file, is recognized under any key.
+    const isFile = typeof value === 'string' && value.trim().includes('\n');
+    const split = splitForKind(search, path) ?? (isFile && { section: path.slice(0, -1), extraWords: [] });
     return split ? [{ ...split, changes: [{ ...change, path }], basis: 'value' }] : [];
   });
 }
