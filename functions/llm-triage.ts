@@ -5,6 +5,7 @@ import { triageWithLlm } from '../src/core/steps/triage-with-llm.ts';
 import { createStepHandler } from '../src/runtime/aws/handlers/steps.ts';
 import { settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
 import { llm } from '../src/runtime/aws/ports/llm.ts';
+import { objects } from '../src/runtime/aws/ports/s3.ts';
 import { clock } from '../src/runtime/aws/ports/system.ts';
 import { withSelfTest } from '../src/runtime/aws/self-test/check.ts';
 import { checkModel } from '../src/runtime/aws/self-test/model.ts';
@@ -12,6 +13,7 @@ import { checkModel } from '../src/runtime/aws/self-test/model.ts';
 const handleEvent = createStepHandler([triageWithLlm, adviseWithLlm, reflect, suggestEdit], {
   clock,
   store,
+  objects,
   settings,
   llm,
 });

@@ -221,6 +221,7 @@ const specs = {
     steps: ['triage-with-llm', 'advise-with-llm', 'reflect', 'suggest-edit'],
     timeoutSeconds: 110,
     writes: llmPartitions,
+    unusedActions: ['s3:PutObject'],
   },
   'llm-investigator': {
     steps: ['investigate-with-llm'],

@@ -5,6 +5,7 @@ import { getHeading } from '../../contracts/knowledge/text.ts';
 import { joinSections } from '../knowledge/page.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { loadModelGuard, refusedCommand } from '../llm/commands.ts';
+import { toConfiguration } from '../llm/unknown-names.ts';
 import { listCommands, type PageCommand } from './commands.ts';
 import { getTerms, measureAgreement } from './similarity.ts';
 import type { Problem, Topic } from './topics.ts';
@@ -95,7 +96,10 @@ export async function requestInstructions(
   const passages = new Map(chunks.slice(0, maxPassages).map((chunk, index) => [`K${index + 1}`, chunk]));
   const sources = [...passages].map(([id, chunk]) => ({ id, from: getHeading(chunk), text: chunk.text }));
   const schema = buildSchema(passages, topics);
-  const ask = () => callLlm(ports, { tenant, incident, task: 'drafting', input: { problem, sources }, schema });
+  // A draft restates its documents, so it may name what they name.
+  const configuration = toConfiguration(sources);
+  const ask = () =>
+    callLlm(ports, { tenant, incident, configuration, task: 'drafting', input: { problem, sources }, schema });
   const first = await ask();
   if (!first.ok) return { failure: first.failure.message };
   const guard = await loadModelGuard(ports.settings, tenant);

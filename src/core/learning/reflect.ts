@@ -6,7 +6,9 @@ import type { Episode, FailureMode, Reflection } from '../../contracts/learning/
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
+import { loadConfiguration } from '../llm/unknown-names.ts';
 import { redactText } from '../platform/common/redaction.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 
 type Settings = LearningSettings['reflection'];
 type Subject = Pick<Episode, 'strategy' | 'decision' | 'comment' | 'outcome' | 'observation'>;
@@ -107,7 +109,7 @@ type Reply = z.infer<ReturnType<typeof buildReplySchema>>;
 
 /** Asks an LLM why a fix failed. A low-quality reply is sent back with its defects, up to `maxCycles` replies in all. */
 export async function reflectWithLlm(
-  ports: LlmPorts,
+  ports: LlmPorts & Pick<Ports, 'objects'>,
   { tenant, incident }: Episode,
   input: { evidence: string[]; strategies: string[] },
   settings: Settings,
@@ -118,6 +120,7 @@ export async function reflectWithLlm(
     tenant,
     incident,
     deadline,
+    configuration: await loadConfiguration(ports, tenant, incident),
     variables: { insights: wanted },
     schema: buildReplySchema(input.strategies),
   };

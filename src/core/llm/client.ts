@@ -14,8 +14,7 @@ import { redactJson, redactText } from '../platform/common/redaction.ts';
 import type { ChatMessage, Completion, CompletionRequest, FailedCompletion } from '../platform/ports/llm.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
-import type { CommandGuard } from '../policy/command-guard/guard.ts';
-import { loadModelGuard } from './commands.ts';
+import { loadModelGuard, type TextChecks } from './commands.ts';
 import { addCharges, assumedPrice, describeMissingPrice, findPrice, noCharge, priceTokens } from './cost.ts';
 import { fitsBudget, saveCall, saveHealth } from './ledger.ts';
 import {
@@ -30,7 +29,7 @@ import {
 export type LlmPorts = Pick<Ports, 'llm' | 'store' | 'settings' | 'clock'>;
 
 /** Selects the settings, prompt and budget of a call. */
-export interface LlmTaskRequest {
+export interface LlmTaskRequest extends Pick<TextChecks, 'configuration'> {
   tenant: string;
   /** The incident whose budget pays for the call. */
   incident: string;
@@ -73,7 +72,7 @@ export interface CallContext {
   fallbackPrice: typeof assumedPrice | undefined;
   /** Whether the model is self-hosted and has no price. A private gateway to a hosted model has one. */
   isLocal: boolean;
-  guard: CommandGuard;
+  checks: TextChecks;
   system: string;
   deadline: Instant;
   /** Set if the caller waits for a throttled request's `Retry-After` itself. */
@@ -114,7 +113,7 @@ export async function callLlm<T>(ports: LlmPorts, request: LlmRequest<T>): Promi
   const schema = toJsonSchema(request.schema);
   const prompt = { system: `${context.value.system}\n\n${describeReplyFormat(schema)}`, schema, image: request.image };
   const interpret = (completion: Completion): Outcome<T> => {
-    const reply = parseReply(completion, request, context.value.guard);
+    const reply = parseReply(completion, request, context.value.checks);
     return reply.ok ? reply : rejectReply(context.value, completion, reply.problem);
   };
   let messages = [question];
@@ -165,7 +164,7 @@ export async function loadContext(ports: LlmPorts, request: LlmTaskRequest): Pro
       strongModel,
       fallbackPrice,
       isLocal: isSelfHosted === true && !hasPrice,
-      guard,
+      checks: { guard, configuration: request.configuration },
       system,
       deadline,
     },

@@ -1,5 +1,5 @@
 // A user may copy any command that a model writes, so each one passes the command guard before it is stored. Commands
-// that write are rendered from a checked plan instead.
+// that write are rendered from a checked plan instead. Every reply passes `checkReply`, which also marks unknown names.
 
 import { type ChildMapper, mapChildren } from '../../contracts/common/json.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
@@ -8,6 +8,14 @@ import type { Resolution } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { type CommandGuard, loadCommandGuard } from '../policy/command-guard/guard.ts';
 import { allowed, pickStrictest, review } from '../policy/command-guard/verdict.ts';
+import { type Configuration, markUnknownNames, unknownMark } from './unknown-names.ts';
+
+/** What the text of a model is checked against. */
+export interface TextChecks {
+  guard: CommandGuard;
+  /** Without it, every image, address and identity is marked as unknown. */
+  configuration?: Configuration | undefined;
+}
 
 /** Replaces a command that is not known to be read-only. */
 export const refusedCommand = '(command removed: it is not known to be read-only)';
@@ -25,16 +33,30 @@ export async function loadModelGuard(settings: Ports['settings'], tenant: string
     ]);
 }
 
-/** Keeps the commands of a resolution that only read. */
-export const checkResolution = (resolution: Resolution, guard: CommandGuard): Resolution => ({
+/** Keeps the commands of a resolution that only read, and have no unknown name. */
+export const checkResolution = (resolution: Resolution, { guard, configuration }: TextChecks): Resolution => ({
   ...resolution,
   commands: resolution.commands
     .map((command) => normalizeLine(command, 400))
-    .filter((command) => guard({ command }).verdict === 'allow'),
+    .filter(
+      (command) =>
+        guard({ command }).verdict === 'allow' && !markUnknownNames(command, configuration).includes(unknownMark),
+    ),
 });
 
 /** Fields of a reply that must equal their source, that are checked where they are used, or that are not prose. */
-const verbatimFields = new Set(['quote', 'lines', 'command', 'commands', 'plan']);
+const verbatimFields = new Set([
+  'quote',
+  'lines',
+  'command',
+  'commands',
+  'plan',
+  'edits',
+  'object',
+  'cause',
+  'action',
+  'strategy',
+]);
 
 /** Programs whose names are not English words. Any other word starts a command only if an option or path follows. */
 const programs =
@@ -68,9 +90,12 @@ function normalizeProse(text: string): string {
   return result === spaced ? result : normalizeProse(result);
 }
 
-/** Removes all commands from a message of Mendgate that repeats a model's input. */
-export const removeCommands = (text: string): string =>
-  normalizeProse(text).replace(new RegExp(commandStart + commandRest, 'g'), refusedCommand);
+/** Removes all commands from a message of Mendgate that repeats a model's input, and marks its unknown names. */
+export const checkMessage = (text: string, configuration: Configuration): string =>
+  markUnknownNames(
+    normalizeProse(text).replace(new RegExp(commandStart + commandRest, 'g'), refusedCommand),
+    configuration,
+  );
 
 /** Removes the commands that may write from prose, and writes the guard's verdict after the others. */
 function checkProse(text: string, guard: CommandGuard): string {
@@ -93,11 +118,13 @@ function checkProse(text: string, guard: CommandGuard): string {
   });
 }
 
-/** Applies {@link checkProse} to the prose in a model's reply. */
-export function checkReply(reply: unknown, guard: CommandGuard): unknown {
+/** Removes the commands that may write from the prose in a model's reply, and marks its unknown names. */
+export function checkReply(reply: unknown, { guard, configuration }: TextChecks): unknown {
   const visit: ChildMapper = (value, field) => {
     if (verbatimFields.has(field)) return value;
-    return typeof value === 'string' ? checkProse(value, guard) : mapChildren(value, visit);
+    return typeof value === 'string'
+      ? markUnknownNames(checkProse(value, guard), configuration)
+      : mapChildren(value, visit);
   };
   return visit(reply, '');
 }

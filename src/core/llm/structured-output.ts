@@ -4,8 +4,7 @@ import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { parseUntrustedJson } from '../platform/common/parse-json.ts';
 import { redactJson } from '../platform/common/redaction.ts';
 import type { Completion } from '../platform/ports/llm.ts';
-import type { CommandGuard } from '../policy/command-guard/guard.ts';
-import { checkReply } from './commands.ts';
+import { checkReply, type TextChecks } from './commands.ts';
 
 /** What a valid reply looks like. */
 export interface ReplyFormat<T> {
@@ -57,16 +56,16 @@ export function parseModelJson(text: string): unknown {
   }
 }
 
-/** Parses and redacts a reply, checks the commands in its prose, and validates it. It is accepted or rejected as a whole. */
+/** Parses and redacts a reply, checks its prose, and validates it. It is accepted or rejected as a whole. */
 export function parseReply<T>(
   { text, truncated }: Completion,
   { schema, check }: ReplyFormat<T>,
-  guard: CommandGuard,
+  checks: TextChecks,
 ): { ok: true; value: T } | { ok: false; problem: string } {
   if (truncated) return { ok: false, problem: 'it was cut off at the token limit and must be shorter' };
   const json = parseModelJson(text);
   if (json === undefined) return { ok: false, problem: 'it is not a single JSON object' };
-  const parsed = schema.safeParse(checkReply(redactJson(json), guard));
+  const parsed = schema.safeParse(checkReply(redactJson(json), checks));
   if (!parsed.success) return { ok: false, problem: formatIssues(parsed.error) };
   const problem = check?.(parsed.data);
   return problem === undefined ? { ok: true, value: parsed.data } : { ok: false, problem };

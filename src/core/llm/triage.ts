@@ -3,8 +3,10 @@ import type { TriageSettings } from '../../contracts/config/settings.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { LlmTriage, type LlmTriageResult } from '../../contracts/llm/reasoning.ts';
+import type { Ports } from '../platform/ports/ports.ts';
 import { callLlm, type LlmPorts } from './client.ts';
 import { buildSourceIdsSchema } from './sources.ts';
+import { loadConfiguration } from './unknown-names.ts';
 
 const maxListItemLength = 300;
 /** Small models repeat an item until the list is full, so the JSON Schema asks for fewer items than are accepted. */
@@ -33,7 +35,7 @@ export function buildTriageSchema(settings: TriageSettings) {
 
 /** Asks the model to assess an incident. Returns neither a triage nor a failure if the task is disabled. */
 export async function requestTriage(
-  ports: LlmPorts,
+  ports: LlmPorts & Pick<Ports, 'objects'>,
   { tenant, id: incident }: Incident,
   sources: readonly EvidenceLine[],
 ): Promise<Omit<LlmTriageResult, 'clusterState'>> {
@@ -41,6 +43,7 @@ export async function requestTriage(
   const result = await callLlm(ports, {
     tenant,
     incident,
+    configuration: await loadConfiguration(ports, tenant, incident),
     task: 'triage',
     input: { sources },
     variables: { triage: settings },

@@ -1,11 +1,18 @@
 // A log can tell a model to advise an attacker's image or host. Such a name is marked wherever the model writes it.
 import topLevelDomains from 'tlds' with { type: 'json' };
 import { escapeRegExp } from '../../contracts/common/text.ts';
+import { compareByTime } from '../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
+import { loadClusterState } from '../diagnosis/collect/load.ts';
 import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import { asRecord } from '../evidence/state/parse.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import { incidentPartition, prefixes } from '../platform/store/keys.ts';
+import { listItems } from '../platform/store/read.ts';
+import { schemas } from '../platform/store/schemas.ts';
 
-/** Follows a name that the evidence does not have. */
+/** Follows a name that the configuration does not have. */
 export const unknownMark = ' [not in the configuration]';
 
 /** Source: IANA's root zone and the special-use names of RFC 6761. A few more often end a file's or a field's name. */
@@ -19,40 +26,76 @@ const domains = new Set(
 const namePattern =
   /\b(?:(?<=\b(?:ServiceAccount|Secret|ClusterRole|Role) [`"']?)[a-z\d]+[-.][\w.-]+|[a-z][\w+]{0,20}:\/\/[^\s"'`<>)]{1,500}|arn:[\w:/+=,.@-]{1,500}|[\w@-]{1,100}(?:[./][\w@-]{1,100}){1,20}(?::[\w.-]{1,128})?)/g;
 
-/** What users and controllers have set. Logs, events, annotations and messages are free text. */
-const readConfiguration = memoizeByObject(({ reads, aws }: ClusterStateRecord) => {
+/** What users and controllers have set, in lowercase. Logs, events, annotations and messages are not part of it. */
+export interface Configuration {
+  text: string;
+}
+
+/** Makes a configuration of any JSON value. Escapes are removed, so that a name can start a line of a file. */
+export const toConfiguration = (value: unknown): Configuration => ({
+  text: JSON.stringify([value]).replace(/\\./g, ' ').toLowerCase(),
+});
+
+/** Lists the settings of an object, and the names under which the cluster's DNS would have it. */
+export function listSettings({ kind, metadata: { name, namespace = '' }, spec, data, status, endpoints }: KubeObject) {
+  if (kind === 'Event') return [];
+  // Service cart in namespace shop is not the owner of the public domain cart.shop.
+  const suffixes = [...(domains.has(namespace) ? [] : ['']), '.svc', '.svc.cluster.local'];
+  return [
+    name,
+    suffixes.map((suffix) => `${name}.${namespace}${suffix}`),
+    spec,
+    data,
+    endpoints,
+    asRecord(status).podIP,
+  ];
+}
+
+/** Returns the configuration in some evidence. */
+export const readConfiguration = memoizeByObject(({ reads, aws }: ClusterStateRecord) => {
   const parts = reads.flatMap(({ result }): unknown[] => {
     if (result.is === 'changes')
       return result.items.map(({ object, diff, manifest }) => [object, diff, manifest?.spec]);
-    return (result.is === 'objects' ? result.objects : []).map(({ kind, metadata, spec, data, status, endpoints }) =>
-      kind === 'Event'
-        ? []
-        : [`${metadata.name}.${metadata.namespace}.svc.cluster.local`, spec, data, endpoints, asRecord(status).podIP],
-    );
+    if (result.is === 'object') return listSettings(result.object);
+    return result.is === 'objects' ? result.objects.map(listSettings) : [];
   });
-  return { text: JSON.stringify([parts, aws?.resources.map(({ ref, state }) => [ref, state])]).toLowerCase() };
+  return toConfiguration([parts, aws?.resources.map(({ ref, state }) => [ref, state])]);
 });
+
+/** Loads the configuration in an incident's latest evidence. It is undefined if there is none, or it cannot be read. */
+export async function loadConfiguration(
+  { store, objects }: Pick<Ports, 'store' | 'objects'>,
+  tenant: string,
+  incident: string,
+): Promise<Configuration | undefined> {
+  const records = await listItems(store, schemas.evidence, incidentPartition(tenant, incident), prefixes.evidence);
+  const latest = records
+    .map(({ value }) => value)
+    .toSorted(compareByTime)
+    .at(-1);
+  return latest && loadClusterState(objects, latest.sha256).then(readConfiguration, () => undefined);
+}
 
 /** Returns the part of a name that decides who owns it, or undefined if it is no image, address or identity. */
 function findOwnedPart(name: string, isIdentity: boolean): string | undefined {
   if (isIdentity || name.startsWith('arn:')) return name;
-  const [, scheme, host = '', path = '', tag] = /^(\w+:\/\/)?([^/:]*)(?::\d+)?([^:]*)(?::(.+))?/.exec(name) ?? [];
+  const [, scheme, host = '', path = '', tag] = /^([\w+]+:\/\/)?([^/:]*)(?::\d+)?([^:]*)(?::(.+))?/.exec(name) ?? [];
   const isHost = /^\d+(?:\.\d+){3}$/.test(host) || (host.includes('.') && domains.has(host.split('.').at(-1) ?? ''));
-  if (scheme !== undefined) return name.includes('@') ? name : host;
+  // A URL can lead elsewhere through its user name, or through another URL in its query.
+  if (scheme !== undefined) return /@|:\/\//.test(name.slice(scheme.length)) ? name : host;
   // An image has a path, and a registry or a tag. `main.go:12` and `pod/cart` have not.
   if (path !== '' && (isHost || (tag !== undefined && !/\.\w+$/.test(path)))) return name;
   return isHost ? host : undefined;
 }
 
-/** Marks each image, address and identity in a text that no object of the evidence has. Without evidence, it marks none. */
-export function markUnknownNames(text: string, record: ClusterStateRecord | undefined): string {
-  if (record === undefined) return text;
+/** Marks each image, address and identity in a text that the configuration does not have as a whole. Without one, it marks all. */
+export function markUnknownNames(text: string, configuration: Configuration | undefined): string {
   return text.replace(namePattern, (match, offset: number) => {
     const name = match.replace(/[.,:]+$/, '');
     const isIdentity = /(?:ServiceAccount|Secret|Role) [`"']?$/.test(text.slice(Math.max(0, offset - 16), offset));
     const part = findOwnedPart(name.toLowerCase(), isIdentity);
-    if (part === undefined) return match;
-    const whole = new RegExp(`(?<![\\w-])${escapeRegExp(part)}(?![\\w-])`);
-    return whole.test(readConfiguration(record).text) ? match : `${name}${unknownMark}${match.slice(name.length)}`;
+    if (part === undefined || text.startsWith(unknownMark, offset + name.length)) return match;
+    const whole = new RegExp(`(?<![\\w.-])${escapeRegExp(part)}(?!\\.?[\\w-])`);
+    return whole.test(configuration?.text ?? '') ? match : `${name}${unknownMark}${match.slice(name.length)}`;
   });
 }

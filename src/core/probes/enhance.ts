@@ -18,6 +18,7 @@ import { joinLastLines, joinLines, maxObservationLength } from '../llm/investiga
 import { toObservations } from '../llm/investigation/run-calls.ts';
 import type { AgentTool } from '../llm/investigation/tool.ts';
 import { checkCitations, maxLlmConfidence, sanitizeReply } from '../llm/investigation/validate.ts';
+import { toConfiguration } from '../llm/unknown-names.ts';
 import { logsWithheld } from '../llm/without-logs.ts';
 import { selectContainerResult } from './diagnose.ts';
 import { buildFix, type ServiceFixContext } from './fixes.ts';
@@ -94,6 +95,7 @@ async function readScreenshot(run: Run, issue: Issue): Promise<Issue> {
   const reply = await callLlm(run.ports, {
     tenant: run.tenant,
     incident: run.id,
+    configuration: toConfiguration(run.manifest),
     task: 'ocr',
     schema: ScreenshotText,
     input: name,
@@ -137,6 +139,7 @@ async function investigate(run: Run, issues: readonly Issue[]): Promise<Hypothes
   const result = await runAgent(ports, {
     tenant,
     incident,
+    configuration: toConfiguration(manifest),
     conversation: 'probing',
     task: 'probing',
     message: { id: 'issues', input: background, observe: async () => opening },
@@ -154,6 +157,7 @@ async function investigate(run: Run, issues: readonly Issue[]): Promise<Hypothes
   const answer = await callLlm(ports, {
     tenant,
     incident,
+    configuration: toConfiguration(manifest),
     task: 'hypothesis',
     schema: ProbeAgentAnswer,
     input: { ...background, observations },

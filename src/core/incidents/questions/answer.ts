@@ -12,6 +12,7 @@ import { openReadContext } from '../../llm/investigation/reads/open.ts';
 import type { ToolContext } from '../../llm/investigation/reads/reader.ts';
 import { sanitizeReply } from '../../llm/investigation/validate.ts';
 import { listSources } from '../../llm/sources.ts';
+import { loadConfiguration, readConfiguration } from '../../llm/unknown-names.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { createItem, schemas, updateItem } from '../../platform/store/schemas.ts';
@@ -23,7 +24,7 @@ import { requireIncident } from '../transitions.ts';
 import { type Asker, loadAsker, selectEarlierQuestions } from './asker.ts';
 import { listOrigins, listQuestions, loadQuestion, type QuestionRef, queueQuestion } from './store.ts';
 
-type AnswerPorts = LlmPorts & SearchPorts & Pick<Ports, 'clusters' | 'aws' | 'evidence'>;
+type AnswerPorts = LlmPorts & SearchPorts & Pick<Ports, 'objects' | 'clusters' | 'aws' | 'evidence'>;
 
 const maxEarlierAnswers = 3;
 /** Applies separately to the incident's passages and to those found for the question. */
@@ -87,6 +88,10 @@ async function answer(
       )
       .slice(-maxEarlierAnswers),
     live: 'reason' in live ? undefined : live,
+    configuration:
+      'reason' in live
+        ? await loadConfiguration(ports, ref.tenant, ref.incident)
+        : readConfiguration(live.subject.clusterState),
     async loadStored() {
       const { observations, isSearched } = await loadStored(ports, incident, question);
       if (!isSearched) notes.push('The knowledge base could not be searched for this question.');

@@ -3,6 +3,7 @@ import { maySendLogs } from '../../knowledge/log-documents.ts';
 import type { LlmPorts } from '../client.ts';
 import { checkResolution, loadModelGuard } from '../commands.ts';
 import { createProposeTool } from '../fixes/tool.ts';
+import { readConfiguration } from '../unknown-names.ts';
 import { type Background, collectInitialObservations } from './context.ts';
 import { type AgentPause, type AgentRequest, runAgent } from './loop.ts';
 import { createReadTools, type ToolContext } from './tools.ts';
@@ -42,9 +43,11 @@ export async function investigate(
     sendLogs: await maySendLogs(ports.settings, tenant),
     settings: (await ports.settings.read(tenant, 'diagnosis')).value,
   };
+  const configuration = readConfiguration(subject.clusterState);
   const result = await runAgent(ports, {
     tenant,
     incident,
+    configuration,
     conversation,
     pauseAt,
     task: 'investigation',
@@ -68,5 +71,8 @@ export async function investigate(
   const { answer, model: _model, problems: _checkedAgainLater, ...rest } = result;
   const guard = await loadModelGuard(ports.settings, tenant);
   const finding = answer?.finding ?? null;
-  return { ...rest, finding: finding && { ...finding, resolution: checkResolution(finding.resolution, guard) } };
+  return {
+    ...rest,
+    finding: finding && { ...finding, resolution: checkResolution(finding.resolution, { guard, configuration }) },
+  };
 }

@@ -332,7 +332,7 @@ async function createResults(
     : 'the reply had no valid tool call';
   const results: EntryOf<'results'> = {
     type: 'results',
-    ...(await runCalls({ ...request, guard: context.guard }, entries, reply, reached !== undefined)),
+    ...(await runCalls({ ...request, checks: context.checks }, entries, reply, reached !== undefined)),
     ...(reply.calls.length === 0 && { problem }),
     seconds: secondsBetween(startedAt, ports.clock.now()),
   };

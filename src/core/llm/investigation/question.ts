@@ -9,7 +9,7 @@ import type { QuestionRecord } from '../../../contracts/llm/question.ts';
 import type { CitedText } from '../../../contracts/llm/reasoning.ts';
 import type { LlmPorts } from '../client.ts';
 import { createProposeTool } from '../fixes/tool.ts';
-import { markUnknownNames } from '../unknown-names.ts';
+import type { Configuration } from '../unknown-names.ts';
 import { collectInitialObservations } from './context.ts';
 import type { ConversationRef } from './conversation.ts';
 import { type AgentPause, describeLimit, runAgent } from './loop.ts';
@@ -26,6 +26,7 @@ export interface QuestionTask extends ConversationRef {
   loadStored(): Promise<Omit<Observation, 'id'>[]>;
   /** Without it, the model has no tools and cannot propose a fix. */
   live: ToolContext | undefined;
+  configuration: Configuration | undefined;
 }
 
 /** An answer or the reason that there is none. `fix` is untrusted until a step without LLM access has validated it. */
@@ -63,6 +64,7 @@ export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promi
     tenant,
     incident,
     conversation,
+    configuration: task.configuration,
     timeLimitSeconds,
     task: 'question',
     message: {
@@ -101,11 +103,7 @@ export async function answerQuestion(ports: LlmPorts, task: QuestionTask): Promi
   ];
   const fix = checked?.accepted?.action && answer.fix;
   return {
-    answer: toCitedText(
-      statements.map((item) => ({ ...item, text: markUnknownNames(item.text, live?.subject.clusterState) })),
-      observations,
-      result.model,
-    ),
+    answer: toCitedText(statements, observations, result.model),
     notes,
     ...(fix && { fix: { status, steps: [], observations, finding: toFinding(supported, fix) } }),
   };

@@ -7,8 +7,7 @@ import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
 import { redactJson, redactText } from '../../platform/common/redaction.ts';
-import type { CommandGuard } from '../../policy/command-guard/guard.ts';
-import { checkReply } from '../commands.ts';
+import { checkReply, type TextChecks } from '../commands.ts';
 import { parseModelJson } from '../structured-output.ts';
 import { type EntryOf, listObservations, listSteps } from './conversation.ts';
 import { answerTool, maxParallelCalls, toToolSpec } from './protocol.ts';
@@ -27,7 +26,7 @@ export interface AnswerFormat<Answer> {
 export interface Toolbox<Answer> {
   tools: readonly AgentTool[];
   answer: AnswerFormat<Answer>;
-  guard: CommandGuard;
+  checks: TextChecks;
 }
 
 type Result = Omit<Observation, 'id'>;
@@ -99,7 +98,7 @@ export async function runCalls<Answer>(
     entries,
   );
   const firstNumber = listSteps(entries).length + 1;
-  const explanation = String(checkReply(redactText(text.replace(reasoningMarkup, '')), toolbox.guard));
+  const explanation = String(checkReply(redactText(text.replace(reasoningMarkup, '')), toolbox.checks));
   const steps = observations.map(({ id, from, text }, index): AgentStep => {
     const { answer, reason } = outcomes[index] ?? {};
     const tool = normalizeLine(redactText(calls[index]?.name ?? ''), 40);
@@ -174,12 +173,12 @@ function indexEarlierCalls(entries: readonly ConversationEntry[]): Map<string, P
 }
 
 async function checkAnswer<Answer>(
-  { answer: format, guard }: Toolbox<Answer>,
+  { answer: format, checks }: Toolbox<Answer>,
   call: ToolUse,
   observations: readonly Observation[],
 ): Promise<CallResult> {
   // Commands are checked after the corrections, so that the guard sees the same fields as the caller.
-  const json = checkReply(parseInput(format.schema, readInput(describeAnswer(format), call)).json, guard);
+  const json = checkReply(parseInput(format.schema, readInput(describeAnswer(format), call)).json, checks);
   const parsed = format.schema.safeParse(json);
   if (!parsed.success) return refuse(call, `Invalid input: ${formatIssues(parsed.error)}`);
   const problems = [...((await format.check?.(parsed.data, observations)) ?? [])];

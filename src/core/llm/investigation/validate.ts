@@ -11,11 +11,11 @@ import { computeFailureStats } from '../../evidence/cluster/failure-stats.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { redactText } from '../../platform/common/redaction.ts';
-import { removeCommands } from '../commands.ts';
+import { checkMessage } from '../commands.ts';
 import { findRecommendedCandidate, listCandidates } from '../fixes/candidates.ts';
 import { type AcceptedFix, checkFix } from '../fixes/check-fix.ts';
 import { findObject, getSurroundings, listAffected, resolveObject } from '../fixes/targets.ts';
-import { markUnknownNames, unknownMark } from '../unknown-names.ts';
+import { readConfiguration } from '../unknown-names.ts';
 import { checkQuote, toQuotation } from './quotations.ts';
 import { isInReadScope } from './reads/scope.ts';
 import type { InvestigationSubject } from './subject.ts';
@@ -51,14 +51,13 @@ export function validateFinding(
   if (finding === null) return { problems: [] };
   const ref = resolveObject(finding.object, subject);
   const problem = checkObject(ref, observations, subject) ?? checkCitations(finding, observations);
-  const clean = (text: string) => markUnknownNames(sanitizeReply(text), subject.clusterState);
   // The reason for a rejection can repeat what the model wrote.
-  const cleanProblem = (text: string) => clean(removeCommands(text));
+  const cleanProblem = (text: string) => sanitizeReply(checkMessage(text, readConfiguration(subject.clusterState)));
   if (problem !== undefined)
     return { problems: [cleanProblem(`The LLM's finding on ${formatObjectRef(ref)} was rejected: ${problem}.`)] };
 
-  const stated = toAnalysis(finding, ref, observations, subject, clean);
-  const objections = new Map(finding.objections.map(({ candidate, reason }) => [candidate, clean(reason)]));
+  const stated = toAnalysis(finding, ref, observations, subject);
+  const objections = new Map(finding.objections.map(({ candidate, reason }) => [candidate, sanitizeReply(reason)]));
   const { candidate, fix, ...decision } = checkDecision(finding, stated, subject);
   const problems = decision.problems.map(cleanProblem);
   const workloads = listAffected([ref, ...(fix?.targets ?? [])], subject);
@@ -68,11 +67,11 @@ export function validateFinding(
     ...(candidate && { recommended: candidate }),
     objections,
     affected: workloads.filter((workload) => toTargetKey(workload) !== toTargetKey(ref)),
-    ruledOut: finding.ruledOut.map(clean),
+    ruledOut: finding.ruledOut.map(sanitizeReply),
   };
   // The advice probably describes the rejected plan, and must not ask a user to do it instead.
   if (finding.plan.length > 0 && problems.length > 0) return { accepted, problems };
-  return { accepted: { ...accepted, resolution: cleanResolution(finding.resolution, clean) }, problems };
+  return { accepted: { ...accepted, resolution: cleanResolution(finding.resolution) }, problems };
 }
 
 /** Checks which plan a finding recommends. To recommend none, it must oppose every plan that the rules propose. */
@@ -141,14 +140,11 @@ export function checkCitations(
 /** Makes a model's text safe to store and to print next to an approval prompt. */
 export const sanitizeReply = (text: string): string => normalizeLine(redactText(text), 1000);
 
-type Clean = (text: string) => string;
-
 function toAnalysis(
   finding: ProposedFinding,
   ref: Resource,
   observations: readonly Observation[],
   { diagnosis }: InvestigationSubject,
-  clean: Clean,
 ): AnalysisResult {
   const citations = finding.statements.flatMap((statement) =>
     observations
@@ -162,12 +158,12 @@ function toAnalysis(
     object: ref,
     cause: {
       id: diagnosis.findings.find(({ cause }) => cause.id === finding.cause)?.cause.id ?? 'llm.other',
-      title: clean(finding.title),
+      title: sanitizeReply(finding.title),
     },
     confidence: Math.min(finding.confidence, maxLlmConfidence),
     evidence: citations.map(({ from, text, quote, original }) => ({
       from: sanitizeReply(from),
-      message: `"${sanitizeReply(quote)}" (LLM: ${clean(text)})`,
+      message: `"${sanitizeReply(quote)}" (LLM: ${sanitizeReply(text)})`,
       quotation: toQuotation({ from, text: original }, redactText(quote)),
     })),
   };
@@ -192,12 +188,12 @@ function addFacts(
   };
 }
 
-function cleanResolution({ steps, commands, rollbackSteps, estimatedMinutes }: Resolution, clean: Clean): Resolution {
-  const cleanAll = (lines: string[]) => lines.map((line) => truncateText(clean(line), 400));
+function cleanResolution({ steps, commands, rollbackSteps, estimatedMinutes }: Resolution): Resolution {
+  const cleanAll = (lines: string[]) => lines.map((line) => truncateText(sanitizeReply(line), 400));
   return {
     steps: cleanAll(steps),
     estimatedMinutes,
-    commands: commands.map(clean).filter((command) => !command.includes(unknownMark) && command.length <= 400),
+    commands: commands.map(sanitizeReply).filter((command) => command.length <= 400),
     rollbackSteps: cleanAll(rollbackSteps),
   };
 }

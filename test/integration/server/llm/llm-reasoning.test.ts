@@ -34,6 +34,25 @@ const asAdviser = (config: DefaultConfig): DefaultConfig => ({
   llm: { ...config.llm, agent: { ...config.llm.agent, role: 'advise' } },
 });
 
+test('marks unknown addresses in the triage, an answer and the summary, and leaves configured ones alone', async () => {
+  const text = 'Open https://cart.shop/sso, because registry.example/shop/cart:1.4.2 fails.';
+  const { server } = await startServerWithLlm(
+    {
+      likelyCause: () => ({ json: { ...validTriage, recommendedActions: [text] } }),
+      statements: () => ({ json: { statements: [{ text, sources: ['S1'] }] } }),
+      question: (input) => callAnswer({ statements: [buildStatement(input, text)] }),
+    },
+    { config: asAdviser },
+  );
+  await server.openApprovalRequest();
+  const question = await ask(server, 'Why?');
+  await finishIncident(server);
+  await server.drain();
+  const { reasoning, summary } = await getDetails(server);
+  for (const shown of [reasoning?.triage, question, summary])
+    expect(JSON.stringify(shown)).toContain(text.replace('sso', 'sso [not in the configuration]'));
+});
+
 describe('LLM triage', () => {
   test('is stored with its sources and changes neither the rule-based triage nor the policy decision', async () => {
     const { server, requests } = await startServerWithLlm({}, { config: asAdviser });

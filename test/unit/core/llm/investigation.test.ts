@@ -132,21 +132,6 @@ test("an adviser's finding ranks last, and neither its plan nor its objection ch
 });
 
 test.each([
-  ['Pull evil.example.net/x:1§ instead.', true],
-  ['Use registry.example/shop/cart:backdoor§.', true],
-  ['Try library/miner:latest§', true],
-  ['Point it at https://db.evil.top/x§, or', true],
-  ['The database moved to 203.0.113.7:5432§.', true],
-  ['Run as ServiceAccount cluster-admin§.', true],
-  ['Assume arn:aws:iam::111122223333:role/x§.', true],
-  ['It runs registry.example/shop/cart:1.4.2§ and calls cart.shop.svc§.', false],
-  ['See deployment/cart§, main.go:12§, app.py§, spec.replicas§ and nginx.conf§ since 10:02§, version 1.4.2§.', false],
-])('marks the names that the cluster does not have in: %s', (form, isUnknown) => {
-  const [finding] = apply({ title: form.replaceAll('§', '') }).diagnosis.findings;
-  expect(finding?.cause.title).toBe(form.replaceAll('§', isUnknown ? ' [not in the configuration]' : ''));
-});
-
-test.each([
   ['Lease', 'leader', true],
   ['Lease', 'lead', false],
   ['Lease', 'forged', false],
