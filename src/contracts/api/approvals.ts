@@ -168,6 +168,8 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   alternatives: z.array(Alternative),
   /** The user who submitted the plan, and so can approve it only in single-approver mode. */
   submittedBy: z.string().optional(),
+  /** The name of the token that it was submitted with. */
+  submitterToken: z.string().optional(),
   askedBy: Proposal.shape.askedBy,
   citations: Proposal.shape.citations,
   edit: Proposal.shape.edit,
@@ -198,6 +200,7 @@ export const toApprovalDetails = (
   plan,
   alternatives,
   submittedBy: submission?.by,
+  submitterToken: submission?.token,
   askedBy,
   citations,
   edit,

@@ -8,6 +8,7 @@ import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type
 import type { PolicyDecision } from './policy.ts';
 import type { ApprovalRequest, Confirmation } from './remediation.ts';
 import { isIrreversible, type PlanStep } from './step.ts';
+import { describeSubmitter } from './submission.ts';
 import { describeSources } from './value-source.ts';
 
 /** A plan with what is known about it. `ApprovalDetails` has every field, and a `Proposal` has some. */
@@ -21,6 +22,7 @@ export interface PlanContext {
   kind?: ApprovalRequest['kind'];
   confirmation?: Confirmation | undefined;
   submittedBy?: string | undefined;
+  submitterToken?: string | undefined;
   askedBy?: string[] | undefined;
   singleApprover?: string | undefined;
   blocker?: string | undefined;
@@ -106,8 +108,8 @@ function listHosts(plan: Plan): string[] {
 
 const isInCluster = ({ type }: PlanStep): boolean => type.startsWith('kubernetes.') || type === 'git.change';
 
-function describeOrigin({ plan, submittedBy, askedBy }: PlanContext): string | undefined {
-  if (submittedBy !== undefined) return `submitted by ${submittedBy}`;
+function describeOrigin({ plan, submittedBy, submitterToken: token, askedBy }: PlanContext): string | undefined {
+  if (submittedBy !== undefined) return `submitted by ${describeSubmitter({ by: submittedBy, token })}`;
   if (askedBy !== undefined) return `LLM-generated, asked for by ${askedBy.join(', ')}`;
   if (plan.opinion?.verdict === 'recommended') return 'from the rules, recommended by the LLM';
   return { rules: undefined, llm: 'LLM-generated', external: 'submitted through the API' }[plan.origin ?? 'rules'];

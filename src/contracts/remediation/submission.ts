@@ -36,11 +36,17 @@ export type ProposedAction = z.infer<typeof ProposedAction>;
 /** Who submitted a plan, and what they asked for. It is kept so that the plan can be rebuilt. */
 export const Submitted = z.strictObject({
   by: z.string(),
+  /** The name of the token that the request was made with, such as that of an AI agent. */
+  token: z.string().optional(),
   /** The other users who could have been holding the submitter's credential. */
   countsAs: z.array(z.string()).optional(),
   request: ProposedAction,
 });
 export type Submitted = z.infer<typeof Submitted>;
+
+/** Names a submitter, such as `ada` or `owner with the token agent`. */
+export const describeSubmitter = ({ by, token }: Pick<Submitted, 'by' | 'token'>): string =>
+  token === undefined ? by : `${by} with the token ${token}`;
 
 /** Lists the users who could have submitted a plan, and therefore cannot approve it. */
 export const listSubmitters = (submission: Submitted | undefined): string[] =>

@@ -1,10 +1,19 @@
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../../contracts/diagnosis/diagnosis.ts';
+import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan, SourcedCall } from '../../../../contracts/remediation/plan.ts';
-import type { ProposedAction, Submitted } from '../../../../contracts/remediation/submission.ts';
+import {
+  describeSubmitter,
+  type ProposedAction,
+  type Submitted,
+} from '../../../../contracts/remediation/submission.ts';
+import { findTarget, listKnown } from '../../../actions/edit.ts';
 import { actions } from '../../../actions/registry.ts';
 import { listSecretParams } from '../../../approvals/edits.ts';
 import { diagnose } from '../../../diagnosis/diagnose.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { checkReply, loadModelGuard } from '../../../llm/commands.ts';
+import { listSettings, toConfiguration } from '../../../llm/unknown-names.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../planning/build-plan.ts';
 import { attachPullRequests } from '../../../planning/gitops/plan-pull-requests.ts';
 import type { Ports } from '../../../platform/ports/ports.ts';
@@ -50,7 +59,7 @@ export async function draftSubmittedProposal(
   });
   if ('refused' in result) return { refused: result.refused };
 
-  const plan = attributePlan(result.plan, submission);
+  const plan = attributePlan(result.plan, submission, await checkReason(ports, incident.tenant, submission, cluster));
   return {
     proposal: await attachPullRequests(ports, createProposal(options, { plan, demo: reader.demo, submission })),
   };
@@ -82,8 +91,26 @@ async function confirmCause(
   return { refused: `the diagnosis of ${name} does not confirm ${cause} (causes found: ${causes}${caveat})` };
 }
 
+/** A submitter may be a model, so its reason is checked as a model's text is, against what planning has read. */
+async function checkReason(
+  { settings }: DraftPorts,
+  tenant: string,
+  { request: { reason, target } }: Submitted,
+  cluster: ClusterState,
+): Promise<string> {
+  const objects = Kind.options.flatMap((kind) => listKnown(cluster, kind, target.namespace));
+  const own = findTarget({ target, cluster });
+  const configuration = toConfiguration([
+    [...objects, ...('object' in own ? [own.object] : [])].map(listSettings),
+    cluster.aws?.resources.map(({ ref, state }) => [ref, state]),
+  ]);
+  return String(checkReply(reason, { guard: await loadModelGuard(settings, tenant), configuration }));
+}
+
 /** Keeps the submitter's statements apart from Mendgate's evidence in the fields that every channel shows. */
-function attributePlan(plan: Plan, { by, request: { reason, cause, confidence } }: Submitted): Plan {
+function attributePlan(plan: Plan, submission: Submitted, reason: string): Plan {
+  const { cause, confidence } = submission.request;
+  const by = describeSubmitter(submission);
   const notes = [
     `submitted by ${by}`,
     cause === undefined ? 'Mendgate has not checked the reason' : `Mendgate's diagnosis confirms ${cause}`,

@@ -7,8 +7,9 @@ import { normalizeLine } from '../../../../contracts/common/text.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
 import { Kind, kinds } from '../../../../contracts/kubernetes/core.ts';
 import type { Proposal } from '../../../../contracts/remediation/remediation.ts';
-import type { ProposedAction } from '../../../../contracts/remediation/submission.ts';
+import { describeSubmitter, type ProposedAction } from '../../../../contracts/remediation/submission.ts';
 import { NamespaceName } from '../../../../contracts/tenancy/project.ts';
+import { checkReply, loadModelGuard } from '../../../llm/commands.ts';
 import { assertTenantCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { authorizeTarget } from '../../../platform/access/tenancy/projects.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
@@ -44,7 +45,7 @@ export async function submitProposals(
     tenant,
     project,
     title: '',
-    reason: `submitted by ${caller.id}`,
+    reason: `submitted by ${describeSubmitter(toSubmitter(caller))}`,
     status: 'open',
     source: 'manual',
     webhook: 'api',
@@ -62,11 +63,19 @@ export async function submitProposals(
     await authorizeTarget(store, caller, { cluster: draft.cluster, namespace });
 
   const remediations = proposals.map(({ remediation }) => remediation);
-  const incident = { ...draft, title: buildTitle(body, proposals), remediations };
+  const guard = await loadModelGuard(ports.settings, tenant);
+  const [title, reference] = [body.title, body.reference].map((text) => text && String(checkReply(text, { guard })));
+  const incident = { ...draft, title: buildTitle({ ...body, title, reference }, proposals), remediations };
   const opening = buildOpening({ at: now, actor: { kind: 'user', id: caller.id } }, incident, proposals);
   await commit(store, { tenant, incident: incident.id }, async () => ({ output: null, ...opening }));
   return describeNewSubmission(ports, incident, proposals);
 }
+
+const toSubmitter = ({ id, credential }: Principal) => ({
+  by: id,
+  token: credential?.name,
+  countsAs: credential?.issuedBy,
+});
 
 const cleanText = (text: string, maxLength: number): string => redactText(normalizeLine(text, maxLength));
 
@@ -114,7 +123,7 @@ async function draftAll(
 ): Promise<Proposal[]> {
   const draftOne = (request: ProposedAction, index: number) => {
     const remediation = deriveId(incident.tenant, incident.id, 'remediation', index);
-    const submission = { by: caller.id, countsAs: caller.credential?.issuedBy, request };
+    const submission = { ...toSubmitter(caller), request };
     return draftSubmittedProposal(ports, { incident, remediation, now: incident.openedAt }, submission);
   };
   const drafts = await pMap(requests, draftOne, { concurrency: 4 });
