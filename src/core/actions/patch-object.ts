@@ -5,7 +5,7 @@ import { truncateText } from '../../contracts/common/text.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../contracts/kubernetes/quantity.ts';
 import { patchActionId } from '../../contracts/remediation/sequence.ts';
-import { listChangedFields } from '../evidence/changes/fields.ts';
+import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import type { Action, ActionContext, ActionRefusal } from './action.ts';
 import { recreationRules } from './changes/recreate.ts';
 import { applyDefaults, draftConfigMap, draftPatch, revertRules } from './changes/revert.ts';
@@ -81,7 +81,7 @@ function draftNewConfigMap(context: ActionContext, summary: ChangeSummary, objec
   return toDraft({ ...summary, solution }, [{ verb: 'create', object }, ...restarts.writes]);
 }
 
-/** No edit may undo or change another, so the clauses that describe them have only text that is in the diff. */
+/** No edit may overwrite another, so the clauses that describe them have only text that is in the object. */
 function applyEdits(
   object: KubeObject,
   edits: readonly FieldPatch[],
@@ -98,17 +98,18 @@ function applyEdits(
     const value = given === undefined ? undefined : replace === undefined ? toStoredForm(keys, given) : String(given);
     const result = applyEdit(after, keys, replace, value);
     if ('refused' in result) return { refused: `${path} ${result.refused}` };
-    const fields = listChangedFields(after, result.value as KubeObject).map(({ id }) => id);
+    const edited = result.value as KubeObject;
     const original = readField(object, path);
     const isOtherPart = replace !== undefined && typeof original === 'string' && original.includes(replace);
-    if (!isOtherPart && fields.some((id) => changed.has(id)))
+    if (!isOtherPart && overwritesEdit(object, after, edited))
       return { refused: `${path} changes the result of an earlier edit: give each field its final value once` };
+    const fields = listChangedFields(after, edited).map(({ id }) => id);
+    if (fields.length === 0) continue;
     if (fields.some((id) => changed.has(id) && enteredFields.has(id) !== (input !== undefined)))
       return { refused: `${path} would get its text from two sources: ask for all of its edits, or for none` };
-    if (fields.length === 0) continue;
-    if (input !== undefined) for (const id of fields) enteredFields.add(id);
     for (const id of fields) changed.add(id);
-    after = result.value as KubeObject;
+    if (input !== undefined) for (const id of fields) enteredFields.add(id);
+    after = edited;
     clauses.push(describeEdit(keys, replace, value));
   }
   return clauses.length > 0 ? { after, clauses, enteredFields } : { refused: 'the edits change nothing' };

@@ -8,8 +8,8 @@ import {
   SequenceStep,
   sequenceActionId,
 } from '../../contracts/remediation/sequence.ts';
-import type { ValueSource } from '../../contracts/remediation/value-source.ts';
-import { listChangedFields } from '../evidence/changes/fields.ts';
+import type { ValueSource, ValueSources } from '../../contracts/remediation/value-source.ts';
+import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Action, ActionDraft, Write } from './action.ts';
@@ -32,7 +32,6 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
   params: Sequence,
   build({ steps, ...entered }, context) {
     const drafts: ActionDraft[] = [];
-    const edited = new Set<string>();
     let writes: Write[] = [];
     for (const [index, { id, target, params, source }] of steps.entries()) {
       const action = id === sequenceActionId ? undefined : findAction(id);
@@ -42,10 +41,8 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
       const draft = draftAction(action, call, { ...context, target, cluster: withWrites(context.cluster, writes) });
       if ('refused' in draft) return { refused: `step ${index + 1}: ${draft.refused}` };
       // The title would otherwise describe a value that is never written.
-      const fields = listEditedFields(draft.writes);
-      if (fields.some((field) => edited.has(field)))
+      if (draft.writes.some((write) => overwritesWrite(writes, write)))
         return { refused: `step ${index + 1} changes a field again: make all edits of a field in one step` };
-      for (const field of fields) edited.add(field);
       drafts.push(draft);
       writes = draft.writes.map((write) => attributeWrite(write, source)).reduce(addWrite, writes);
     }
@@ -65,20 +62,25 @@ export const getWrittenObject = (write: Write): KubeObject =>
 /** Whether a write sets fields, other than to restart pods. */
 export const isEdit = ({ verb, isRestart }: Write): boolean => (verb === 'patch' || verb === 'create') && !isRestart;
 
-const listEditedFields = (writes: readonly Write[]): string[] =>
-  writes
-    .filter(isEdit)
-    .flatMap((write) =>
-      listChangedFields(write.verb === 'patch' ? write.object : undefined, getWrittenObject(write)).map(
-        ({ id }) => `${toObjectKey(write.object)} ${id}`,
-      ),
-    );
+function overwritesWrite(writes: readonly Write[], write: Write): boolean {
+  const earlier = writes.find((other) => isEdit(other) && toObjectKey(other.object) === toObjectKey(write.object));
+  if (earlier === undefined || !isEdit(write)) return false;
+  const original = earlier.verb === 'patch' ? earlier.object : undefined;
+  return overwritesEdit(original, getWrittenObject(earlier), getWrittenObject(write));
+}
 
 /** Records the source of each field, because the writes of several steps to one object are joined. */
 function attributeWrite(write: Write, source: ValueSource): Write {
   const fields = write.verb === 'patch' ? listChangedFields(write.object, getWrittenObject(write)) : [];
   const fieldSources = Object.fromEntries(fields.map(({ id }) => [id, source]));
   return { ...write, source, fieldSources: { ...fieldSources, ...write.fieldSources } };
+}
+
+/** A later edit can move the elements of a list, so positions are not attributed if both writes have some. */
+function joinSources(earlier: ValueSources = {}, later: ValueSources = {}): ValueSources {
+  const isPosition = (id: string) => id.includes('.#');
+  const mayHaveMoved = [earlier, later].every((sources) => Object.keys(sources).some(isPosition));
+  return Object.fromEntries(Object.entries({ ...earlier, ...later }).filter(([id]) => !(mayHaveMoved && isPosition(id))));
 }
 
 function withWrites(cluster: ClusterState, writes: readonly Write[]): ClusterState {
@@ -116,7 +118,7 @@ function addWrite(writes: readonly Write[], write: Write): Write[] {
   // A field whose source is not recorded then has that of the whole sequence, which is its least reliable one.
   const sources = {
     source: earlier.verb === 'patch' ? undefined : earlier.source,
-    fieldSources: { ...earlier.fieldSources, ...write.fieldSources },
+    fieldSources: joinSources(earlier.fieldSources, write.fieldSources),
   };
   if (earlier.verb !== 'patch')
     return writes.map((other) => (other === earlier ? { ...earlier, ...sources, object } : other));
