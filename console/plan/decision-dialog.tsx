@@ -89,7 +89,7 @@ export function DecisionDialog({
         />
         {toConfirm.length > 0 && (
           <FormField
-            label="Confirm what the LLM chose"
+            label="Confirm separately"
             errorText={submitted && isUnconfirmed && 'Confirm each change, or reject the plan.'}
           >
             {toConfirm.map((text) => (
@@ -100,7 +100,7 @@ export function DecisionDialog({
                   setConfirmed(detail.checked ? [...confirmed, text] : confirmed.filter((item) => item !== text))
                 }
               >
-                <InlineText text={text} maxLength={2000} />
+                {sanitizeLine(text)}
               </Checkbox>
             ))}
           </FormField>

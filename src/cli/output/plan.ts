@@ -66,7 +66,7 @@ function describeEdit(
   return [...changes, ...hint];
 }
 
-/** Asks for the confirmation of something that an LLM chose. The caller adds the question mark. */
+/** Asks for the confirmation of an effect that is not known to be safe. The caller adds the question mark. */
 export const toConfirmQuestion = (text: string): string => `${sanitizeLine(text)} Confirm this change`;
 
 /** Formats the result of each step and rollback so far. */

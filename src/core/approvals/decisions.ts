@@ -168,7 +168,7 @@ export function applyDecision(options: {
   )
     throw new MendgateError(
       'Conflict',
-      'this plan has text or a switch that an LLM chose, which needs a separate confirmation',
+      'this plan has an effect that is not known to be safe, which needs a separate confirmation',
       `Review it in the console, or run \`mendgate approve ${approvalRequest.code} --confirm\`.`,
     );
   if (request.keepChanges && getKeepChoice(approvalRequest.confirmation) === undefined)

@@ -197,16 +197,19 @@ const getManifest = ({ equivalent }: GitStep): KubeObject | undefined =>
   equivalent.type === 'kubernetes.create' ? (equivalent.manifest as KubeObject) : undefined;
 
 /**
- * Updates a step of the plan, and adds the diff and the effects of its edit. The safety check and the policy only see
- * the planned change, so other or unknown effects get a warning, which requires approval.
+ * Updates a step of the plan, and adds the diff and the effects of its edit. Other or unknown effects get a warning. If
+ * the planned values are not known to be safe, neither is what a chart makes of them, so that is confirmed too.
  */
 function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pullRequest'>, choice: FoundEdit): void {
   const { paths, diff, effects } = choice;
-  plan.steps[index] = { ...(plan.steps[index] as GitStep), ...update, ...(effects.length > 0 && { effects }) };
+  const step = plan.steps[index] as GitStep;
+  const needsConfirmation = !isDerived(step.equivalent.source ?? 'unknown');
+  plan.steps[index] = { ...step, ...update, ...(effects.length > 0 && { effects }) };
   plan.diff = diff + plan.diff;
   const addWarning = (text: string) => {
     const message = toLine(`The edit to ${paths} ${text}.`);
-    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message }];
+    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message, ...(needsConfirmation && { needsConfirmation }) }];
+    if (needsConfirmation) plan.toConfirm = [...(plan.toConfirm ?? []), message];
   };
   const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));
   if (objects.size > 0) addWarning(`has other effects, on ${[...objects].join(', ')}`);

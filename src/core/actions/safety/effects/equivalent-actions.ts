@@ -1,6 +1,7 @@
 // Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../../contracts/remediation/sequence.ts';
+import { isRestored } from '../../../../contracts/remediation/value-source.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
 import type { Effect } from './effects.ts';
 import { listEffects } from './effects.ts';
@@ -57,7 +58,7 @@ const actionsByOperation: Readonly<Record<string, string>> = {
 };
 
 /** Lists the IDs of the actions that would have an effect by themselves. It is empty if there is none. */
-export function listEquivalentActions({ type, step, resource: { kind }, field }: Effect): string[] {
+export function listEquivalentActions({ type, step, resource: { kind }, field, source }: Effect): string[] {
   if (step.type === 'aws.change') return [step.change.action];
   if (step.type === 'docker.change') return [`container.${step.change.action}`];
   if (type === 'restart') return ['workload.restart'];
@@ -68,7 +69,8 @@ export function listEquivalentActions({ type, step, resource: { kind }, field }:
   if (field.schema === 'spec.unschedulable') return [isOn ? 'node.cordon' : 'node.uncordon'];
   // The fields of a new object belong to its creation, unless they are configuration.
   if (createsObject(step) && kind !== 'ConfigMap' && kind !== 'NetworkPolicy') return [];
-  return actionsByField.filter(([pattern]) => pattern.test(`${kind} ${field.schema}`)).map(([, action]) => action);
+  const actions = actionsByField.filter(([pattern]) => pattern.test(`${kind} ${field.schema}`)).map(([, id]) => id);
+  return isRestored(source) && field.schema.includes('.template.') ? [...actions, 'workload.roll-back'] : actions;
 }
 
 /** Lists every action that a plan calls or amounts to, beginning with its own. */
