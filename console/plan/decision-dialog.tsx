@@ -100,7 +100,7 @@ export function DecisionDialog({
                   setConfirmed(detail.checked ? [...confirmed, text] : confirmed.filter((item) => item !== text))
                 }
               >
-                {sanitizeLine(text)}
+                <InlineText text={text} maxLength={text.length} />
               </Checkbox>
             ))}
           </FormField>

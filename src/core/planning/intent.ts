@@ -28,14 +28,14 @@ import type { ClusterState } from '../evidence/types.ts';
 import { collectedNamespaces } from '../evidence/types.ts';
 import { quote } from './reversal.ts';
 
-/** Errors that mean that a server has understood its client, and said no. */
-const refusalKinds: readonly LogSignalKind[] = [
-  'authentication-failed',
-  'access-denied',
-  'read-only',
-  'rate-limited',
-  'protocol-mismatch',
-];
+/** The errors that mean that a server has understood its client and said no, with what the server then does. */
+const refusals: Partial<Record<LogSignalKind, string>> = {
+  'authentication-failed': 'requires credentials that its client does not send',
+  'access-denied': 'denies access to its client',
+  'read-only': 'rejects the writes of its client',
+  'rate-limited': 'limits the request rate of its client',
+  'protocol-mismatch': 'requires another protocol, such as TLS, than that of its client',
+};
 /** Source: RFC 9110, RFC 6585 and RFC 7725. */
 const refusalStatuses = [401, 402, 403, 405, 407, 410, 423, 426, 429, 451];
 /** RFC 9110 reserves this status for overload and scheduled maintenance. */
@@ -158,7 +158,7 @@ const listSignals = (cluster: ClusterState, { view }: Failure): PodLogSignal[] =
   ...getLogSignals(cluster, view).signals,
   ...getLogSignals(cluster, view, { healthy: true }).signals.filter(({ persistent }) => persistent),
 ];
-const isRefusal = ({ kind }: PodLogSignal): boolean => refusalKinds.includes(kind);
+const isRefusal = ({ kind }: PodLogSignal): boolean => kind in refusals;
 
 /** Finds the sign that a changed workload refuses its clients: in their logs, or in its own answers. */
 function findRefusal(cluster: ClusterState, server: Failure, parts: readonly ReleasePart[]): Intent | undefined {
@@ -170,14 +170,14 @@ function findRefusal(cluster: ClusterState, server: Failure, parts: readonly Rel
     const signal = failure && failure.shows !== 'nothing' ? listSignals(cluster, failure).find(isRefusal) : undefined;
     if (signal && findDependencyPath(cluster, [client]).has(toObjectKey(object)))
       return {
-        message: `${name} now refuses ${client.metadata.name} ("${quote(signal.line)}"), so a revert opens what the change has closed`,
+        message: `${name} now ${refusals[signal.kind]} (${client.metadata.name}), and a revert removes that protection`,
         isLikely: !mayBeRefused,
       };
   }
   const status = mayBeRefused ? undefined : findAnswer(cluster, server, parts, refusalStatuses);
   if (status === undefined) return undefined;
   return {
-    message: `${name} now refuses requests with status ${status}, so a revert opens what the change has closed`,
+    message: `${name} now refuses requests with status ${status}, and a revert removes that protection`,
     isLikely: true,
   };
 }

@@ -103,9 +103,10 @@ const offerOnRequest = (fix: SuggestedAction): SuggestedAction[] =>
   fix.executable || fix.onRequest ? [{ ...fix, executable: false, onRequest: true }] : [];
 
 /** No fix is recommended until someone has answered this. The best one, which undoes the change, is offered on request. */
-function askAboutIntent({ object, by = 'its author' }: Suspect, intent: Intent): SuggestedAction {
-  const refusal = `the change to ${object.kind} ${object.name} was probably intended: ${intent.message}`;
-  const message = `Ask ${by} whether the change to ${object.kind} ${object.name} was intended: ${intent.message}. If it was, silence the alert or adapt the clients. If not, plan its revert`;
+function askAboutIntent({ object }: Suspect, intent: Intent): SuggestedAction {
+  const change = `the change to ${object.kind} ${object.name}`;
+  const refusal = `${change} was probably intended: ${intent.message}`;
+  const message = `Ask the author of ${change} whether it was intended: ${intent.message}. If it was, adapt the clients or silence the alert. If not, plan its revert`;
   return { id: 'escalate', params: {}, risk: 'low', message, refusal, executable: false };
 }
 
@@ -118,7 +119,9 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
     const { risk } = result.plan.action;
     const executable = action.inputs === undefined;
     if (executable && result.advice !== undefined) {
-      const message = `${result.plan.title}; however, ${result.advice}`;
+      // The question about an intended change already gives the reason.
+      const { title, reverses } = result.plan;
+      const message = reverses?.intent?.isLikely ? title : `${title}; however, ${result.advice}`;
       return { ...action, risk, message, refusal: result.advice, executable: false, onRequest: true };
     }
     return { ...action, risk, message: executable ? result.plan.title : advice, executable };

@@ -11,6 +11,7 @@ import {
   replaceVariable,
 } from './compound.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
+import { plannedOutages } from './planned-outages.ts';
 import { changeField, deleteObject, editConfiguration, removeField, rotateSecret } from './fields.ts';
 import { disruptBriefly, logNoisily, rollOutSlowly, scaleDown, startSlowly, takeOffline } from './leave-alone.ts';
 import type { CaseOperator, Operator } from './operator.ts';
@@ -75,5 +76,5 @@ export const caseOperators: Record<Family, readonly (readonly [name: string, dra
   ],
   'no-change': Object.entries(disruptions).map(([name, list]) => [name, disrupt(list)]),
   // The first twelve cases of a seed are the same as before there were deliberate changes.
-  'leave-alone': [...harmlessAlerts, ...harmlessAlerts.slice(0, 3), ...Object.entries(deliberateChanges)],
+  'leave-alone': [...harmlessAlerts, ...harmlessAlerts.slice(0, 3), ...Object.entries({ ...deliberateChanges, ...plannedOutages })],
 };

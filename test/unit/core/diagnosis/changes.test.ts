@@ -746,7 +746,7 @@ it('starts a workload that was stopped for a stated reason only on request', () 
   const { finding, plan, optional } = investigate({ objects: [...callers, ...stopped], changes });
   expect(plan).toBeUndefined();
   expect(finding?.actions[0]?.refusal).toContain('its stated reason is "compromised"');
-  expect(optional).toEqual([expect.stringMatching(/^(?:Scale prices to 6|Revert spec.replicas).*probably intended/)]);
+  expect(optional).toEqual([expect.stringMatching(/^Scale prices to 6/)]);
 });
 
 it('does not present a stop with a stated reason as a faulty change', () => {
@@ -989,5 +989,68 @@ describe('without a history', () => {
       template: { limits: { cpu: '500m', memory: '1Gi' } },
     };
     expect(compare('Deployment', applied, live)).toBeUndefined();
+  });
+});
+
+describe('a change that may have been intended', () => {
+  const answer = (status: number) => `10.0.0.7 - - [01/Mar/2026:08:00:00 +0000] "GET /orders/# HTTP/1.1" ${status} 15`;
+  interface Release {
+    /** The workload that gets a new setting. The alert is on front, which calls orders. */
+    changed: string;
+    reason?: string;
+    /** What each workload has logged since the change. */
+    logs: Record<string, string[]>;
+    crashes?: true;
+  }
+
+  function release({ changed, reason, logs, crashes }: Release) {
+    const env = { front: { ORDERS_URL: 'http://orders:80' }, orders: {} };
+    const apps = Object.entries(env).map(([name, own]) => {
+      const options = { env: { ...own, ...(name === changed && { PROFILE: 'b' }) } };
+      return crashes && name === changed
+        ? crashingApp(name, 'ERROR unknown profile b', options)
+        : { objects: appWithService(name, options), reads: [] };
+    });
+    const objects = apps.flatMap((item) => item.objects);
+    const workload = find(objects, 'Deployment', changed);
+    if (reason) workload.metadata.annotations = { ...workload.metadata.annotations, [changeCause]: reason };
+    const change = updated(workload, 610, ({ spec, metadata }) => {
+      spec.template.spec.containers[0].env.at(-1).value = 'a';
+      delete metadata.annotations[changeCause];
+    });
+    const reads = Object.entries(logs).map(([name, lines]) =>
+      timedLog(find(objects, 'Pod', name), lines.map((line) => [line, 590, 1])),
+    );
+    return investigate({ objects, changes: [change], reads: [...reads, ...apps.flatMap((item) => item.reads)] });
+  }
+
+  it.each<[string, Release]>([
+    ['requires credentials', { changed: 'orders', logs: { front: ['ERROR orders:80: NOAUTH Authentication required.'] } }],
+    ['rejects the writes', { changed: 'orders', logs: { front: ['ERROR orders:80: cannot execute INSERT in a read-only transaction'] } }],
+    ['refuses requests with status 403', { changed: 'front', logs: { front: [answer(403)] } }],
+    ['its stated reason is "restore until 02:00"', { changed: 'front', reason: 'restore until 02:00', logs: { front: [answer(503)] } }],
+  ])('is undone only on request if the server now %s', (sign, situation) => {
+    const { finding, plan, optional } = release(situation);
+    expect(plan).toBeUndefined();
+    expect(finding?.actions[0]?.message).toMatch(/^Ask the author .* silence the alert/);
+    expect(finding?.actions[0]?.message).toContain(sign);
+    expect(optional).toHaveLength(1);
+  });
+
+  it.each<[string, Release]>([
+    ['answers 503 without a stated reason', { changed: 'front', logs: { front: [answer(503)] } }],
+    ['logs the error that its reason announces', { changed: 'front', reason: 'pause refunds', logs: { front: ['ERROR refunds are off', answer(500)] } }],
+  ])('is undone after a confirmation if the server %s', (_, situation) => {
+    expect(release(situation).plan?.toConfirm).toEqual([expect.stringContaining('may have been intended')]);
+  });
+
+  it.each<[string, Release]>([
+    ['crashes', { changed: 'front', reason: 'disable the old profile for maintenance', logs: {}, crashes: true }],
+    ['logs a defect', { changed: 'front', reason: 'tidy up', logs: { front: ['ERROR division by zero', answer(500)] } }],
+    ['is itself refused', { changed: 'front', logs: { front: ['ERROR orders:80: NOAUTH Authentication required.', answer(401)] } }],
+  ])('is undone with one click if the changed workload %s', (_, situation) => {
+    const { plan = expect.unreachable() } = release(situation);
+    expect(describePlan({ plan }).notices.filter(({ level }) => level !== 'info')).toEqual([]);
+    expect(plan.warnings).toBeUndefined();
   });
 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../../../src/contracts/remediation/plan.ts';
 import { type BandFlags, Policy } from '../../../../src/contracts/remediation/policy.ts';
+import { appliesTo } from '../../../../src/core/policy/conditions.ts';
 import { evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
 
@@ -211,5 +212,45 @@ describe('policy validation reports the field for', () => {
   ])('%s', (_, change, field) => {
     const parsed = Policy.safeParse({ ...policy, ...change });
     expect(parsed.success ? [] : parsed.error.issues.map(({ path }) => path.join('.'))).toContain(field);
+  });
+});
+
+describe('a plan with the effects of other actions', () => {
+  const revert: PolicyFacts = { ...facts, action: 'change.revert', otherActions: ['workload.scale', 'workload.set-image'] };
+
+  test.each([
+    ["plan.action == 'workload.scale'", true],
+    ["plan.action.startsWith('workload.set-')", true],
+    ["plan.action == 'workload.restart'", false],
+    ["plan.action == 'workload.scale' && target.namespace == 'payroll'", false],
+    ["plan.action != 'change.revert'", false],
+    ["plan.action != 'workload.scale'", true],
+    ["plan.action != 'change.revert' || plan.action == 'workload.scale'", true],
+  ])('is restricted by %s: %s', (when, isRestricted) => {
+    expect(appliesTo({ when }, revert)).toBe(isRestricted);
+  });
+
+  const decide = (...conditions: [action: string, band: string][]) =>
+    evaluatePolicy(
+      {
+        ...policy,
+        conditions: conditions.map(([id, band]) => ({ id, band, when: `plan.action == '${id}'` })),
+        order: conditions.map(([id]) => id),
+      },
+      { ...revert, action: 'runbook.deploy' },
+      by,
+    ).verdict;
+
+  test('is not permitted by a condition for one of its effects', () => {
+    expect(decide(['workload.scale', 'AUTO'])).toBe('needs_approval');
+    expect(decide(['runbook.deploy', 'AUTO'])).toBe('allow');
+  });
+
+  test('gets the stricter band of any effect', () => {
+    expect(decide(['workload.scale', 'AUTO'], ['workload.set-image', 'REVIEW'], ['runbook.deploy', 'AUTO'])).toBe('needs_approval');
+  });
+
+  test('is never approved automatically if it has something to confirm', () => {
+    expect(evaluateWith({ needsConfirmation: true }).verdict).toBe('needs_approval');
   });
 });
