@@ -47,6 +47,7 @@ export function KeyMetrics({ metrics }: { metrics: readonly KeyMetric[] }): Reac
 
 const outcomes = [
   { key: 'successes', title: 'Worked', color: '#2ea597' },
+  { key: 'mitigations', title: 'Mitigated', color: '#8456ce' },
   { key: 'failures', title: 'Failed', color: '#d63f38' },
   { key: 'unknown', title: 'Unknown', color: '#b2911c' },
   { key: 'notRun', title: 'Not run', color: '#8c8c94' },
@@ -140,7 +141,7 @@ export function CalibrationChart({ report: { calibration } }: ChartProps): React
   });
   const series = [
     toSeries('Stated confidence', 'meanConfidence'),
-    { ...toSeries('Worked', 'successRate'), color: outcomes[0].color },
+    { ...toSeries('Ended the symptom', 'successRate'), color: outcomes[0].color },
   ];
   return (
     <Section title="Calibration" description="Plans by stated confidence. Equal bars mean that it was accurate.">

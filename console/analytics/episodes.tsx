@@ -17,6 +17,7 @@ import { formatTarget } from '../view-models/format.ts';
 
 const outcomes = {
   success: { type: 'success', label: 'Worked' },
+  mitigated: { type: 'info', label: 'Mitigated' },
   failure: { type: 'error', label: 'Failed' },
   recurred: { type: 'error', label: 'Recurred' },
   unknown: { type: 'warning', label: 'Unknown' },

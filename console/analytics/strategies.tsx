@@ -7,7 +7,7 @@ import { type ReactNode, useState } from 'react';
 import type { StrategyView } from '../../src/contracts/api/analytics.ts';
 import type { RequestQuery } from '../../src/contracts/api/client.ts';
 import type { Dataset } from '../../src/contracts/learning/episode.ts';
-import { formatFix, formatRate, formatRecord, formatSeconds } from '../../src/contracts/learning/format.ts';
+import { formatCounts, formatFix, formatRate, formatSeconds } from '../../src/contracts/learning/format.ts';
 import { formatScope, type StrategyVersion } from '../../src/contracts/learning/strategy.ts';
 import { usePagedReport, useRefreshReports } from '../api/analytics.ts';
 import { api } from '../api/client.ts';
@@ -44,7 +44,7 @@ export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
         {(data) => (
           <DataTable<StrategyView>
             title="Record of fixes"
-            description="Confidence estimates how likely a fix is to work. Recent outcomes weigh more, and rejections count against it."
+            description="Confidence estimates how likely a fix is to end the symptom. Recent outcomes weigh more, and rejections count against it."
             empty="No fixes yet"
             hint="A fix appears here after its plan has run or was rejected."
             items={listItems(data).toSorted((a, b) => a.cause.localeCompare(b.cause) || b.confidence - a.confidence)}
@@ -53,8 +53,7 @@ export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
               Fix: ({ name }) => formatFix(name),
               ...(level !== 'cause' && { Scope: ({ scope }: StrategyView) => formatScope(scope) }),
               Confidence: ({ confidence }) => formatRate(confidence),
-              Worked: ({ counts: { successes, failures } }) =>
-                formatRecord({ successes, attempts: successes + failures }),
+              Worked: ({ counts }) => formatCounts(counts),
               'Rejected or edited': ({ counts }) => counts.rejections + counts.edits,
               'Median duration': ({ medianSeconds }) => formatSeconds(medianSeconds),
               ...(level === 'cause' && { History: renderVersion }),

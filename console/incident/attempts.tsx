@@ -10,6 +10,7 @@ import { InlineText, Message } from '../components/untrusted-text.tsx';
 
 const outcomes = {
   success: ['success', 'worked'],
+  mitigated: ['info', 'mitigated'],
   failure: ['error', 'failed'],
   recurred: ['warning', 'did not last'],
   unknown: ['warning', 'result unknown'],

@@ -5,6 +5,7 @@ import Link from '@cloudscape-design/components/link';
 import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
+import { getStatusName } from '../../src/contracts/incidents/incident.ts';
 import { formatStatus, type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
@@ -51,7 +52,9 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         </h1>
         <div className="mg-metadata mg-incident-status">
           {incident.erasedAt === undefined && <SeverityLabel severity={incident.triage?.severity} />}
-          <StatusIndicator type={icons[overview.state]}>{formatStatus(incident, overview)}</StatusIndicator>
+          <StatusIndicator type={getStatusName(incident) === 'mitigated' ? 'info' : icons[overview.state]}>
+            {formatStatus(incident, overview)}
+          </StatusIndicator>
           <span className="mg-secondary">
             opened <Time at={incident.openedAt} />
             {incident.flapping && ', flapping'}

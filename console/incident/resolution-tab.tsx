@@ -8,6 +8,7 @@ import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import {
   compareOperations,
   getAnswer,
+  getOutcomeName,
   type OperationRecord,
   type Proposal,
   type Remediation,
@@ -64,7 +65,7 @@ function RemediationSection({
   const proposals = details.proposals.filter((item) => item.remediation === remediation.id);
   const current = proposals.find(({ id }) => id === remediation.proposal) ?? proposals.at(-1);
   const earlier = proposals.filter((item) => item !== current);
-  const [icon, label] = outcomeLabels[remediation.outcome];
+  const [icon, label] = outcomeLabels[getOutcomeName(remediation)];
   return (
     <Section
       title={current === undefined ? 'Remediation' : toDisplayLine(current.plan.title, 160)}

@@ -150,7 +150,7 @@ const Row = memo(function Row({ row, pendingPlan, isSelected, onToggle, index, t
         </small>
       </span>
       <span className="mg-cell mg-cell-status" role="cell">
-        <span className={`mg-status mg-status-${row.status}`}>{row.status}</span>
+        <span className={`mg-status mg-status-${row.statusName}`}>{row.statusName}</span>
         {pendingPlan === undefined && row.fields.assignee && (
           <small>Assigned to {toDisplayLine(row.fields.assignee, 40)}</small>
         )}

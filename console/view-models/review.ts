@@ -80,7 +80,7 @@ export function findPlanBlocker(
     open: 'An investigation is in progress.',
     waiting: 'A plan is waiting for a decision or for its start time.',
     running: 'A plan is running.',
-    recovered: 'The incident has recovered.',
+    recovered: 'The symptom has ended.',
     escalated: undefined,
     closed: undefined,
   }[incident.status];

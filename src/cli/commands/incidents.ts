@@ -3,6 +3,7 @@ import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { type EvidenceType, formatEvidence } from '../../contracts/incidents/evidence.ts';
+import { getStatusName } from '../../contracts/incidents/incident.ts';
 import { formatIncidentTitle, shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { isInProgress } from '../../contracts/llm/question.ts';
 import { followSteps } from '../client/follow-steps.ts';
@@ -53,7 +54,7 @@ export const incidentsCommand = defineCommand({
           ['INCIDENT', 'STATUS', 'AGE', 'CLUSTER/NAMESPACE', 'SEVERITY', 'TITLE'],
           page.items.map((incident) => [
             shortenIncidentId(incident.id),
-            colorize(statusStyle[incident.status] ?? 'reset', incident.status),
+            colorize(statusStyle[getStatusName(incident)] ?? 'reset', getStatusName(incident)),
             formatAge(incident.openedAt, now),
             incident.cluster
               ? `${incident.cluster}/${incident.namespace ?? '-'}`

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import { formatResource } from '../../contracts/common/resource.ts';
-import { formatRate, formatRecord, formatSeconds } from '../../contracts/learning/format.ts';
+import { formatCounts, formatRate, formatSeconds } from '../../contracts/learning/format.ts';
 import { formatScope } from '../../contracts/learning/strategy.ts';
 import { fetchMatches, type ListOptions } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
@@ -33,12 +33,12 @@ export const strategiesCommand = defineCommand({
         printDatasetNotice(page.items[0].dataset);
         printTable(
           ['CAUSE', 'STRATEGY', 'SCOPE', 'CONFIDENCE', 'WORKED', 'VERSION', 'ID'],
-          page.items.map(({ cause, name, scope, confidence, counts: { successes, failures }, version, id }) => [
+          page.items.map(({ cause, name, scope, confidence, counts, version, id }) => [
             cause,
             name,
             formatScope(scope),
             formatRate(confidence),
-            formatRecord({ successes, attempts: successes + failures }),
+            formatCounts(counts),
             String(version),
             id,
           ]),
@@ -62,8 +62,7 @@ export const strategiesCommand = defineCommand({
           Object.keys(counts).map((key) => key.toUpperCase()),
           [Object.values(counts).map(String)],
         );
-        for (const fix of strategy.fixes)
-          printLine(`${fix.title}: ${fix.counts.successes} worked, ${fix.counts.failures} failed`);
+        for (const fix of strategy.fixes) printLine(`${fix.title}: worked ${formatCounts(fix.counts)}`);
       },
     }),
     ...versionCommands,
@@ -83,7 +82,7 @@ export const episodesCommand = defineCommand({
         ...listOptions,
         new Option('-n, --namespace <name>', 'Namespace'),
         new Option('--strategy <name>', 'Strategy name, such as workload.roll-back'),
-        new Option('--outcome <outcome>', 'success, failure, recurred, unknown or not_run'),
+        new Option('--outcome <outcome>', 'success, mitigated, failure, recurred, unknown or not_run'),
       ],
       examples: ['learning episodes list --namespace shop --outcome failure'],
       run: ({ client }, options: ListOptions<'list-episodes'>) => fetchMatches(client, 'list-episodes', options),

@@ -4,6 +4,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { getStatusName } from '../../contracts/incidents/incident.ts';
 import {
   formatStatus,
   listExternalLinks,
@@ -48,8 +49,8 @@ function listOverviewBlocks(
   commandPrefix: string,
   options: FormatOptions,
 ): Block[] {
-  const { id, status, triage, openedAt, assignee, acknowledged } = incident;
-  const title = `${colorize('bold', sanitizeLine(overview.title))}  ${colorize(statusStyle[status] ?? 'reset', formatStatus(incident, overview))}`;
+  const { id, triage, openedAt, assignee, acknowledged } = incident;
+  const title = `${colorize('bold', sanitizeLine(overview.title))}  ${colorize(statusStyle[getStatusName(incident)] ?? 'reset', formatStatus(incident, overview))}`;
   const identity = [shortenIncidentId(id), triage?.severity, `opened ${formatTimestamp(openedAt)}`];
   const guess = alerts.find(({ alert }) => alert.guess)?.alert.guess;
   // A wrapped command or URL cannot be copied.

@@ -76,6 +76,7 @@ export const statusStyle: Record<string, Style> = {
   waiting: 'yellow',
   running: 'cyan',
   recovered: 'green',
+  mitigated: 'cyan',
   escalated: 'red',
   closed: 'gray',
 };

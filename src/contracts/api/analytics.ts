@@ -52,6 +52,7 @@ export type Phase = z.infer<typeof Phase>;
 export const PeriodMetrics = z.strictObject({
   episodes: z.int(),
   successes: z.int(),
+  mitigations: z.int(),
   failures: z.int(),
   unknown: z.int(),
   notRun: z.int(),
@@ -72,7 +73,7 @@ export const PeriodMetrics = z.strictObject({
 });
 export type PeriodMetrics = z.infer<typeof PeriodMetrics>;
 
-/** The plans whose stated confidence was in one tenth of the range, and how often they worked. */
+/** The plans whose stated confidence was in one tenth of the range, and how often they ended the symptom. */
 export const CalibrationBucket = z.strictObject({
   from: z.number(),
   to: z.number(),

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { ApprovalRequest, OperationRecord, Remediation } from '../remediation/remediation.ts';
+import { ApprovalRequest, getOutcomeName, OperationRecord, Remediation } from '../remediation/remediation.ts';
 import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -85,8 +85,8 @@ export type Execution = z.infer<typeof Execution>;
 nameSchema({ Execution }, 'One run of a runbook, with the output of each step.');
 
 /** Returns an execution's status or, once it has ended, its outcome. */
-export const formatExecutionStatus = ({ status, outcome }: Remediation): string =>
-  status === 'ended' ? outcome.replace('_', ' ') : status;
+export const formatExecutionStatus = (remediation: Remediation): string =>
+  remediation.status === 'ended' ? getOutcomeName(remediation).replace('_', ' ') : remediation.status;
 
 /** Formats a step as `2. Restart` or `Rollback of 2. Restart`. */
 export const formatStepTitle = ({ direction, number, title }: ExecutionStep): string =>

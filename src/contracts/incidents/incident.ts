@@ -9,7 +9,7 @@ import { DependencyGraph, MetricChart } from '../diagnosis/impact.ts';
 import { SourcedCall } from '../remediation/plan.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
 
-/** The lifecycle status of an incident. These values are also the names that users see. */
+/** The lifecycle status of an incident. `getStatusName` returns the name that users see. */
 export const IncidentStatus = z.enum(['open', 'waiting', 'running', 'recovered', 'escalated', 'closed']);
 export type IncidentStatus = z.infer<typeof IncidentStatus>;
 nameSchema({ IncidentStatus }, 'The lifecycle status of an incident.');
@@ -19,7 +19,7 @@ export const statusMeanings: Record<IncidentStatus, string> = {
   open: 'Mendgate is investigating or preparing a fix',
   waiting: 'Needs a decision, or an approved fix has not started',
   running: 'A fix is being applied or verified',
-  recovered: 'The symptom ended after a fix',
+  recovered: 'The symptom ended after a fix or a mitigation',
   escalated: 'A user has to take over',
   closed: 'Ended without a verified fix',
 };
@@ -69,6 +69,8 @@ export const Incident = z.strictObject({
   /** Set when the incident is opened, and never changed. */
   project: z.string().optional(),
   status: IncidentStatus,
+  /** Set if its last recovery left a cause in place. */
+  isMitigated: z.literal(true).optional(),
   /** A one-sentence explanation of the status. */
   reason: z.string(),
   title: z.string(),
@@ -149,6 +151,10 @@ export const Incident = z.strictObject({
 });
 export type Incident = z.infer<typeof Incident>;
 nameSchema({ Incident }, 'The main record of an incident.');
+
+/** Returns the status that users see. A recovered incident whose cause remains is `mitigated`. */
+export const getStatusName = ({ status, isMitigated }: Pick<Incident, 'status' | 'isMitigated'>) =>
+  status === 'recovered' && isMitigated ? 'mitigated' : status;
 
 /** A stored alert with a reference to the original request body. */
 export const AlertRecord = z.strictObject({

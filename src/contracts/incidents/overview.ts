@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Citation } from '../knowledge/citation.ts';
-import type { Incident } from './incident.ts';
+import { getStatusName, type Incident } from './incident.ts';
 
 /**
  * What is broken and where, why, what was done, and what to do now. The console, the CLI and all notifications lay out
@@ -72,10 +72,15 @@ export function formatIncidentTitle({
 }
 
 /** Names an incident's status as lists and filters do, followed by its detail: `escalated: cause unknown`. */
-export function formatStatus({ status }: Pick<Incident, 'status'>, { label }: Pick<IncidentOverview, 'label'>): string {
+export function formatStatus(incident: Incident, { label }: Pick<IncidentOverview, 'label'>): string {
+  const status = getStatusName(incident);
   const detail = label.toLowerCase();
   return detail === status ? status : `${status}: ${detail}`;
 }
+
+/** Returns the heading of a notification about an event, which is that of the templates unless a recovery was not a fix. */
+export const getEventHeading = (headings: Record<string, string>, event: string, { state, label }: IncidentOverview) =>
+  event === 'recovered' && state === 'recovered' && label !== 'Recovered' ? label : headings[event];
 
 /** Lays out an overview as labeled lines of text, without its links. Empty sections are left out. */
 export function listOverviewSections(overview: IncidentOverview): { label: string; lines: string[] }[] {

@@ -97,11 +97,14 @@ export const Episode = Problem.extend({
   confidence: z.number().min(0).max(1).nullable(),
   /** Whether the plan is of a kind that can earn auto-approval. */
   canEarnAutonomy: z.boolean(),
-  /** `edited` means that an approver replaced the plan with another. */
-  decision: z.enum(['approved', 'auto_approved', 'rejected', 'edited', 'expired', 'manual']),
+  /** An approver has `edited` a plan by changing its values, and `replaced` it by selecting an alternative. */
+  decision: z.enum(['approved', 'auto_approved', 'rejected', 'edited', 'replaced', 'expired', 'manual']),
   comment: z.string().optional(),
-  /** `recurred` replaces `success` if the problem returns while the fix is in place. It counts as a failure. */
-  outcome: z.enum(['success', 'failure', 'recurred', 'unknown', 'not_run']),
+  /**
+   * `mitigated` means that the symptom ended and its cause remained. `recurred` replaces it or `success` if the problem
+   * returns while the fix is in place, and counts as a failure.
+   */
+  outcome: z.enum(['success', 'mitigated', 'failure', 'recurred', 'unknown', 'not_run']),
   /** Set if the problem returned within the recurrence window. */
   recurrence: z.strictObject({ at: Instant, incident: z.string(), wasFixUndone: z.boolean() }).optional(),
   observation: Observation,
@@ -114,6 +117,10 @@ export type Episode = z.infer<typeof Episode>;
 /** Whether the fix ran and did not solve the problem. */
 export const hasFailed = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
   outcome === 'failure' || outcome === 'recurred';
+
+/** Whether the symptom ended and stayed away, whether or not its cause was removed. */
+export const hasEndedSymptom = ({ outcome }: Pick<Episode, 'outcome'>): boolean =>
+  outcome === 'success' || outcome === 'mitigated';
 
 /** Sums over the episodes of one UTC day, so that reports never scan episodes. */
 export const DailyTotals = z.strictObject({

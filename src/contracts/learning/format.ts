@@ -2,6 +2,7 @@ import type { MetricsReport, StrategyResult } from '../api/analytics.ts';
 import { formatDuration } from '../common/time.ts';
 import { type RecommendedActionId, recommendedActions } from '../diagnosis/recommended-actions.ts';
 import type { Dataset } from './episode.ts';
+import type { StrategyCounts } from './strategy.ts';
 
 const missing = '–';
 const trendSignificanceLevel = 0.05;
@@ -28,6 +29,11 @@ export const formatPValue = (p: number): string => (p < 0.001 ? 'p < 0.001' : `p
 export const formatRecord = ({ successes, attempts }: Pick<StrategyResult, 'successes' | 'attempts'>): string =>
   attempts === 0 ? missing : `${successes} of ${attempts} (${formatRate(successes / attempts)})`;
 
+/** Formats a strategy's known results, such as `1 of 4 (25%), 2 mitigated`. */
+export const formatCounts = ({ successes, mitigations, failures }: StrategyCounts): string =>
+  formatRecord({ successes, attempts: successes + mitigations + failures }) +
+  (mitigations > 0 ? `, ${mitigations} mitigated` : '');
+
 const formatPoints = (change: number | null): string =>
   change === null ? missing : `${change > 0 ? '+' : ''}${(change * 100).toFixed(1)} points`;
 
@@ -44,7 +50,7 @@ export const listOutcomeMetrics = (report: MetricsReport): KeyMetric[] => [
   [
     'Success rate',
     formatRate(report.successRate),
-    `${report.successes} worked, ${report.failures} failed, ${report.unknown} unknown`,
+    `${report.successes} worked, ${report.mitigations} mitigated, ${report.failures} failed, ${report.unknown} unknown`,
   ],
   ['Time to recovery', formatSeconds(report.mttrSeconds), 'Mean time from the alert to a verified fix (MTTR)'],
   ['Problems that returned', String(report.recurrences), 'Soon after a fix had worked'],

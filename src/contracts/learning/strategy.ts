@@ -20,22 +20,28 @@ export function formatScope(scope: StrategyScope): string {
   return `${scope.namespace ? `namespace ${scope.namespace}` : 'resources without a namespace'} ${location}`;
 }
 
-/** Weighted evidence for and against a strategy, decayed to the time `at`. */
+/** Weighted evidence for and against a strategy's ending the symptom, decayed to the time `at`. */
 export const Weights = z.strictObject({ good: z.number(), bad: z.number(), at: Instant });
 export type Weights = z.infer<typeof Weights>;
 
-/** Exact totals of episodes. `attempts` is successes + failures + unknown; `failures` includes recurrences. */
-export const StrategyCounts = z.record(
-  z.enum(['attempts', 'successes', 'failures', 'unknown', 'recurrences', 'rejections', 'edits']),
-  z.int(),
-);
+/** Exact totals of episodes. `attempts` is successes + mitigations + failures + unknown; `failures` includes recurrences. */
+export const StrategyCounts = z.strictObject({
+  attempts: z.int(),
+  successes: z.int(),
+  mitigations: z.int().default(0),
+  failures: z.int(),
+  unknown: z.int(),
+  recurrences: z.int(),
+  rejections: z.int(),
+  edits: z.int(),
+});
 export type StrategyCounts = z.infer<typeof StrategyCounts>;
 
 /** The record of one fix on one resource. */
 export const FixRecord = AppliedFix.extend({
   counts: StrategyCounts,
   weights: Weights,
-  /** Its latest success or failure. */
+  /** Its latest known result. A mitigation has `worked` too. */
   last: z
     .strictObject({
       worked: z.boolean(),
@@ -56,7 +62,7 @@ export const StrategyUse = z.strictObject({
   incident: z.string(),
   cluster: z.string(),
   resource: Resource,
-  outcome: z.enum(['recovered', 'not_recovered', 'unknown']),
+  outcome: z.enum(['recovered', 'mitigated', 'not_recovered', 'unknown']),
   at: Instant,
 });
 export type StrategyUse = z.infer<typeof StrategyUse>;

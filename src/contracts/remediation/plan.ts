@@ -186,10 +186,13 @@ export const BlastRadius = z.strictObject({ workloads: z.int(), replicas: z.int(
 export type BlastRadius = z.infer<typeof BlastRadius>;
 nameSchema({ BlastRadius }, 'The workloads, replicas and services that a plan affects.');
 
-/** The strategy that a plan uses, and why it was selected. `remembered` repeats a fix from an earlier incident. */
+/**
+ * The strategy that a plan uses, and why it was selected. `remembered` repeats a fix from an earlier incident, and
+ * `fallback` is a mitigation beside a plan that removes the cause.
+ */
 export const StrategyChoice = z.strictObject({
   name: z.string(),
-  reason: z.enum(['default', 'highest_confidence_learned', 'reflection', 'remembered']),
+  reason: z.enum(['default', 'highest_confidence_learned', 'reflection', 'remembered', 'fallback']),
 });
 export type StrategyChoice = z.infer<typeof StrategyChoice>;
 

@@ -65,6 +65,10 @@ export const PlanSource = z.discriminatedUnion('type', [
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;
 
+/** Returns the outcome that users see. A recovery that leaves the cause in place is `mitigated`. */
+export const getOutcomeName = ({ outcome, recovery }: Pick<Remediation, 'outcome' | 'recovery'>) =>
+  outcome === 'recovered' && recovery === 'mitigated' ? recovery : outcome;
+
 /** Tracks one fix across attempts. */
 export const Remediation = z.strictObject({
   id: z.string(),

@@ -10,7 +10,7 @@ import { loadItem } from '../platform/store/read.ts';
 import { type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
 import type { FollowUp } from './llm-state.ts';
 import { buildFollowUpRow } from './past-incidents.ts';
-import { deriveActiveStatus, deriveFinalStatus } from './status.ts';
+import { deriveActiveStatus, deriveFinalStatus, hasMitigation } from './status.ts';
 import {
   buildEnding,
   buildNextInvestigation,
@@ -40,7 +40,14 @@ export async function buildOutcome(
   // An alert that fired during an undo must be investigated.
   if (previous && !incident.dirty && (await needsNoFollowUp(store, ended))) {
     const { remediations, ...ending } = previous;
-    const restored = await buildEnding(store, withChanges(stored, { remediations }), ending, origin);
+    const earlier = await loadRemediations(store, { ...incident, remediations });
+    const isMitigated = hasMitigation(earlier.map(({ value }) => value));
+    const restored = await buildEnding(
+      store,
+      withChanges(stored, { remediations }),
+      { ...ending, isMitigated },
+      origin,
+    );
     return combine({ writes: [reconciliation] }, restored);
   }
   const remediations = (await loadRemediations(store, incident))
@@ -79,7 +86,8 @@ export async function buildOutcome(
   }
   const writes = [buildFollowUpRow('index', incident, now), buildFollowUpRow('summarize', incident, now)];
   if (end.status === 'escalated') writes.push(reconciliation);
-  return combine({ writes }, await buildEnding(store, stored, { ...end, outcome: ended.outcome }, origin));
+  const ending = { ...end, outcome: ended.outcome, isMitigated: hasMitigation(remediations) };
+  return combine({ writes }, await buildEnding(store, stored, ending, origin));
 }
 
 /** Whether an undo changed nothing, or only removed a temporary fix. Users are told to do that, so it must not page them. */

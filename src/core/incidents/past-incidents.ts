@@ -1,6 +1,6 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getStatusName, type Incident } from '../../contracts/incidents/incident.ts';
 import { listAuthors } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
@@ -60,7 +60,7 @@ function toDocument({ incident, remediations, proposals, decisions }: IncidentDe
       ...plan.evidence.slice(0, 3).map(({ message }) => `Evidence: ${message}`),
     ].join('\n');
   });
-  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${status}`;
+  const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${getStatusName(incident)}`;
   return {
     path: getDocumentPath(id),
     title: normalizeLine(redactText(title), 300),

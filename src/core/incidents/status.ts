@@ -1,6 +1,6 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident, IncidentStatus } from '../../contracts/incidents/incident.ts';
-import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { getOutcomeName, type Remediation } from '../../contracts/remediation/remediation.ts';
 
 /**
  * Derives an incident's final status from its remediations: `recovered` if all were verified, `closed` if the rest were
@@ -29,6 +29,10 @@ export function deriveFinalStatus(
   );
   return { status: canClose ? 'closed' : 'escalated', reason };
 }
+
+/** Whether any of an incident's current remediations has ended its symptom and left the cause in place. */
+export const hasMitigation = (remediations: readonly Remediation[]): boolean =>
+  remediations.some((remediation) => getOutcomeName(remediation) === 'mitigated');
 
 const joinReasons = (remediations: readonly Remediation[]): string =>
   [...new Set(remediations.map(({ reason }) => reason))].join('; ');

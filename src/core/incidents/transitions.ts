@@ -5,7 +5,7 @@ import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Actor, AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getStatusName, type Incident } from '../../contracts/incidents/incident.ts';
 import { cancelApprovalRequest } from '../approvals/outbox.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -132,6 +132,7 @@ export async function buildCancellation(
 /** How automatic work on an incident ends. */
 export interface Ending extends Escalation, Pick<Incident, 'closedAs' | 'closedAt'> {
   status: 'recovered' | 'escalated' | 'closed';
+  isMitigated?: boolean;
 }
 
 /** Sets the final status of an incident that has no remediation in progress, and notifies users. */
@@ -156,6 +157,7 @@ export async function buildEnding(
     status,
     reason,
     closedAs,
+    isMitigated: ending.isMitigated || undefined,
     review: undefined,
     updatedAt: at,
     notified: undefined,
@@ -173,7 +175,7 @@ export async function buildEnding(
       ...(actor.kind === 'user' && { except: actor.id }),
     }),
   );
-  return { writes, log: [buildEntry(origin, 'incident_closed', id, { status, reason })] };
+  return { writes, log: [buildEntry(origin, 'incident_closed', id, { status: getStatusName(next), reason })] };
 }
 
 /** Returns the highest severity of an incident's alerts, and at least `medium`. */

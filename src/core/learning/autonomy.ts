@@ -1,6 +1,6 @@
 import type { Resource } from '../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import type { Episode } from '../../contracts/learning/episode.ts';
+import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
 import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import type { Policy, PolicyDecision, SettingRef } from '../../contracts/remediation/policy.ts';
@@ -171,7 +171,7 @@ function findException({ band, matched }: PolicyDecision, context: AutonomyConte
   if (!facts.hasRollback) return 'the plan has no tested rollback';
   if (facts.otherNamespaces?.length || facts.namespace !== getProblem(proposal).resource.namespace)
     return 'the plan changes another namespace';
-  if (episodes.some(({ outcome }) => outcome !== 'success')) return 'an earlier plan for this incident did not succeed';
+  if (!episodes.every(hasEndedSymptom)) return 'an earlier plan for this incident did not succeed';
   if (context.suspended) return 'this strategy has just failed in another plan';
   return findRevocation(context) ?? findLocalSetback(context) ?? findNewConnection(context);
 }

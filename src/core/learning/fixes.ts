@@ -60,10 +60,11 @@ export function getStrategyName(plan: Plan): string {
   return isFromLlm(plan) ? `llm:${plan.action.id}` : plan.action.id;
 }
 
-/** Whether Mendgate selected the plan from its own candidates, no human or LLM supplied a value, it can be undone, and it is no revert. */
+/** Whether Mendgate selected the plan from its own candidates and not as a fallback, no human or LLM supplied a value, it can be undone, and it is no revert. */
 export const canEarnAutonomy = ({ plan, hasSuppliedInputs }: Pick<Proposal, 'plan' | 'hasSuppliedInputs'>): boolean =>
   plan.strategy !== undefined &&
   plan.strategy.reason !== 'remembered' &&
+  plan.strategy.reason !== 'fallback' &&
   !isFromLlm(plan) &&
   !isFromUserRule(plan) &&
   !isRevertAction(plan.action.id) &&

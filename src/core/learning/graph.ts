@@ -45,6 +45,6 @@ async function listStrategies(store: Store, { tenant, dataset, cause }: GraphSco
 
 function toSolution({ cause, name, counts: { successes, failures }, recent }: Strategy): Solution {
   const uses = successes + failures;
-  const known = recent.filter(({ outcome }) => outcome !== 'unknown');
+  const known = recent.filter(({ outcome }) => outcome === 'recovered' || outcome === 'not_recovered');
   return { cause, action: name, uses, successes, successRate: successes / uses, recent: known };
 }

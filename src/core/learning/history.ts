@@ -99,7 +99,7 @@ async function buildRecurrence(
   step: StepId,
 ) {
   const { at, incident, wasFixUndone } = recurrence;
-  const revised: Episode = { ...episode, recurrence, outcome: wasFixUndone ? 'success' : 'recurred' };
+  const revised: Episode = { ...episode, recurrence, outcome: wasFixUndone ? episode.outcome : 'recurred' };
   const { writes, log } = await buildLearning(store, revised, settings, step);
   const place = incident === episode.incident ? '' : ` in incident ${incident}`;
   const delay = formatDuration(secondsBetween(episode.at, at));

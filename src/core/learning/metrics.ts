@@ -68,6 +68,7 @@ function computeMetrics(sums: Sums): PeriodMetrics {
   return {
     episodes: get('episodes'),
     successes: get('successes'),
+    mitigations: get('mitigations'),
     failures: get('failures'),
     unknown: get('unknown'),
     notRun: get('notRun'),
@@ -76,7 +77,7 @@ function computeMetrics(sums: Sums): PeriodMetrics {
     recurrences: get('recurrences'),
     strategiesLearned: get('strategiesLearned'),
     reflections: get('reflections'),
-    successRate: divide(get('successes'), get('successes') + get('failures')),
+    successRate: divide(get('successes'), get('successes') + get('mitigations') + get('failures')),
     mttrSeconds: meanSeconds('total'),
     phaseSeconds: {
       diagnosis: meanSeconds('diagnosis'),
@@ -115,10 +116,10 @@ function computeTrend(
   newestFirst: readonly DailyTotals[],
 ): Pick<MetricsReport, 'learningVelocity' | 'learningVelocityPValue'> {
   const days = newestFirst
-    .map(({ sums: { successes = 0, failures = 0 } }, age) => ({
+    .map(({ sums: { successes = 0, mitigations = 0, failures = 0 } }, age) => ({
       week: -age / 7,
       successes,
-      attempts: successes + failures,
+      attempts: successes + mitigations + failures,
     }))
     .filter(({ attempts }) => attempts > 0);
   if (days.length < 2) return { learningVelocity: null, learningVelocityPValue: null };

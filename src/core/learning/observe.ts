@@ -2,7 +2,7 @@ import { median, medianAbsoluteDeviation } from 'simple-statistics';
 import { truncateText } from '../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { Episode, Observation, UsageChange } from '../../contracts/learning/episode.ts';
+import { type Episode, hasEndedSymptom, type Observation, type UsageChange } from '../../contracts/learning/episode.ts';
 import type {
   ApprovalRequest,
   Decision,
@@ -76,17 +76,19 @@ function getDecision({ request, proposal, verification }: Attempt): Episode['dec
   if (request.replacedBy !== undefined) return 'edited';
   // Entering the values that a plan asked for is not a vote against it.
   const { action = proposal.plan.action.id, finding } = selectedAlternative ?? {};
-  return finding !== undefined || action !== proposal.plan.action.id ? 'edited' : undefined;
+  return finding !== undefined || action !== proposal.plan.action.id ? 'replaced' : undefined;
 }
 
 const hasFailedStep = ({ operations, isStopped }: Attempt): boolean =>
   !isStopped && operations.some(({ outcome }) => outcome === 'failed');
 
+const recoveryOutcomes = { fixed: 'success', mitigated: 'mitigated', unrelated: 'unknown' } as const;
+
 /** Only evidence counts. A timeout, a lost response or the kill switch says nothing about the fix. */
 function getOutcome(attempt: Attempt): Episode['outcome'] {
   const { verification, remediation } = attempt;
   if (verification === undefined) return 'not_run';
-  if (verification.verdict === 'recovered') return remediation.recovery === 'unrelated' ? 'unknown' : 'success';
+  if (verification.verdict === 'recovered') return recoveryOutcomes[remediation.recovery ?? 'fixed'];
   if (verification.effect === 'better') return 'unknown';
   const wasGivenUp = verification.verdict === 'timed_out' && remediation.outcome === 'rolled_back';
   return verification.verdict === 'not_recovered' || wasGivenUp || hasFailedStep(attempt) ? 'failure' : 'unknown';
@@ -113,7 +115,8 @@ function buildObservation(attempt: Attempt, outcome: Episode['outcome']): Observ
   };
   if (outcome === 'failure')
     observation.failureMode = verification?.failureMode ?? (hasFailedStep(attempt) ? 'step_failed' : 'unhealthy');
-  if (outcome === 'success') observation.anomalies = findAnomalies(getDuration({ observation }), attempt.durations);
+  if (hasEndedSymptom({ outcome }))
+    observation.anomalies = findAnomalies(getDuration({ observation }), attempt.durations);
   if (usage) observation.anomalies.push(...findUsageAnomalies(usage));
   if (verification?.verdict === 'unverified')
     observation.anomalies.push('The target is healthy, but a symptom is not known to have ended.');

@@ -9,32 +9,44 @@ import { describeExhaustion, findExhaustedField, isNoStronger, listAmounts, list
 import { addWeights, estimateSuccess, negate, refineEstimate } from './estimate.ts';
 import { getStrategyName, hashFix } from './fixes.ts';
 import type { History } from './history.ts';
+import { countRecoveries } from './strategies.ts';
 
 /** A plan to choose from. A remembered one comes from an earlier incident instead of the current evidence. */
 export interface UnrankedPlan {
   plan: Plan;
   isRemembered?: boolean;
+  /** Whether the plan reverses the change that the diagnosis blames. */
+  removesBlamedChange?: boolean;
 }
+
+/** A viable plan with what is known about it. */
+type Candidate = UnrankedPlan & { records: Records; advice: number; balance: number };
 
 /** Rules list their best fix first, so the others start from a lower prior until they have worked on the resource. */
 const alternativeDiscount = 0.8;
 
 /**
  * Orders plans by the last reflection's advice, then by whether they have mostly worked on the resource, then by their
- * estimated probability of success, and states the basis of each. Without a history, the order is unchanged.
+ * estimated probability of success, and states the basis of each. A mitigation that is only a fallback comes after the
+ * other plans, whatever its record. Apart from that, the order is unchanged without a history.
  *
  * @returns The plans, and why the others are left out.
  */
 export function rankPlans(candidates: readonly UnrankedPlan[], history: History): BuiltPlans {
   const checked = candidates.map((candidate) => ({ ...candidate, exclusion: findExclusion(candidate.plan, history) }));
-  const viable = checked.filter(({ exclusion }) => exclusion === undefined);
-  const assessed = viable.map((candidate, _, [first = candidate]) => assess(candidate, first.plan, history));
+  const assessed = checked
+    .filter(({ exclusion }) => exclusion === undefined)
+    .map((candidate) => addRecords(candidate, history))
+    .map((candidate, _, all) => ({ ...candidate, isFallback: isFallback(candidate, all) }))
+    .sort((a, b) => Number(a.isFallback) - Number(b.isFallback))
+    .map((candidate, _, [first = candidate]) => ({ ...candidate, ...assess(candidate, first.plan, history) }));
   // Actions that make the same change are one choice, which ranks as the first of them does.
   const plans = [...Map.groupBy(assessed, ({ plan }) => hashFix(plan)).values()]
     .flatMap(([first, ...same]) => (first ? { ...first, same: same.map(({ plan }) => plan) } : []))
     .sort(
       (a, b) =>
         Number(needsInputs(a.plan)) - Number(needsInputs(b.plan)) ||
+        Number(a.isFallback) - Number(b.isFallback) ||
         b.advice - a.advice ||
         b.balance - a.balance ||
         b.estimate - a.estimate,
@@ -44,6 +56,27 @@ export function rankPlans(candidates: readonly UnrankedPlan[], history: History)
 }
 
 const needsInputs = ({ inputs }: Plan): boolean => inputs !== undefined;
+
+/**
+ * Whether a plan is a mitigation although the cause can be removed: by reversing the blamed change, or by a fix that the
+ * diagnosis lists earlier and that has not proved useless on the resource.
+ */
+const isFallback = (candidate: Candidate, all: readonly Candidate[]): boolean =>
+  candidate.plan.remainingCause !== undefined &&
+  all.some(
+    ({ plan, removesBlamedChange, advice, balance }, index) =>
+      plan.remainingCause === undefined &&
+      !needsInputs(plan) &&
+      (removesBlamedChange || (index < all.indexOf(candidate) && advice >= 0 && balance >= 0)),
+  );
+
+function addRecords(candidate: UnrankedPlan, { strategies, attempts }: History): Candidate {
+  const name = getStrategyName(candidate.plan);
+  const records = findRecords(strategies, name, hashFix(candidate.plan));
+  const suggestion = attempts.findLast(hasFailed)?.reflection?.suggestions.find(({ strategy }) => strategy === name);
+  const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
+  return { ...candidate, records, advice, balance: getBalance(records.fix) };
+}
 
 /** The records of one plan, from the widest to the narrowest. */
 interface Records {
@@ -62,7 +95,7 @@ function findRecords(strategies: readonly Strategy[], name: string, hash: string
 
 const hasHistory = (record: { counts: StrategyCounts } | undefined): boolean =>
   record !== undefined &&
-  record.counts.successes + record.counts.failures + record.counts.rejections + record.counts.edits > 0;
+  countRecoveries(record.counts) + record.counts.failures + record.counts.rejections + record.counts.edits > 0;
 
 /** Splits the nested records of a strategy so that no outcome counts twice, and leaves out the fix's own. */
 function listEvidence({ cause, namespace, resource, fix }: Records, settings: LearningSettings): Weights[] {
@@ -73,10 +106,9 @@ function listEvidence({ cause, namespace, resource, fix }: Records, settings: Le
   );
 }
 
-function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: History) {
+function assess(candidate: Candidate & { isFallback: boolean }, first: Plan, history: History) {
+  const { plan, records } = candidate;
   const { strategies, attempts, settings, now } = history;
-  const name = getStrategyName(plan);
-  const records = findRecords(strategies, name, hashFix(plan));
   const hasWorkedHere = (records.fix?.weights.good ?? 0) > 0.01;
   const prior =
     plan === first || hasWorkedHere
@@ -85,13 +117,18 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
   // How reverts of other changes went says nothing about whether this one is the cause.
   const evidence = isRevertAction(plan.action.id) ? [] : listEvidence(records, settings);
   const inherited = estimateSuccess(prior, evidence, now, settings);
-  const estimate = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
+  const learned = records.fix ? refineEstimate(inherited, records.fix.weights, now, settings) : inherited;
+  // Approvers compare these numbers, so a record must not make a fallback look better than the fix.
+  const estimate = candidate.isFallback ? Math.min(learned, plan.confidence) : learned;
   const lastFailure = attempts.findLast(hasFailed);
-  const suggestion = lastFailure?.reflection?.suggestions.find(({ strategy }) => strategy === name);
   const record = describeRecord(records);
-  const strategy: StrategyChoice = { name, reason: record ? 'highest_confidence_learned' : 'default' };
-  if (suggestion?.kind === 'prefer') strategy.reason = 'reflection';
-  if (isRemembered) strategy.reason = 'remembered';
+  const strategy: StrategyChoice = {
+    name: getStrategyName(plan),
+    reason: record ? 'highest_confidence_learned' : 'default',
+  };
+  if (candidate.advice > 0) strategy.reason = 'reflection';
+  if (candidate.isFallback) strategy.reason = 'fallback';
+  if (candidate.isRemembered) strategy.reason = 'remembered';
   const basis = [
     record ?? 'no outcomes yet',
     ...(lastFailure ? [`retry after "${lastFailure.fix.title}" failed`] : []),
@@ -99,8 +136,7 @@ function assess({ plan, isRemembered }: UnrankedPlan, first: Plan, history: Hist
   ].join('; ');
   // Rounding down keeps an estimate from reaching a threshold that it is below.
   const confidence = strategies.some(hasHistory) ? Math.floor(estimate * 100 + 1e-6) / 100 : plan.confidence;
-  const advice = suggestion === undefined ? 0 : { prefer: 1, avoid: -1 }[suggestion.kind];
-  return { plan: { ...plan, strategy, basis, confidence }, estimate, advice, balance: getBalance(records.fix) };
+  return { plan: { ...plan, strategy, basis, confidence }, estimate };
 }
 
 /**
@@ -124,9 +160,11 @@ function describeRecord({ cause, namespace, resource, fix }: Records): string | 
   ];
   const { record, place } = places.find((item) => hasHistory(item.record)) ?? {};
   if (record === undefined) return undefined;
-  const { successes, failures, rejections, edits } = record.counts;
+  const { successes, mitigations, failures, rejections, edits } = record.counts;
+  const runs = formatTimes(successes + mitigations + failures);
   const parts = [
-    ...(successes + failures > 0 ? [`worked ${successes} of ${formatTimes(successes + failures)}`] : []),
+    ...(successes > 0 || (failures > 0 && mitigations === 0) ? [`worked ${successes} of ${runs}`] : []),
+    ...(mitigations > 0 ? [`mitigated ${mitigations} of ${runs}`] : []),
     ...(rejections + edits > 0 ? [`declined ${formatTimes(rejections + edits)}`] : []),
   ];
   const others = record === fix ? (resource?.counts.failures ?? 0) - failures : 0;

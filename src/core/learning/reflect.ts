@@ -2,11 +2,12 @@ import { mean } from 'simple-statistics';
 import * as z from 'zod';
 import { truncateText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
-import type { Episode, FailureMode, Reflection } from '../../contracts/learning/episode.ts';
+import { type Episode, type FailureMode, hasEndedSymptom, type Reflection } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
 import { redactText } from '../platform/common/redaction.ts';
+import { countRecoveries } from './strategies.ts';
 
 type Settings = LearningSettings['reflection'];
 type Subject = Pick<Episode, 'strategy' | 'decision' | 'comment' | 'outcome' | 'observation'>;
@@ -35,7 +36,7 @@ export function reflectByRules(subject: Subject, strategies: readonly Strategy[]
     ...(comment ? [`The approver wrote: ${comment}`] : []),
     ...(records.length === 0 ? [`There was no earlier record of ${strategy}.`] : describeRecords(records)),
   ].slice(0, insightsByDepth[depth]);
-  const isKnown = outcome === 'success' || outcome === 'failure';
+  const isKnown = hasEndedSymptom(subject) || outcome === 'failure';
   const isExplained = isKnown ? observation.failureMode !== 'unhealthy' : Boolean(comment);
   const quality = mean([Number(isKnown), Number(isExplained), insights.length / insightsByDepth[depth]]);
   return {
@@ -52,8 +53,11 @@ const toStoredText = (text: string): string => truncateText(redactText(text), 50
 function explainOutcome({ outcome, decision, observation: { failureMode = 'unhealthy', seconds } }: Subject): string {
   if (outcome === 'failure') return explanations[failureMode];
   if (outcome === 'unknown') return 'There is no evidence of recovery or failure, so the attempt counts as neither.';
+  if (outcome === 'mitigated') return 'The symptom ended, but its cause remains.';
   if (outcome === 'success')
     return `The fix worked, ${Math.round(seconds.total ?? 0)} seconds after the incident opened.`;
+  if (decision === 'replaced')
+    return 'An approver selected an alternative, which does not lower the rank of this plan.';
   return decision === 'expired'
     ? 'Nobody decided in time, which says nothing about the fix.'
     : 'An approver declined the plan, which lowers its rank.';
@@ -65,7 +69,7 @@ const describeRecords = (records: readonly Strategy[]): string[] =>
     .filter(({ counts }, index) => counts.attempts > (records[index - 1]?.counts.attempts ?? 0))
     .map(
       ({ name, counts, scope }) =>
-        `Before this, ${name} worked in ${counts.successes} of ${counts.attempts} attempts for ${formatScope(scope)}.`,
+        `Before this, ${name} ended the symptom in ${countRecoveries(counts)} of ${counts.attempts} attempts for ${formatScope(scope)}.`,
     );
 
 function suggest({ outcome, strategy, observation }: Subject): Reflection['suggestions'] {

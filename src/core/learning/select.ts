@@ -1,4 +1,5 @@
 import { isRevertAction } from '../../contracts/changes/revert.ts';
+import { listBlamed } from '../../contracts/changes/suspect.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
 import type { FixRecord } from '../../contracts/learning/strategy.ts';
@@ -25,10 +26,12 @@ export async function selectBestPlan(ports: SelectionPorts, options: SelectOptio
   const canRecall = isFromRules && chosen?.inputs === undefined;
   // The history is kept by object, but a model can attach the same change to a finding on another one.
   const spent = isFromRules && !options.isFollowUp ? [] : await listSpentFixes(ports.store, incident);
+  const isChangeBlamed = listBlamed(finding.analysis).length > 0;
   const rank = (built: Plan[]) => {
     const plans = built.filter((plan) => findRepeat(plan, spent) === undefined);
     const recalled = canRecall ? recallFixes(history, built, options) : [];
-    const ranked = rankPlans([...plans.map((plan) => ({ plan })), ...recalled], history);
+    const derived = plans.map((plan) => ({ plan, removesBlamedChange: isChangeBlamed && plan.reverses !== undefined }));
+    const ranked = rankPlans([...derived, ...recalled], history);
     return { ...ranked, refusals: [...built.flatMap((plan) => findRepeat(plan, spent) ?? []), ...ranked.refusals] };
   };
   return selectPlan({ ...options, rank });
@@ -44,16 +47,19 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
       // Only the change history of this incident can say what to revert.
       .filter(({ call }) => !isRevertAction(call.id))
       .filter((fix) => fix.last?.worked && fix.weights.good > 0.01 && !isDerived(fix))
-      .flatMap(({ call, hash, last }) => {
+      .flatMap(({ call, hash, last, counts }) => {
         const { analysis, affected, otherFaults } = options.finding;
+        const isMitigation = counts.mitigations > 0;
         const action: SourcedCall = {
           ...call,
           source: 'history',
-          reason: `The same change fixed incident ${last?.incident}.`,
+          reason: `The same change ${isMitigation ? 'mitigated' : 'fixed'} incident ${last?.incident}.`,
         };
         const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
         const isSame = 'plan' in result && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
-        return isSame ? [{ plan: result.plan, isRemembered: true }] : [];
+        // Planning takes a value from the history for a repair.
+        const remaining = isMitigation && { remainingCause: 'the change does not remove what led to the failure' };
+        return isSame ? [{ plan: { ...remaining, ...result.plan }, isRemembered: true }] : [];
       })
   );
 }

@@ -1,5 +1,5 @@
 import type { Instant } from '../../contracts/common/time.ts';
-import { type Episode, hasFailed, type Problem } from '../../contracts/learning/episode.ts';
+import { type Episode, hasEndedSymptom, hasFailed, type Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import {
   type FixRecord,
@@ -21,6 +21,7 @@ const maxConnections = 50;
 const noCounts: StrategyCounts = {
   attempts: 0,
   successes: 0,
+  mitigations: 0,
   failures: 0,
   unknown: 0,
   recurrences: 0,
@@ -69,18 +70,22 @@ export function createStrategy(
 const countEpisode = ({ outcome, decision }: Episode): StrategyCounts => ({
   attempts: Number(outcome !== 'not_run'),
   successes: Number(outcome === 'success'),
+  mitigations: Number(outcome === 'mitigated'),
   failures: Number(hasFailed({ outcome })),
   unknown: Number(outcome === 'unknown'),
   recurrences: Number(outcome === 'recurred'),
   rejections: Number(decision === 'rejected'),
-  edits: Number(decision === 'edited'),
+  edits: Number(decision === 'edited' || decision === 'replaced'),
 });
 
 function addCounts(a: StrategyCounts, b: StrategyCounts, sign = 1): StrategyCounts {
   const total = { ...a };
-  for (const name of StrategyCounts.keyType.options) total[name] += sign * b[name];
+  for (const name of StrategyCounts.keyof().options) total[name] += sign * b[name];
   return total;
 }
+
+/** Counts the runs that ended the symptom, whether or not they removed its cause. */
+export const countRecoveries = ({ successes, mitigations }: StrategyCounts): number => successes + mitigations;
 
 /** What an episode, or a revision of one, adds to its strategy. */
 export interface Contribution {
@@ -97,9 +102,11 @@ export function getContribution(
 ): Contribution {
   const { tenant, dataset, cause, cluster, resource, fix, at } = episode;
   const counts = addCounts(countEpisode(episode), previous ? countEpisode(previous) : noCounts, -1);
-  const bad = counts.failures + (counts.rejections + counts.edits) * settings.rejectionWeight;
+  // Selecting an alternative says nothing about whether this plan would work. The alternative gets its own record.
+  const declines = episode.decision === 'replaced' ? 0 : counts.rejections + counts.edits;
+  const weights = { good: countRecoveries(counts), bad: counts.failures + declines * settings.rejectionWeight, at };
   const problem = { tenant, dataset, cause, cluster, resource };
-  return { episode, counts, change: { problem, fix: fix.hash, weights: { good: counts.successes, bad, at } } };
+  return { episode, counts, change: { problem, fix: fix.hash, weights } };
 }
 
 /** Whether the weights say anything about a strategy. */
@@ -129,8 +136,8 @@ export function applyContribution(
   settings: LearningSettings,
 ): Strategy {
   const { episode, counts, change } = contribution;
-  const duration = counts.successes > 0 ? getDuration(episode) : undefined;
-  const connections = counts.successes > 0 ? (episode.connections ?? []) : [];
+  const duration = countRecoveries(counts) > 0 ? getDuration(episode) : undefined;
+  const connections = countRecoveries(counts) > 0 ? (episode.connections ?? []) : [];
   const counted: Strategy = {
     ...strategy,
     version: strategy.version + Number(hasWeight(change.weights)),
@@ -148,7 +155,7 @@ export function applyContribution(
 function updateUses(uses: readonly StrategyUse[], { episode, counts }: Contribution): StrategyUse[] {
   const { id, incident, cluster, resource, at } = episode;
   const verdict = hasFailed(episode) ? 'not_recovered' : 'recovered';
-  const outcome = episode.outcome === 'unknown' ? 'unknown' : verdict;
+  const outcome = episode.outcome === 'unknown' || episode.outcome === 'mitigated' ? episode.outcome : verdict;
   const use: StrategyUse = { episode: id, incident, cluster, resource, outcome, at };
   return counts.attempts > 0
     ? [use, ...uses].slice(0, maxUses)
@@ -162,7 +169,7 @@ export const isRevoked = ({ autonomy }: Pick<Strategy, 'autonomy'>): boolean =>
 function updateFixes(fixes: readonly FixRecord[], { episode, counts }: Contribution): FixRecord[] {
   const { id, fix, at, incident, thread, outcome } = episode;
   const known = fixes.find(({ hash }) => hash === fix.hash);
-  const worked = outcome === 'success';
+  const worked = hasEndedSymptom(episode);
   const wasInsufficient = outcome === 'recurred' || episode.observation.failureMode === 'cause_persisted';
   const updated: FixRecord = {
     ...fix,
@@ -183,18 +190,18 @@ function updateAutonomy(
   if (counts.failures + counts.rejections + counts.edits > 0) {
     if (autonomy?.status === 'granted' || autonomy?.wasRevoked)
       return { results: [], autonomy: { status: 'revoked', at, reason: describeEpisode(episode) } };
-    const wasCounted = counts.successes < 0 && episode.canEarnAutonomy && earlier.includes(true);
+    const wasCounted = countRecoveries(counts) < 0 && episode.canEarnAutonomy && earlier.includes(true);
     const kept = wasCounted ? earlier.toSpliced(earlier.lastIndexOf(true), 1) : earlier;
     return {
       results: [...kept, false].slice(-maxResults),
       ...(autonomy?.status === 'suggested' && { autonomy: undefined }),
     };
   }
-  if (counts.successes <= 0 || !episode.canEarnAutonomy) return {};
+  if (countRecoveries(counts) <= 0 || !episode.canEarnAutonomy) return {};
   const results = [...earlier, true].slice(-maxResults);
   if (scope.level === 'cause' || autonomy?.status === 'granted') return { results };
   if (!isProvenReliable(results, suggestAutonomy)) return { results };
-  const reason = `worked ${results.filter(Boolean).length} of the last ${results.length} times`;
+  const reason = `ended the symptom ${results.filter(Boolean).length} of the last ${results.length} times`;
   return {
     results,
     autonomy: { status: 'suggested', at, reason, ...(isRevoked({ autonomy }) && { wasRevoked: true }) },
@@ -205,6 +212,7 @@ function updateAutonomy(
 export function describeEpisode({ fix, outcome, decision, incident }: Episode): string {
   const result = {
     success: 'worked',
+    mitigated: 'mitigated the problem',
     failure: 'failed',
     recurred: 'did not last',
     unknown: 'had an unknown result',

@@ -1,5 +1,5 @@
 import { Phase } from '../../contracts/api/analytics.ts';
-import { type DailyTotals, type Episode, hasFailed } from '../../contracts/learning/episode.ts';
+import { type DailyTotals, type Episode, hasEndedSymptom, hasFailed } from '../../contracts/learning/episode.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
@@ -15,7 +15,7 @@ const maxCausesPerDay = 500;
 
 /** Whether Mendgate ran the fix and knows the result. Manual fixes are recorded only if they work, so they would bias rates. */
 export const hasVerdict = (episode: Episode): boolean =>
-  episode.decision !== 'manual' && (episode.outcome === 'success' || hasFailed(episode));
+  episode.decision !== 'manual' && (hasEndedSymptom(episode) || hasFailed(episode));
 
 /** Adds `terms` to `sums` in place, or subtracts them if `sign` is -1. */
 export function addSums(sums: Sums, terms: Sums, sign = 1): void {
@@ -24,7 +24,8 @@ export function addSums(sums: Sums, terms: Sums, sign = 1): void {
 
 const getTerms = (episode: Episode): Sums => ({
   episodes: 1,
-  successes: Number(hasVerdict(episode) && !hasFailed(episode)),
+  successes: Number(hasVerdict(episode) && episode.outcome === 'success'),
+  mitigations: Number(episode.outcome === 'mitigated'),
   failures: Number(hasVerdict(episode) && hasFailed(episode)),
   unknown: Number(episode.outcome === 'unknown'),
   notRun: Number(episode.outcome === 'not_run'),
@@ -38,7 +39,7 @@ const getTerms = (episode: Episode): Sums => ({
 });
 
 function getRecoveryTerms({ outcome, observation: { seconds } }: Episode): Sums {
-  if ((outcome !== 'success' && outcome !== 'recurred') || seconds.total === null) return {};
+  if ((!hasEndedSymptom({ outcome }) && outcome !== 'recurred') || seconds.total === null) return {};
   const terms: Sums = { recoveries: 1, 'seconds.total': seconds.total };
   let remaining = seconds.total;
   for (const phase of Phase.options) {
@@ -50,9 +51,9 @@ function getRecoveryTerms({ outcome, observation: { seconds } }: Episode): Sums 
 }
 
 function getCalibrationTerms(episode: Episode): Sums {
-  const { confidence, outcome } = episode;
+  const { confidence } = episode;
   if (confidence === null || !hasVerdict(episode)) return {};
-  const worked = Number(outcome === 'success');
+  const worked = Number(hasEndedSymptom(episode));
   const bucket = Math.min(bucketCount - 1, Math.floor(confidence * bucketCount));
   return {
     predictions: 1,

@@ -12,7 +12,12 @@ import {
   type IncidentEmailEvent,
 } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type IncidentOverview, listExternalLinks, listOverviewSections } from '../../contracts/incidents/overview.ts';
+import {
+  getEventHeading,
+  type IncidentOverview,
+  listExternalLinks,
+  listOverviewSections,
+} from '../../contracts/incidents/overview.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import {
   describePlan,
@@ -273,7 +278,7 @@ export function renderIncidentEmail(
       .filter((paragraph) => paragraph !== '{reason}' || message !== ''),
     variables: {
       ...buildCommonVariables({ user, incident, overview }),
-      event: events[event],
+      event: getEventHeading(events, event, overview) ?? event,
       location:
         [formatLocation(incident), incident.namespace, incident.workload].filter(Boolean).join('/') ||
         (incident.resource?.name ?? 'an unknown location'),

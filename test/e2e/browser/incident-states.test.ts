@@ -189,7 +189,7 @@ test('a mitigation is undone from the page, and the incident is erased', { timeo
   });
   const { page, inspect, expectAnswers } = await openConsole(server);
   await expectAnswers(id, 'recovered', 'mitigated');
-  await page.getByText('recovered: mitigated', { exact: true }).waitFor();
+  await page.locator('.mg-incident-status').getByText('mitigated', { exact: true }).waitFor();
 
   await page.getByRole('button', { name: 'Undo this fix' }).click();
   await submitDialog(page, 'Undo this fix', { Reason: 'The campaign is over' });

@@ -17,7 +17,7 @@ import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
 import { loadVerifications } from '../remediation.ts';
-import { isExecuting, isFailedUndo } from '../status.ts';
+import { hasMitigation, isExecuting, isFailedUndo } from '../status.ts';
 
 type Records = Pick<IncidentRecords, 'incident' | 'findings' | 'remediations' | 'proposals' | 'operations'> & {
   /** By proposal ID. */
@@ -95,7 +95,7 @@ const identifyCall = ({ id, target, params }: ActionCall, object: Target): strin
 export function listRequestableCalls(records: Records): RequestableCall[] {
   const { incident, findings, remediations } = records;
   const current = remediations.filter(({ id }) => incident.remediations.includes(id));
-  const isMitigated = incident.status === 'recovered' && current.some(({ recovery }) => recovery === 'mitigated');
+  const isMitigated = incident.status === 'recovered' && hasMitigation(current);
   if (hasEnded(incident.status) && !isMitigated) return [];
   // Until an undo has run, the fix is in effect, and the problem that these calls depend on may be gone.
   if (current.some((item) => isFailedUndo(item) || (item.source.type === 'undo' && item.status !== 'ended'))) return [];

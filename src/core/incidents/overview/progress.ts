@@ -201,15 +201,16 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
     facts,
     ({ id, outcome }) => outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(id)),
   ).filter((plan) => !unproven.includes(plan));
-  const commands = fixes.flatMap(({ reverses }) => reverses?.command ?? []);
+  // A mitigation does not belong in the manifests. The fix for its cause does.
+  const lasting = fixes.filter(({ remainingCause }) => remainingCause === undefined);
+  const commands = lasting.flatMap(({ reverses }) => reverses?.command ?? []);
   const temporary = listControls(facts).filter(
     ({ type, id }) =>
       type === 'undo' &&
       facts.remediations.some((item) => item.proposal === id && item.outcome === 'recovered') &&
       facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
   );
-  const isOnlyInCluster = fixes
-    .filter((plan) => !isTemporary(plan))
+  const isOnlyInCluster = lasting
     .flatMap(({ steps }) => steps)
     .some(
       (step) =>

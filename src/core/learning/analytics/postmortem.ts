@@ -4,6 +4,7 @@ import { formatAwsLocation, formatResource } from '../../../contracts/common/res
 import { normalizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
+import { getStatusName } from '../../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
 
@@ -105,7 +106,7 @@ function describeSummary({ incident, summary }: IncidentDetails, durations: Inci
   return [
     summary ? `${escapeText(summary.text)} _(Written by an LLM.)_` : '',
     formatList([
-      `Status: ${incident.status} (${incident.reason})`,
+      `Status: ${getStatusName(incident)} (${incident.reason})`,
       `Severity: ${incident.correction?.severity ?? incident.triage?.severity ?? 'not triaged'}`,
       `Location: ${formatAwsLocation(incident.resource) ?? (incident.cluster ? `cluster ${incident.cluster}` : 'outside Kubernetes, or unknown')}`,
       `First alert: ${formatTime(durations.receivedAt)} UTC, from ${incident.source}`,
@@ -185,6 +186,7 @@ function listActionItems({ incident, episodes = [] }: IncidentDetails): string[]
   const gaps = incident.diagnosis?.evidenceGaps ?? [];
   const items = episodes.flatMap(({ outcome, fix, recurrence, observation }) => [
     outcome === 'success' && `Make sure that the next deployment keeps this change: ${fix.title}`,
+    outcome === 'mitigated' && `Remove the cause, and then review this mitigation: ${fix.title}`,
     outcome === 'unknown' && `Check whether this change worked: ${fix.title}`,
     hasFailed({ outcome }) && `Review why this change did not solve the problem: ${fix.title}`,
     recurrence !== undefined && `Find out why the problem returned in incident ${recurrence.incident}`,

@@ -5,8 +5,8 @@ import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
+import { getStatusName, type Incident } from '../../../contracts/incidents/incident.ts';
+import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { describePlan } from '../../../contracts/remediation/description.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
@@ -107,11 +107,12 @@ export async function buildMessage(
     return { ...common, ...(await describeRequest(ports, request, facts)) };
   }
 
-  const headings: Record<string, string> = (await ports.settings.read(tenant, 'emails')).value.incident.events;
+  const { events } = (await ports.settings.read(tenant, 'emails')).value.incident;
   const overview = await loadOverview(ports.store, snapshot.incident, 'channel');
+  const heading = getEventHeading(events, event, overview) ?? `Incident ${getStatusName(snapshot.incident)}`;
   return {
     ...common,
-    title: sanitize(`${headings[event] ?? `Incident ${incident.status}`}: ${overview.title}`),
+    title: sanitize(`${heading}: ${overview.title}`),
     facts: [
       ...toFacts({ Details: text, Severity: incident.severity }),
       ...listOverviewSections(overview).map(({ label, lines }) => ({

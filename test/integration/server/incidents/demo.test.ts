@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { expect, test } from 'vitest';
 import { formatIncident } from '../../../../src/cli/output/incident.ts';
 import { formatRequest } from '../../../../src/cli/output/plan.ts';
@@ -7,6 +8,7 @@ import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
+import { getStatusName } from '../../../../src/contracts/incidents/incident.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
@@ -94,6 +96,43 @@ test('only the harmful one of five changes is reverted, also when the outage is 
     expect(await runOutage(server, scenario), scenario).toEqual(recovered);
   const { body } = await server.send('GET', '/api/v1/changes?cluster=demo', { as: 'ada' });
   expect(ChangeList.parse(body).gaps.filter(({ kind }) => kind !== undefined)).toEqual([]);
+});
+
+test('a rollback that leaves the blamed change is shown as a mitigation, and does not displace the revert', async () => {
+  const server = await startTestServer({
+    usersWithEmail: ['ada'],
+    wrapPorts: (ports) => ({ ...ports, clusters: withRedactionKey(ports.clusters, ports.secrets) }),
+  });
+  await server.ports.secretWriter.put(redactionSecretName, 'key');
+  const read = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'ada' })).body;
+  const startOutage = async () => {
+    await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario: 'config' } });
+    const { code } = await server.until('an approval request', () => findPendingApproval(server));
+    return ApprovalDetails.parse(await read(`approvals/${code}`));
+  };
+  const first = await startOutage();
+  const body = { action: 'workload.roll-back', planHash: first.planHash };
+  await server.send('POST', `/api/v1/approvals/${first.name}/alternative`, { as: 'ada', body });
+  server.advance(1);
+  await server.until('the recovery', async () => {
+    const next = await findPendingApproval(server);
+    if (next) await server.decide(next, { as: 'ada', body: { verdict: 'approved', planHash: next.planHash } });
+    await server.monitor.evaluate();
+    return (await server.incidents()).find(({ status }) => status === 'recovered');
+  });
+  await server.drain();
+
+  const details = IncidentDetails.parse(await read(`incidents/${first.incident}`));
+  expect(getStatusName(details.incident)).toBe('mitigated');
+  expect(formatIncident(details, 'mendgate')).not.toMatch(/recovered:|manifests/);
+  expect(details.overview.next.text).toContain('ConfigMap checkout-config stays in place');
+  expect(server.mailbox.at(-1)?.subject).toContain('Mitigated');
+  expect(await read('analytics/metrics')).toMatchObject({ successes: 0, mitigations: 1, successRate: 0 });
+  expect(await read('analytics/patterns')).toMatchObject({ library: [{ bestFix: null }] });
+
+  const second = await startOutage();
+  expect(second.plan).toMatchObject({ action: { id: 'change.revert' }, confidence: first.plan.confidence });
+  expect(second.alternatives[0]?.confidence).toBeLessThanOrEqual(first.alternatives[0]?.confidence ?? 0);
 });
 
 test('the fix for the leak is rolled back and its alerts keep firing', async () => {

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { addSeconds, toInstant } from '../../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../../src/contracts/learning/episode.ts';
-import type { Strategy } from '../../../../src/contracts/learning/strategy.ts';
+import { Strategy } from '../../../../src/contracts/learning/strategy.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
-import { hashFix } from '../../../../src/core/learning/fixes.ts';
-import { rankPlans } from '../../../../src/core/learning/rank.ts';
+import { canEarnAutonomy, hashFix } from '../../../../src/core/learning/fixes.ts';
+import { rankPlans, type UnrankedPlan } from '../../../../src/core/learning/rank.ts';
 import { applyContribution, createStrategy, getContribution } from '../../../../src/core/learning/strategies.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
@@ -44,6 +44,7 @@ function rankAfter(successes: number, name: string, ...candidates: [action: stri
   const counts = {
     attempts: 4,
     successes,
+    mitigations: 0,
     failures: 4 - successes,
     unknown: 0,
     recurrences: 0,
@@ -77,7 +78,7 @@ test('failures elsewhere do not put an untried action first that makes the same 
   expect(first?.action.id).toBe('workload.set-image');
 });
 
-/** Records a plan's results on its resource, one a day until `now`: `+` is a success and `-` a failure. */
+/** Records a plan's results on its resource, one a day until `now`: `+` is a success, `~` a mitigation and `-` a failure. */
 function recordResults(plan: Plan, results: string, now: string): Strategy {
   const problem = { tenant: 'acme', dataset: 'live', cause: 'any', cluster: 'prod', resource: plan.target } as const;
   const fix = { title: plan.title, hash: hashFix(plan), call: plan.action };
@@ -86,7 +87,8 @@ function recordResults(plan: Plan, results: string, now: string): Strategy {
   let strategy = createStrategy(problem, scope, plan.action.id, toInstant(0));
   for (const [day, result] of [...results].entries()) {
     const at = addSeconds(now, (day - results.length) * 86_400);
-    const episode = { ...problem, fix, observation, at, outcome: result === '+' ? 'success' : 'failure' } as Episode;
+    const outcome = { '+': 'success', '~': 'mitigated' }[result] ?? 'failure';
+    const episode = { ...problem, fix, observation, at, outcome, canEarnAutonomy: true } as Episode;
     strategy = applyContribution(strategy, getContribution(episode, undefined, learning), learning);
   }
   return strategy;
@@ -109,4 +111,51 @@ test.each([
   const history = { strategies, attempts: [], earlier: [], settings: learning, now };
   const { plans } = rankPlans([{ plan: standard }, { plan: alternative }], history);
   expect(plans.map(({ action }) => action.id)).toEqual(['alternative', 'workload.set-image']);
+});
+
+const today = '2026-03-01T08:00:00.000Z';
+const kinds = {
+  revert: { confidence: 0.88, removesBlamedChange: true },
+  fix: { confidence: 0.8 },
+  restart: { confidence: 0.55, remainingCause: 'the cause stays' },
+  scale: { confidence: 0.5, remainingCause: 'the load stays' },
+};
+
+/** Ranks plans of these kinds, which the diagnosis lists in this order, after their results on the resource. */
+function rankKinds(results: Partial<Record<keyof typeof kinds, string>>): Plan[] {
+  const candidates = Object.entries(results).map(([id, record], index) => {
+    const { removesBlamedChange = false, ...fields }: Partial<Plan & UnrankedPlan> = kinds[id as keyof typeof kinds];
+    const built = planImage('cart:9', `cart:${index}`);
+    return { plan: { ...built, ...fields, action: { ...built.action, id } }, removesBlamedChange, record };
+  });
+  const strategies = candidates.map(({ plan, record }) => recordResults(plan, record, today));
+  return rankPlans(candidates, { strategies, attempts: [], earlier: [], settings: learning, now: today }).plans;
+}
+
+test.each([
+  [{ revert: '', restart: '~~~~~~~~' }, 'revert'],
+  [{ revert: '----', restart: '++++' }, 'revert'],
+  [{ restart: '~~~~', revert: '' }, 'revert'],
+  [{ fix: '', restart: '~~~~' }, 'fix'],
+  [{ fix: '--', restart: '~' }, 'restart'],
+  [{ restart: '', fix: '' }, 'restart'],
+  [{ restart: '', scale: '~' }, 'scale'],
+])('with the results %o, the first plan is the %s', (results, first) => {
+  expect(rankKinds(results)[0]?.action.id).toBe(first);
+});
+
+test('a mitigation gains confidence and can run under autonomy only if no plan removes the cause', () => {
+  const describe = (plan?: Plan) => plan && [plan.confidence > kinds.restart.confidence, canEarnAutonomy({ plan })];
+  expect(describe(rankKinds({ restart: '~~~' })[0])).toEqual([true, true]);
+  expect(describe(rankKinds({ revert: '', restart: '~~~' })[1])).toEqual([false, false]);
+});
+
+test('mitigations count toward autonomy, but not as successes', () => {
+  const strategy = recordResults(planImage('cart:3', 'cart:2'), '~'.repeat(21), today);
+  expect(strategy).toMatchObject({ counts: { successes: 0, mitigations: 21 }, autonomy: { status: 'suggested' } });
+});
+
+test('counts that were stored without mitigations can be read', () => {
+  const { mitigations: _, ...counts } = recordResults(planImage('cart:3', 'cart:2'), '+', today).counts;
+  expect(Strategy.shape.counts.parse(counts)).toMatchObject({ successes: 1, mitigations: 0 });
 });
