@@ -43,7 +43,17 @@ export interface Change {
   hasSteps?: boolean;
 }
 
-type FactLabel = 'Cluster' | 'Account' | 'Host' | 'Severity' | 'Target' | 'Cause' | 'Origin' | 'Values' | 'Impact';
+type FactLabel =
+  | 'Cluster'
+  | 'Account'
+  | 'Host'
+  | 'Severity'
+  | 'Target'
+  | 'Cause'
+  | 'Origin'
+  | 'Values'
+  | 'Impact'
+  | 'Approval';
 
 /** What every place that offers an approval shows. All of its text is untrusted. */
 export interface PlanDescription {
@@ -62,7 +72,7 @@ export interface PlanDescription {
 
 /** Describes a plan for an approver. The console, email, chat and the CLI only lay this out. */
 export function describePlan(context: PlanContext): PlanDescription {
-  const { plan, severity } = context;
+  const { plan, severity, singleApprover } = context;
   const { target } = plan;
   const account = formatAwsLocation(target);
   const cluster = account === undefined || plan.steps.some(isInCluster) ? context.cluster : undefined;
@@ -79,6 +89,7 @@ export function describePlan(context: PlanContext): PlanDescription {
     ['Origin', describeOrigin(context)],
     ['Values', plan.inputs ? undefined : describeSources(plan.sources)],
     ['Impact', describeImpact(plan)],
+    ['Approval', singleApprover && `Single-approver mode: ${singleApprover} approves alone`],
   ];
   return {
     location: [cluster, account, hosts].filter(Boolean).join(', '),
@@ -140,11 +151,12 @@ export const placeNotices = (notices: readonly Notice[]): Record<'before' | 'aft
   after: notices.filter(({ title }) => title !== reversalTitle),
 });
 
-function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind, earlierAttempts }: PlanContext): Notice[] {
+function listNotices({ plan, policy, dryRun, blocker, kind, earlierAttempts }: PlanContext): Notice[] {
   const { reverses, remainingCause, opinion, toConfirm } = plan;
   // In a confirmation, rejecting is an answer to its question.
   const advice = kind === 'confirmation' ? '' : ' Reject this plan if the change must stay.';
-  const irreversible = plan.steps.filter(isIrreversible).map(({ title }) => title);
+  const irreversible = plan.steps.filter(isIrreversible);
+  const rollbackLevel = irreversible.every(isRestart) ? 'info' : 'warning';
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(({ effect }) => effect === 'reversible');
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
@@ -153,18 +165,26 @@ function listNotices({ plan, policy, dryRun, blocker, singleApprover, kind, earl
     ['warning', 'The LLM objects', opinion?.verdict === 'opposed' && opinion.reason],
     ['warning', reversalTitle, reverses && describeAuthor(reverses) + advice],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
-    ['warning', 'Only a mitigation', remainingCause && toSentence(remainingCause)],
     ['warning', 'Before you approve', policy?.warning],
     ['warning', 'Confirm separately', toConfirm?.join(' ')],
     ['warning', 'The dry run warns', dryRun?.warnings.join('; ')],
-    ['warning', 'Cannot be rolled back', irreversible.join('; ')],
+    [rollbackLevel, 'Cannot be rolled back', irreversible.map(({ title }) => title).join('; ')],
     ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
     ['warning', 'Undoes a fix', plan.verification.type === 'none' && plan.solution],
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
     ['info', 'Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason],
-    ['info', 'Single-approver mode', singleApprover && `${singleApprover} approves alone, without a second review.`],
+    // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
+    ['info', 'Only a mitigation', plan.preconditions.length > 0 && remainingCause && toSentence(remainingCause)],
   ];
   return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));
+}
+
+/** Whether a step only replaces pods, tasks or a container. Draining a node does more. */
+function isRestart(step: PlanStep): boolean {
+  if (step.type === 'aws.change') return step.change.action === 'ecs.redeploy';
+  if (step.type === 'docker.change') return step.change.action === 'restart';
+  if (step.type === 'kubernetes.evict') return step.ref.kind !== 'Node';
+  return step.type === 'kubernetes.delete' && step.ref.kind === 'Pod';
 }
 
 const maxAttempts = 3;

@@ -1,6 +1,6 @@
 import { type ApprovalDetails, toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';
@@ -31,13 +31,20 @@ export async function loadApprovalDetails(
   const plan = redactPlan(proposal.plan);
   const approvers = isOpen(request) ? (roster ?? (await loadRoster(store, request.tenant, site))) : undefined;
   const view = await toRequestView(store, request, proposal, approvers);
-  const done = incident && isOpen(request) ? await loadDone(store, incident.value, readers) : [];
+  const done = incident && isOpen(request) ? await loadDone(store, incident.value, proposal, readers) : [];
   return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, done);
 }
 
 /** An overview takes many reads, which a list of first attempts does not need. */
-async function loadDone(store: Store, incident: Incident, readers: Readers): Promise<string[]> {
+async function loadDone(store: Store, incident: Incident, proposal: Proposal, readers: Readers): Promise<string[]> {
   const pk = incidentPartition(incident.tenant, incident.id);
   const proposals = await listItems(store, schemas.proposal, pk, prefixes.proposal);
-  return proposals.length > 1 ? (await loadOverview(store, incident, readers)).done : [];
+  if (proposals.length <= 1) return [];
+  const remediations = (await listItems(store, schemas.remediation, pk, prefixes.remediation)).map(
+    ({ value }) => value,
+  );
+  const own = remediations.find(({ id }) => id === proposal.remediation);
+  // Plans that were opened together, as by one submission, are not earlier attempts of each other.
+  const siblings = remediations.filter((item) => item !== own && item.openedAt === own?.openedAt).map(({ id }) => id);
+  return (await loadOverview(store, incident, readers, siblings)).done;
 }

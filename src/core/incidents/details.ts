@@ -61,8 +61,11 @@ export async function loadOverview(
   store: Store,
   incident: Incident,
   readers: 'users' | 'channel',
+  omittedRemediations: readonly string[] = [],
 ): Promise<IncidentOverview> {
-  const records = await loadRecords(store, incident);
+  const all = await loadRecords(store, incident);
+  const proposals = all.proposals.filter(({ remediation }) => !omittedRemediations.includes(remediation));
+  const records = { ...all, proposals };
   return summarize(store, { ...records, verifications: await loadVerifications(store, records) }, readers === 'users');
 }
 

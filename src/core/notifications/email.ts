@@ -80,7 +80,7 @@ function renderEmail(options: RenderOptions): RenderedEmail {
   const paragraphs = options.paragraphs
     .filter((paragraph) => paragraph !== '{diff}' || diff !== '')
     .filter((paragraph) => paragraph !== '{changes}' || changes.length > 0);
-  const notices = (options.notices ?? []).map(({ title, text }) => ({ title, text: sanitizeLong(text) }));
+  const notices = (options.notices ?? []).map((notice) => ({ ...notice, text: sanitizeLong(notice.text) }));
   const firstBlock = Math.max(
     0,
     paragraphs.findIndex((paragraph) => blockPlaceholders.includes(paragraph)),
@@ -114,7 +114,9 @@ function renderEmail(options: RenderOptions): RenderedEmail {
   html.splice(
     firstBlock,
     0,
-    ...notices.map((notice) => `<p style="${noticeStyle}"><b>${notice.title}</b><br>${escapeHtml(notice.text)}</p>`),
+    ...notices.map(
+      (notice) => `<p style="${getNoticeStyle(notice)}"><b>${notice.title}</b><br>${escapeHtml(notice.text)}</p>`,
+    ),
   );
   return {
     subject: truncateText(fill(options.subject, identity), maxSubjectLength),
@@ -169,7 +171,8 @@ const identity = (text: string): string => text;
 const buttonStyle =
   'display:inline-block;padding:12px 24px;border-radius:20px;background:#0972d3;color:#ffffff;font-weight:bold;text-decoration:none';
 
-const noticeStyle = 'padding-left:12px;border-left:4px solid #d97706';
+const getNoticeStyle = ({ level }: Notice): string =>
+  `padding-left:12px;border-left:4px solid ${level === 'info' ? '#0972d3' : '#d97706'}`;
 
 const wrapHtmlDocument = (language: string, body: string): string =>
   `<!doctype html>

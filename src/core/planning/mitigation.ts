@@ -21,6 +21,16 @@ export function listReliefs({ writes, steps = [] }: ActionDraft): Relief[] {
   return all.every((relief) => relief !== undefined) ? all : [];
 }
 
+/** Whether a draft does nothing but give containers more memory. */
+export const raisesMemory = (draft: ActionDraft): boolean =>
+  listReliefs(draft).includes('capacity') &&
+  !draft.steps?.length &&
+  draft.writes.every((write) =>
+    listFieldEdits(write.object, getWrittenObject(write)).every(({ schema }) =>
+      /\.resources\.\w+\.memory$/.test(schema),
+    ),
+  );
+
 /** Whether a draft only adds capacity, for a finding on a workload that takes its work from a queue. */
 export function addsConsumers(cluster: ClusterState, target: Target, draft: ActionDraft): boolean {
   const reliefs = listReliefs(draft);

@@ -21,7 +21,7 @@ import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { asRecord } from '../evidence/state/parse.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import { redactText } from '../platform/common/redaction.ts';
-import { listReliefs } from './mitigation.ts';
+import { listReliefs, raisesMemory } from './mitigation.ts';
 
 const maxQuoteLength = 300;
 
@@ -134,7 +134,7 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
   if (
     isLeft &&
     !findSuspect({ suspects: listBlamed(analysis) }, call) &&
-    (replacesPods(call.id) || call.source === 'estimate')
+    (replacesPods(call.id) || call.source === 'estimate' || raisesMemory(draft))
   )
     return `the suspected change to ${blamed.object.kind} ${blamed.object.name} stays in place`;
   const isSameSpec = writes.every(
@@ -146,9 +146,10 @@ export function findRemainingCause(analysis: AnalysisResult, call: SourcedCall, 
   const isRepair =
     reliefs.every((relief) => relief === 'capacity' || relief === 'restart') &&
     (repairSources.includes(call.source) || (blamed && overwrites(writes, blamed)) || restoresValue(analysis, writes));
-  // A rule that states a limit to be too low removes that cause by raising it. More load is still there afterwards.
+  // Raising a limit that is too low removes the cause. Only a rule can tell too few replicas or CPUs from more load.
   const isRaisedLimit =
-    call.source !== 'llm' && !needsSymptom(analysis) && reliefs.every((relief) => relief === 'capacity');
+    !needsSymptom(analysis) &&
+    (raisesMemory(draft) || (call.source !== 'llm' && reliefs.every((relief) => relief === 'capacity')));
   const isGuess = replacesPods(call.id) && call.source === 'estimate';
   return (reliefs.length > 0 && !isRepair && !isRaisedLimit) || isGuess
     ? 'the change does not remove what led to the failure'
