@@ -2,6 +2,7 @@ import Box from '@cloudscape-design/components/box';
 import ColumnLayout from '@cloudscape-design/components/column-layout';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
+import { describeDryRun } from '../../src/contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../src/contracts/remediation/plan.ts';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
@@ -11,23 +12,19 @@ export function DryRunView({
   dryRun,
   rollback,
   irreversible,
-  isRunbook,
 }: {
-  /** A runbook's commands are only classified, never tried. */
-  isRunbook: boolean;
   irreversible: boolean;
   dryRun: DryRunResult;
   rollback: string | undefined;
 }): ReactNode {
+  const { summary, isServerSide } = describeDryRun({ ...dryRun, ok: dryRun.forward.ok });
+  const passed = isServerSide ? 'success' : 'info';
+  const assurance = isServerSide ? 'Rollback verified' : 'Not tested';
   return (
     <ColumnLayout columns={2} minColumnWidth={260}>
       <div>
-        <Box variant="h4">{isRunbook ? 'Checks' : 'Server-side dry run'}</Box>
-        <CheckResult
-          ok={dryRun.forward.ok}
-          successText={isRunbook ? 'Passed' : 'Change accepted'}
-          failureText="Change rejected"
-        />
+        <Box variant="h4">Dry run</Box>
+        <StatusIndicator type={dryRun.forward.ok ? passed : 'error'}>{summary}</StatusIndicator>
         <Box color="text-body-secondary">
           <Message text={dryRun.forward.message} maxLength={1000} />
         </Box>
@@ -38,13 +35,11 @@ export function DryRunView({
       <div>
         <Box variant="h4">Rollback</Box>
         {irreversible && dryRun.rollback.ok ? (
-          <StatusIndicator type="warning">No complete rollback</StatusIndicator>
+          <StatusIndicator type="info">No complete rollback</StatusIndicator>
         ) : (
-          <CheckResult
-            ok={dryRun.rollback.ok}
-            successText={isRunbook ? 'Checked, but not run' : 'Rollback verified'}
-            failureText="No verified rollback"
-          />
+          <StatusIndicator type={dryRun.rollback.ok ? passed : 'error'}>
+            {dryRun.rollback.ok ? assurance : 'No verified rollback'}
+          </StatusIndicator>
         )}
         <Box color="text-body-secondary">
           <Message text={dryRun.rollback.message} maxLength={1000} />
@@ -57,7 +52,7 @@ export function DryRunView({
       </div>
       {dryRun.limitations.length > 0 && (
         <div>
-          <Box variant="h4">Not covered by the dry run</Box>
+          <Box variant="h4">Not checked</Box>
           <ul>
             {dryRun.limitations.map((limitation) => (
               <li key={limitation}>
@@ -70,13 +65,3 @@ export function DryRunView({
     </ColumnLayout>
   );
 }
-
-const CheckResult = ({
-  ok,
-  successText,
-  failureText,
-}: {
-  ok: boolean;
-  successText: string;
-  failureText: string;
-}): ReactNode => <StatusIndicator type={ok ? 'success' : 'error'}>{ok ? successText : failureText}</StatusIndicator>;

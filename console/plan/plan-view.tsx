@@ -55,12 +55,7 @@ export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], cr
       {!dryRun ? (
         <StatusIndicator type="pending">Dry run pending</StatusIndicator>
       ) : (
-        <DryRunView
-          isRunbook={plan.runbook !== undefined}
-          dryRun={dryRun}
-          rollback={plan.rollback}
-          irreversible={plan.steps.some(isIrreversible)}
-        />
+        <DryRunView dryRun={dryRun} rollback={plan.rollback} irreversible={plan.steps.some(isIrreversible)} />
       )}
       {citations.length > 0 && (
         <div>

@@ -3,6 +3,7 @@ import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
+import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
 import {
   compareOperations,
@@ -150,15 +151,15 @@ export function listPlanBlocks(context: CitedPlan, options: FormatOptions): Bloc
 }
 
 /** The message of a check that passed repeats the steps, so it is shown only with `verbose`. */
-function listDryRunBlocks(plan: Plan, { ok, forward, rollback, limitations }: DryRunResult, options: FormatOptions) {
-  const explain = (result: string, isPassed: boolean, message: string) => [
-    isPassed && !options.verbose ? result : `${result}: ${message}`,
-  ];
-  const assurance = plan.runbook ? 'untested' : 'verified';
+function listDryRunBlocks(plan: Plan, dryRun: DryRunResult, options: FormatOptions) {
+  const { ok, forward, rollback, limitations } = dryRun;
+  const { summary, isServerSide } = describeDryRun(dryRun);
+  const assurance = isServerSide ? 'verified' : 'untested';
   const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : assurance;
+  const result = rollback.ok ? coverage : 'none';
   return [
-    ...toBlocks('Dry run', explain(ok ? 'passed' : 'failed', ok && !plan.runbook, forward.message), options),
-    ...toBlocks('Rollback', explain(rollback.ok ? coverage : 'none', rollback.ok, rollback.message), options),
+    ...toBlocks('Dry run', [ok && !options.verbose ? summary : `${summary} Details: ${forward.message}`], options),
+    ...toBlocks('Rollback', [rollback.ok && !options.verbose ? result : `${result}: ${rollback.message}`], options),
     ...toBlocks('Untested', limitations, options),
   ];
 }

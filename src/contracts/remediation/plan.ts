@@ -8,6 +8,7 @@ import { ConnectionInfo } from '../connectors/request.ts';
 import { EvidenceLine } from '../diagnosis/evidence.ts';
 import { Probe } from '../probes/manifest.ts';
 import { RunbookCheck, RunbookRef } from '../runbooks/definition.ts';
+import { DryRunMethod } from './dry-run.ts';
 import { SafetyWarning } from './safety.ts';
 import { describeStep, FinalStep, isImpliedStep, PlanStep } from './step.ts';
 import { ValueSource, ValueSources } from './value-source.ts';
@@ -172,6 +173,8 @@ export type VerificationSpec = z.infer<typeof VerificationSpec>;
 export const DryRunResult = z.strictObject({
   at: Instant,
   ok: z.boolean(),
+  /** How the steps were checked. Absent in older results. */
+  methods: z.array(DryRunMethod).optional(),
   forward: z.strictObject({ ok: z.boolean(), message: z.string() }),
   rollback: z.strictObject({ ok: z.boolean(), message: z.string() }),
   warnings: z.array(z.string()),

@@ -1,4 +1,5 @@
 import { toMendgateError } from '../../contracts/common/errors.ts';
+import type { DryRunMethod } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult } from '../../contracts/remediation/plan.ts';
 import type { PlanStep } from '../../contracts/remediation/step.ts';
 import { explainDenial } from '../planning/permissions.ts';
@@ -8,6 +9,17 @@ import { type DryRunContext, isResultUnknown, type StepDryRun } from './executor
 import { getExecutor } from './executors/registry.ts';
 
 type Check = DryRunResult['forward'];
+
+const methods: Record<PlanStep['type'], DryRunMethod> = {
+  'kubernetes.patch': 'server',
+  'kubernetes.create': 'server',
+  'kubernetes.delete': 'server',
+  'kubernetes.evict': 'server',
+  'git.change': 'git',
+  'aws.change': 'aws',
+  'docker.change': 'docker',
+  'runbook.step': 'runbook',
+};
 
 /**
  * Dry-runs every step of a plan and its rollback. A dry run that is denied counts as failed.
@@ -19,7 +31,8 @@ export async function dryRunSteps(context: Omit<DryRunContext, 'index'>): Promis
   const foreign = await findForeignTarget(context.ports.store, context.proposal);
   for (const [index, step] of context.proposal.plan.steps.entries()) {
     const result = foreign === undefined ? await dryRunStep(step, { ...context, index }) : refuseTarget(foreign);
-    results.push({ warnings: [], limitations: [], ...result, rollback: getRollbackCheck(step, result) });
+    const defaults = { method: methods[step.type], warnings: [], limitations: [] };
+    results.push({ ...defaults, ...result, rollback: getRollbackCheck(step, result) });
   }
   const forward = combine(
     results.map((result) => result.forward),
@@ -32,6 +45,7 @@ export async function dryRunSteps(context: Omit<DryRunContext, 'index'>): Promis
   return redactJson({
     at: context.now,
     ok: forward.ok && rollback.ok,
+    methods: [...new Set(results.map(({ method }) => method))],
     forward,
     rollback,
     warnings: [...new Set(results.flatMap((result) => result.warnings))],

@@ -25,6 +25,7 @@ import {
   type PlanContext,
   type PlanDescription,
 } from '../../contracts/remediation/description.ts';
+import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
@@ -228,6 +229,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
     facts: [
       [`Risk: ${approvalRequest.plan.action.risk}`, description.confidence].filter(Boolean).join(', '),
       ...description.facts.map(({ label, text }) => `${label}: ${text}`),
+      ...(approvalRequest.dryRun ? [`Dry run: ${describeDryRun(approvalRequest.dryRun).summary}`] : []),
     ],
     steps: description.steps,
     changes: context.changes,

@@ -8,6 +8,7 @@ import {
 } from '../../contracts/incidents/overview.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
+import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 
 /**
  * Formats an audit log entry for the server's terminal.
@@ -46,12 +47,13 @@ export function formatEvent(
       if (request === undefined || detail.question !== undefined || plan?.inputs !== undefined)
         return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
       const { facts, confidence, steps, changes, notices } = describePlan(request);
-      const checks = [`${request.plan.action.risk} risk`, confidence, request.dryRun?.ok && 'dry run passed'];
+      const checks = [`${request.plan.action.risk} risk`, confidence];
       const { before, after } = placeNotices(notices);
       const formatNotice = ({ title, text }: Notice) => sanitizeLine(`${title}: ${text}`);
       const lines = [
         ...facts.map(({ label, text }) => `${label}: ${text}`),
         checks.filter(Boolean).join(', '),
+        ...(request.dryRun ? [`Dry run: ${describeDryRun(request.dryRun).summary}`] : []),
         ...steps,
         ...(request.citations ?? []).map((citation) => `cites: ${formatCitation(citation)}`),
       ].map(sanitizeLine);

@@ -23,7 +23,7 @@ export const awsExecutor: Executor<AwsStep> = {
     return {
       forward: result,
       ...(step.effect === 'reversible' && { rollback: result }),
-      limitations: ['whether IAM and the service quotas allow the request, because this AWS API has no dry run'],
+      limitations: ['whether IAM and the service quotas allow the request'],
     };
   },
   execute: (step, context) => applyChange(step, step.change, context),

@@ -19,7 +19,7 @@ export const dockerExecutor: Executor<DockerStep> = {
       forward: result,
       ...(effect === 'reversible' && { rollback: result }),
       warnings: change.action === 'set-memory' ? ['The new limit is lost when the container is recreated.'] : [],
-      limitations: ['whether Docker accepts the request, because its API has no dry run'],
+      limitations: ['whether Docker accepts the request'],
     };
   },
   execute: ({ container, change }, context) => applyChange(container, change, context),

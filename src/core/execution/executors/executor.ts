@@ -1,6 +1,7 @@
 import { errorCodes, type MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { executorPorts } from '../../../contracts/deployment/wiring.ts';
+import type { DryRunMethod } from '../../../contracts/remediation/dry-run.ts';
 import type { Confirmation, Proposal } from '../../../contracts/remediation/remediation.ts';
 import type { PlanStep, StepOutput } from '../../../contracts/remediation/step.ts';
 import type { Attribution } from '../../platform/ports/cluster.ts';
@@ -52,6 +53,8 @@ export interface StepResult {
 
 /** The result of dry-running one step. */
 export interface StepDryRun {
+  /** Set if the step was not checked as steps of its type usually are. */
+  method?: DryRunMethod;
   forward: { ok: boolean; message: string };
   /** Required for a reversible step. */
   rollback?: { ok: boolean; message: string };

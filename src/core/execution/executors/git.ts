@@ -64,6 +64,7 @@ async function dryRun(step: GitStep, context: DryRunContext): Promise<StepDryRun
     // A cluster that is only changed through Git need not grant any write permission.
     if (toMendgateError(error).code !== 'Forbidden') throw error;
     return {
+      method: 'skipped',
       forward: { ok: true, message: `skipped, because the dry-run identity may not change ${formatName(step.ref)}` },
       rollback,
       limitations: ['whether the cluster accepts the change', ...rendering],

@@ -38,7 +38,7 @@ export const runbookExecutor: Executor<RunbookPlanStep> = {
   dryRun: async ({ title, connection }) => ({
     forward: { ok: true, message: `"${title}" ${connection ? 'passed the command guard' : 'waits for a user'}` },
     rollback: { ok: true, message: `The rollback of "${title}" passed the command guard.` },
-    limitations: connection ? ['whether the runbook commands and their rollbacks work: they have no dry run'] : [],
+    limitations: connection ? ['whether the runbook commands and their rollbacks work'] : [],
   }),
 
   async getCheckpoint(step, { ports, proposal, index }) {

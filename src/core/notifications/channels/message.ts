@@ -8,6 +8,7 @@ import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import { getStatusName, type Incident } from '../../../contracts/incidents/incident.ts';
 import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { describePlan } from '../../../contracts/remediation/description.ts';
+import { describeDryRun } from '../../../contracts/remediation/dry-run.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
@@ -192,7 +193,8 @@ async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: Ap
     'Edited by': edit?.by,
     Risk: [plan.action.risk, describePlan(details).confidence].filter(Boolean).join(', '),
     Rollback: plan.rollback,
-    'Dry run': dryRun ? [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.limitations].join(' ') : '',
+    'Dry run': dryRun ? describeDryRun(dryRun).summary : undefined,
+    Untested: dryRun?.limitations.join('; '),
     ...(await describeVotes(ports.store, request, details)),
     Note: fits ? undefined : 'The plan is too long to show. Review it in Mendgate.',
   });
