@@ -1,9 +1,11 @@
 // biome-ignore-all lint/a11y/useSemanticElements: virtualized rows need absolute positioning
 // biome-ignore-all lint/a11y/noNoninteractiveTabindex: scrollable regions must be keyboard accessible
 // biome-ignore-all lint/a11y/useFocusableInteractive: the link in each row receives focus
+
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'react';
 import { navigate } from 'wouter/use-browser-location';
+import { getStatusName } from '../../src/contracts/incidents/incident.ts';
 import { useNow } from '../components/time.tsx';
 import { formatAge, formatTimestamp, pluralize } from '../view-models/format.ts';
 import type { IncidentRow } from '../view-models/incident-rows.ts';
@@ -150,7 +152,7 @@ const Row = memo(function Row({ row, pendingPlan, isSelected, onToggle, index, t
         </small>
       </span>
       <span className="mg-cell mg-cell-status" role="cell">
-        <span className={`mg-status mg-status-${row.statusName}`}>{row.statusName}</span>
+        <span className={`mg-status mg-status-${getStatusName(row)}`}>{getStatusName(row)}</span>
         {pendingPlan === undefined && row.fields.assignee && (
           <small>Assigned to {toDisplayLine(row.fields.assignee, 40)}</small>
         )}

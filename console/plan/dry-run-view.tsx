@@ -52,7 +52,7 @@ export function DryRunView({
       </div>
       {dryRun.limitations.length > 0 && (
         <div>
-          <Box variant="h4">Not checked</Box>
+          <Box variant="h4">Not covered by the dry run</Box>
           <ul>
             {dryRun.limitations.map((limitation) => (
               <li key={limitation}>

@@ -1,7 +1,7 @@
 import { Alert, Severity } from '../../src/contracts/alerts/alert.ts';
 import { formatLocation } from '../../src/contracts/aws/resources.ts';
 import { getSearchText, hasEnded } from '../../src/contracts/incidents/filter.ts';
-import { getStatusName, type Incident, IncidentStatus } from '../../src/contracts/incidents/incident.ts';
+import { type Incident, IncidentStatus } from '../../src/contracts/incidents/incident.ts';
 import { formatIncidentTitle } from '../../src/contracts/incidents/overview.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import { toDisplayLine } from './text.ts';
@@ -15,7 +15,7 @@ export interface IncidentRow {
   id: string;
   title: string;
   status: IncidentStatus;
-  statusName: ReturnType<typeof getStatusName>;
+  isMitigated?: Incident['isMitigated'];
   severity: Severity | undefined;
   location: string;
   cluster: string;
@@ -46,7 +46,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     id: incident.id,
     title: toDisplayLine(formatIncidentTitle(incident), 200),
     status: incident.status,
-    statusName: getStatusName(incident),
+    isMitigated: incident.isMitigated,
     severity: incident.triage?.severity,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { createAws } from '../../../../src/adapters/aws-resources/accounts.ts';
+import { formatRequest } from '../../../../src/cli/output/plan.ts';
 import type { ApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import { AwsActionId } from '../../../../src/contracts/aws/changes.ts';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
@@ -34,6 +35,7 @@ async function start(
   const { calls, connection } = await startFakeAws(scenario);
   const aws = createAws({ regions: [region], actions, connect: async () => connection });
   const server = await startTestServer({
+    usersWithEmail: ['ada'],
     config: (config) => ({ ...config, recovery: { ...config.recovery, alertResolveSeconds: 900 } }),
     wrapPorts: (ports) => ({
       ...ports,
@@ -124,6 +126,15 @@ test('an RDS storage alarm reaches a verified fix with one write, although its r
   expect(JSON.stringify(diagnosis)).toMatch(/autovacuum stalled/);
   expect(JSON.stringify(diagnosis)).not.toMatch(/Zq81xLw0pTv4/);
   expect((await expectExportToMatch(server)).plans).toMatchObject([{ plan: { pattern: 'rds.storage-low' } }]);
+});
+
+test('a request says that AWS has no dry run', async () => {
+  const server = await start(createDatabase());
+  const { code } = await server.until('an approval request', () => findPendingApproval(server));
+  await server.drain();
+  const { body } = await server.send('GET', `/api/v1/approvals/${code}`, { as: 'ada' });
+  for (const text of [formatRequest(body as ApprovalDetails, 'mendgate'), server.mailbox[0]?.text])
+    expect(text).toContain('Current state checked. AWS has no dry run.');
 });
 
 test.each([

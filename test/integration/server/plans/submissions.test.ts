@@ -1,8 +1,10 @@
 // @module-tag slow
+
 import { describe, expect, test } from 'vitest';
 import { ApprovalList } from '../../../../src/contracts/api/approvals.ts';
 import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
 import { IncidentState, StateStep } from '../../../../src/contracts/incidents/state.ts';
+import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 import { editUser, signInByLink } from '../../../support/server/sign-in.ts';
@@ -50,6 +52,19 @@ test.for(['ada', 'owner'] as const)('submitted plans are reviewed by %s, execute
   });
   expect(server.appliedCount()).toBe(2);
   expect(server.errors).toEqual([]);
+});
+
+test('a submitted restart has no notice, also after its sibling has been decided', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  await submit(server, { proposals: [scale(3), propose('workload.restart', 'cart', {})] });
+  const find = async (id: string) => (await listPending(server)).items.find(({ plan }) => plan.action.id === id);
+  const { name, planHash } = await server.until('the sibling', () => find('workload.scale'));
+  await server.send('POST', `/api/v1/approvals/${name}/decision`, {
+    as: 'ada',
+    body: { verdict: 'rejected', planHash },
+  });
+  const restart = await server.until('the restart', () => find('workload.restart'));
+  expect(describePlan(restart).notices).toEqual([]);
 });
 
 test('refuses the whole submission for one bad proposal, and says which and why', async () => {

@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import type { Suspect } from '../../../../src/contracts/changes/suspect.ts';
+import { describePlan } from '../../../../src/contracts/remediation/description.ts';
+import { describeDryRun } from '../../../../src/contracts/remediation/dry-run.ts';
+import type { SourcedCall } from '../../../../src/contracts/remediation/plan.ts';
+import type { PlanStep } from '../../../../src/contracts/remediation/step.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { app, deployment, guardrails, podTemplate, target, toState } from '../../../support/builders/actions.ts';
+
+function raiseMemory(source: SourcedCall['source'], suspects: Suspect[] = []) {
+  const result = buildPlan({
+    analysis: { ...createEmptyAnalysis(target, { id: 'pod.memory-limit-exceeded', title: 'OOMKilled' }), suspects },
+    action: { id: 'workload.set-resources', params: { container: 'app', memoryLimit: '128Mi' }, source, risk: 'low' },
+    cluster: toState(deployment(podTemplate(app({ resources: { limits: { memory: '64Mi' } } })))),
+    guardrails,
+    demo: false,
+  });
+  if ('refused' in result) throw new Error(result.refused);
+  return result.plan;
+}
+
+test.each(['estimate', 'calculation', 'llm', 'submitter'] as const)(
+  'a memory limit from the source %s is a mitigation only if a blamed change stays',
+  (source) => {
+    const blamed = { object: { ...target, kind: 'ConfigMap', name: 'settings' }, confidence: 0.9 } as Suspect;
+    const listNotices = (suspects: Suspect[]) => describePlan({ plan: raiseMemory(source, suspects) }).notices;
+    expect(listNotices([])).toEqual([]);
+    expect(listNotices([blamed])).toMatchObject([{ level: 'info', title: 'Only a mitigation' }]);
+  },
+);
+
+test('single-approver mode is a fact and not a notice', () => {
+  const { facts, notices } = describePlan({ plan: raiseMemory('estimate'), singleApprover: 'ada' });
+  expect(notices).toEqual([]);
+  expect(facts.at(-1)).toEqual({ label: 'Approval', text: 'Single-approver mode: ada approves alone' });
+});
+
+test.each([
+  [['kubernetes.delete Pod', 'kubernetes.evict Deployment'], 'info'],
+  [['kubernetes.evict Node'], 'warning'],
+  [['kubernetes.delete Pod', 'kubernetes.delete Job'], 'warning'],
+])('that %j cannot be rolled back has the level %s', (names, level) => {
+  const steps = names.map((title) => {
+    const [type, kind] = title.split(' ');
+    return { type, title, ref: { ...target, kind }, effect: 'irreversible' } as PlanStep;
+  });
+  const { notices } = describePlan({ plan: { ...raiseMemory('estimate'), steps } });
+  expect(notices).toMatchObject([{ level, title: 'Cannot be rolled back' }]);
+});
+
+test('a dry run is server-side only if it is known to have been so for every step', () => {
+  expect(describeDryRun({ ok: true, methods: ['server'] }).isServerSide).toBe(true);
+  expect(describeDryRun({ ok: true, methods: ['server', 'runbook'] }).isServerSide).toBe(false);
+  expect(describeDryRun({ ok: true })).toEqual({ summary: 'The checks passed.', isServerSide: false });
+});
