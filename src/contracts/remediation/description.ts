@@ -174,7 +174,7 @@ function listNotices({ plan, policy, dryRun, blocker, kind, earlierAttempts }: P
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
     ['info', 'Planned without the LLM', opinion?.verdict === 'missing' && opinion.reason],
     // A plan without a precondition, such as a routine restart, has no known cause to leave in place.
-    ['info', 'Only a mitigation', plan.preconditions.length > 0 && remainingCause && toSentence(remainingCause)],
+    ['info', 'Only a mitigation', remainingCause && plan.preconditions.length > 0 && toSentence(remainingCause)],
   ];
   return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));
 }
