@@ -15,6 +15,7 @@ export interface IncidentRow {
   id: string;
   title: string;
   status: IncidentStatus;
+  isMitigated?: Incident['isMitigated'];
   severity: Severity | undefined;
   location: string;
   cluster: string;
@@ -45,6 +46,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     id: incident.id,
     title: toDisplayLine(formatIncidentTitle(incident), 200),
     status: incident.status,
+    isMitigated: incident.isMitigated,
     severity: incident.triage?.severity,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),

@@ -12,7 +12,12 @@ import {
   type IncidentEmailEvent,
 } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { type IncidentOverview, listExternalLinks, listOverviewSections } from '../../contracts/incidents/overview.ts';
+import {
+  getEventHeading,
+  type IncidentOverview,
+  listExternalLinks,
+  listOverviewSections,
+} from '../../contracts/incidents/overview.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import {
   describePlan,
@@ -20,6 +25,7 @@ import {
   type PlanContext,
   type PlanDescription,
 } from '../../contracts/remediation/description.ts';
+import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../platform/common/redaction.ts';
 
@@ -75,7 +81,7 @@ function renderEmail(options: RenderOptions): RenderedEmail {
   const paragraphs = options.paragraphs
     .filter((paragraph) => paragraph !== '{diff}' || diff !== '')
     .filter((paragraph) => paragraph !== '{changes}' || changes.length > 0);
-  const notices = (options.notices ?? []).map(({ title, text }) => ({ title, text: sanitizeLong(text) }));
+  const notices = (options.notices ?? []).map((notice) => ({ ...notice, text: sanitizeLong(notice.text) }));
   const firstBlock = Math.max(
     0,
     paragraphs.findIndex((paragraph) => blockPlaceholders.includes(paragraph)),
@@ -109,7 +115,9 @@ function renderEmail(options: RenderOptions): RenderedEmail {
   html.splice(
     firstBlock,
     0,
-    ...notices.map((notice) => `<p style="${noticeStyle}"><b>${notice.title}</b><br>${escapeHtml(notice.text)}</p>`),
+    ...notices.map(
+      (notice) => `<p style="${getNoticeStyle(notice)}"><b>${notice.title}</b><br>${escapeHtml(notice.text)}</p>`,
+    ),
   );
   return {
     subject: truncateText(fill(options.subject, identity), maxSubjectLength),
@@ -164,7 +172,8 @@ const identity = (text: string): string => text;
 const buttonStyle =
   'display:inline-block;padding:12px 24px;border-radius:20px;background:#0972d3;color:#ffffff;font-weight:bold;text-decoration:none';
 
-const noticeStyle = 'padding-left:12px;border-left:4px solid #d97706';
+const getNoticeStyle = ({ level }: Notice): string =>
+  `padding-left:12px;border-left:4px solid ${level === 'info' ? '#0972d3' : '#d97706'}`;
 
 const wrapHtmlDocument = (language: string, body: string): string =>
   `<!doctype html>
@@ -220,6 +229,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
     facts: [
       [`Risk: ${approvalRequest.plan.action.risk}`, description.confidence].filter(Boolean).join(', '),
       ...description.facts.map(({ label, text }) => `${label}: ${text}`),
+      ...(approvalRequest.dryRun ? [`Dry run: ${describeDryRun(approvalRequest.dryRun).summary}`] : []),
     ],
     steps: description.steps,
     changes: context.changes,
@@ -273,7 +283,7 @@ export function renderIncidentEmail(
       .filter((paragraph) => paragraph !== '{reason}' || message !== ''),
     variables: {
       ...buildCommonVariables({ user, incident, overview }),
-      event: events[event],
+      event: getEventHeading(events, event, overview) ?? event,
       location:
         [formatLocation(incident), incident.namespace, incident.workload].filter(Boolean).join('/') ||
         (incident.resource?.name ?? 'an unknown location'),

@@ -5,9 +5,10 @@ import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import type { Incident } from '../../../contracts/incidents/incident.ts';
-import { listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
+import { getStatusName, type Incident } from '../../../contracts/incidents/incident.ts';
+import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { describePlan } from '../../../contracts/remediation/description.ts';
+import { describeDryRun } from '../../../contracts/remediation/dry-run.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
 import { describeTiming, formatSchedule } from '../../../contracts/remediation/timing.ts';
@@ -107,11 +108,12 @@ export async function buildMessage(
     return { ...common, ...(await describeRequest(ports, request, facts)) };
   }
 
-  const headings: Record<string, string> = (await ports.settings.read(tenant, 'emails')).value.incident.events;
+  const { events } = (await ports.settings.read(tenant, 'emails')).value.incident;
   const overview = await loadOverview(ports.store, snapshot.incident, 'channel');
+  const heading = getEventHeading(events, event, overview) ?? `Incident ${getStatusName(snapshot.incident)}`;
   return {
     ...common,
-    title: sanitize(`${headings[event] ?? `Incident ${incident.status}`}: ${overview.title}`),
+    title: sanitize(`${heading}: ${overview.title}`),
     facts: [
       ...toFacts({ Details: text, Severity: incident.severity }),
       ...listOverviewSections(overview).map(({ label, lines }) => ({
@@ -191,7 +193,8 @@ async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: Ap
     'Edited by': edit?.by,
     Risk: [plan.action.risk, describePlan(details).confidence].filter(Boolean).join(', '),
     Rollback: plan.rollback,
-    'Dry run': dryRun ? [dryRun.ok ? 'Passed.' : 'Failed.', ...dryRun.limitations].join(' ') : '',
+    'Dry run': dryRun ? describeDryRun(dryRun).summary : undefined,
+    Untested: dryRun?.limitations.join('; '),
     ...(await describeVotes(ports.store, request, details)),
     Note: fits ? undefined : 'The plan is too long to show. Review it in Mendgate.',
   });

@@ -1000,15 +1000,16 @@ describe('a change that may have been intended', () => {
     reason?: string;
     /** What each workload has logged since the change. */
     logs: Record<string, string[]>;
-    crashes?: true;
+    /** The last line of each workload that crashes. */
+    crashes?: Record<string, string>;
   }
 
   function release({ changed, reason, logs, crashes }: Release) {
     const env = { front: { ORDERS_URL: 'http://orders:80' }, orders: {} };
     const apps = Object.entries(env).map(([name, own]) => {
       const options = { env: { ...own, ...(name === changed && { PROFILE: 'b' }) } };
-      return crashes && name === changed
-        ? crashingApp(name, 'ERROR unknown profile b', options)
+      return crashes?.[name]
+        ? crashingApp(name, crashes[name], options)
         : { objects: appWithService(name, options), reads: [] };
     });
     const objects = apps.flatMap((item) => item.objects);
@@ -1025,8 +1026,8 @@ describe('a change that may have been intended', () => {
   }
 
   it.each<[string, Release]>([
-    ['requires credentials', { changed: 'orders', logs: { front: ['ERROR orders:80: NOAUTH Authentication required.'] } }],
-    ['rejects the writes', { changed: 'orders', logs: { front: ['ERROR orders:80: cannot execute INSERT in a read-only transaction'] } }],
+    ['requires credentials', { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: NOAUTH Authentication required.' } }],
+    ['rejects the writes', { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: cannot execute INSERT in a read-only transaction' } }],
     ['refuses requests with status 403', { changed: 'front', logs: { front: [answer(403)] } }],
     ['its stated reason is "restore until 02:00"', { changed: 'front', reason: 'restore until 02:00', logs: { front: [answer(503)] } }],
   ])('is undone only on request if the server now %s', (sign, situation) => {
@@ -1045,7 +1046,7 @@ describe('a change that may have been intended', () => {
   });
 
   it.each<[string, Release]>([
-    ['crashes', { changed: 'front', reason: 'disable the old profile for maintenance', logs: {}, crashes: true }],
+    ['crashes', { changed: 'front', reason: 'disable the old profile for maintenance', logs: {}, crashes: { front: 'ERROR unknown profile b' } }],
     ['logs a defect', { changed: 'front', reason: 'tidy up', logs: { front: ['ERROR division by zero', answer(500)] } }],
     ['is itself refused', { changed: 'front', logs: { front: ['ERROR orders:80: NOAUTH Authentication required.', answer(401)] } }],
   ])('is undone with one click if the changed workload %s', (_, situation) => {
