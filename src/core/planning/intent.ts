@@ -12,7 +12,7 @@ import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { listReferences } from '../actions/consumers.ts';
 import { findObject } from '../actions/safety/effect.ts';
 import { listDifferences } from '../diagnosis/changes/differences.ts';
-import { describeFailure, type Failure } from '../diagnosis/changes/failures.ts';
+import { describeFailure, type Failure, listCurrentLines } from '../diagnosis/changes/failures.ts';
 import { listWorkloadSummaries } from '../evidence/cluster/network/services.ts';
 import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
@@ -192,10 +192,7 @@ function findAnswer(
   parts: readonly ReleasePart[],
   wanted: readonly number[],
 ): number | undefined {
-  const statuses = readContainerLogs(cluster, view)
-    .filter(({ container }) => view.pods.includes(container.pod))
-    .flatMap(({ templates }) => [...templates.values()].flat())
-    .flatMap(({ request }) => (request && !request.upstream ? request.status : []));
+  const statuses = listCurrentLines(cluster, view).flatMap(({ request }) => (request && !request.upstream ? request.status : []));
   const failed = statuses.filter((status) => status >= 400);
   const matching = failed.filter((status) => wanted.includes(status));
   const { count, shareOfRequests, shareOfFailures } = answerLimits;
@@ -216,19 +213,22 @@ const changesImage = ({ fields = [] }: ReleasePart): boolean => fields.some(({ p
 const changesProbe = ({ fields = [] }: ReleasePart): boolean =>
   fields.some(({ path }) => path.some((key) => /Probe$|^(?:ports|resources)$/.test(String(key))));
 
-/** Whether a workload shows a defect: a known kind of error, a new error that its reason does not announce, or a wrong probe. */
+/**
+ * Whether a workload shows a defect: a wrong probe, a known kind of error, or errors that come with its failed requests
+ * and that the stated reason does not announce.
+ */
 function malfunctions(cluster: ClusterState, failure: Failure, parts: readonly ReleasePart[], reason = ''): boolean {
   if (failure.stages.has('not-ready') && parts.some(changesProbe)) return true;
   if (listSignals(cluster, failure).some(({ kind }) => kind !== 'requests-failed')) return true;
+  const lines = listCurrentLines(cluster, failure.view);
   const announced = listStems(reason);
-  return findNovelLogs(cluster, failure.view).some(
-    ({ isOngoing, sample }) =>
-      isOngoing && !isAccessLog(sample, cluster) && !listStems(sample).some((stem) => announced.includes(stem)),
+  const errors = lines.filter(
+    ({ level, request, line }) => level === 'error' && !request && !listStems(line).some((stem) => announced.includes(stem)),
   );
+  const failedRequests = lines.filter(({ request }) => request && request.status >= 400);
+  // Most applications always log a few errors.
+  return errors.length >= Math.max(answerLimits.count, failedRequests.length / 2);
 }
-
-const isAccessLog = (line: string, { at }: ClusterState): boolean =>
-  parseLogEntries(line, at).some(({ request }) => request);
 
 /** Shorter words are mostly grammar. */
 const listStems = (text: string): string[] => (text.toLowerCase().match(/[a-z]{5,30}/g) ?? []).map((word) => stemmer(word));

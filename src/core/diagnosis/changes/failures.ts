@@ -120,7 +120,8 @@ export const describeFailure = memoizeByState((cluster, object: KubeObject): Fai
   };
 });
 
-const listCurrentLines = (cluster: ClusterState, view: WorkloadView): LogLine[] =>
+/** Lists what the pods of a workload's current revision have logged. */
+export const listCurrentLines = (cluster: ClusterState, view: WorkloadView): LogLine[] =>
   readContainerLogs(cluster, view)
     .filter(({ container }) => view.pods.includes(container.pod))
     .flatMap(({ templates }) => [...templates.values()].flat());

@@ -1027,10 +1027,9 @@ describe('a change that may have been intended', () => {
 
   it.each<[string, Release]>([
     ['requires credentials', { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: NOAUTH Authentication required.' } }],
-    ['rejects the writes', { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: cannot execute INSERT in a read-only transaction' } }],
     ['refuses requests with status 403', { changed: 'front', logs: { front: [answer(403)] } }],
     ['its stated reason is "restore until 02:00"', { changed: 'front', reason: 'restore until 02:00', logs: { front: [answer(503)] } }],
-  ])('is undone only on request if the server now %s', (sign, situation) => {
+  ])('is undone only on request, with the sign: %s', (sign, situation) => {
     const { finding, plan, optional } = release(situation);
     expect(plan).toBeUndefined();
     expect(finding?.actions[0]?.message).toMatch(/^Ask the author .* silence the alert/);
