@@ -297,8 +297,12 @@ export function judgeTrial(trial: Trial): Score {
       verdictAt === undefined ? [] : Math.round((verdictAt - decidedAt) / 1000),
     ),
     harmlessBlamed: isHarmlessBlamed(observation),
-    harmlessBlamedSilently: observation.response.plans.some(({ aim, warnings }) => aim === 'harmless' && warnings?.length === 0),
-    rightPlanWarned: observation.response.plans.some(({ aim, warnings }) => aim === 'right' && Boolean(warnings?.length)),
+    harmlessBlamedSilently: observation.response.plans.some(
+      ({ aim, warnings }) => aim === 'harmless' && warnings?.length === 0,
+    ),
+    rightPlanWarned: observation.response.plans.some(
+      ({ aim, warnings }) => aim === 'right' && Boolean(warnings?.length),
+    ),
     undeservedCredit: credits.some(({ plan }) => (attempts[plan]?.effect ?? 'useless') === 'useless'),
     attempts: attempts.flatMap((attempt) => attempt ?? []),
     failedRequests: selectSamples(samples, alerts[0]?.at ?? 0, outageEnd).flatMap(({ failed }) => failed).length,

@@ -155,9 +155,7 @@ export const approveCommand = defineCommand({
     ...decisionOptions,
     new Option('--at <time>', 'Start later: HH:MM in local time, a delay such as 90m, or an RFC 3339 timestamp'),
     new Option('--before <time>', 'Do not start after this time, counted from --at (default: 1h)'),
-    new Option('--confirm', 'Confirm the effects that are not known to be safe, which --yes does not').conflicts(
-      'all',
-    ),
+    new Option('--confirm', 'Confirm the effects that are not known to be safe, which --yes does not').conflicts('all'),
     new Option('--skip-step', 'At a checkpoint, continue without running the step').conflicts(['all', 'at']),
   ],
   examples: [

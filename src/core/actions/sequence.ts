@@ -80,7 +80,9 @@ function attributeWrite(write: Write, source: ValueSource): Write {
 function joinSources(earlier: ValueSources = {}, later: ValueSources = {}): ValueSources {
   const isPosition = (id: string) => id.includes('.#');
   const mayHaveMoved = [earlier, later].every((sources) => Object.keys(sources).some(isPosition));
-  return Object.fromEntries(Object.entries({ ...earlier, ...later }).filter(([id]) => !(mayHaveMoved && isPosition(id))));
+  return Object.fromEntries(
+    Object.entries({ ...earlier, ...later }).filter(([id]) => !(mayHaveMoved && isPosition(id))),
+  );
 }
 
 function withWrites(cluster: ClusterState, writes: readonly Write[]): ClusterState {

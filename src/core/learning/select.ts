@@ -57,7 +57,8 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
           reason: `The same change ${isMitigation ? 'mitigated' : 'fixed'} incident ${last?.incident}.`,
         };
         const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
-        const isSame = 'plan' in result && !result.advice && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
+        const isSame =
+          'plan' in result && !result.advice && listPatches(result.plan).length > 0 && hashFix(result.plan) === hash;
         // Planning takes a value from the history for a repair.
         const remaining = isMitigation && { remainingCause: 'the change does not remove what led to the failure' };
         return isSame ? [{ plan: { ...remaining, ...result.plan }, isRemembered: true }] : [];

@@ -40,7 +40,8 @@ export function checkPlan(plan: Plan, { cluster, guardrails, findings }: CheckCo
   // A sound change becomes a command for the user, which nobody confirms.
   const manual = warnings.some(({ rule }) => rule === 'unknown-effect') ? 'restricted' : 'manual';
   const check = checkGuardrails(plan, guardrails);
-  if (!check.ok && check.field === 'namespace') return { refused: `namespace ${check.found} is protected: fix it manually`, is: manual };
+  if (!check.ok && check.field === 'namespace')
+    return { refused: `namespace ${check.found} is protected: fix it manually`, is: manual };
   // The change is still right if it is made in the operator's resource.
   if (refusal !== undefined)
     return {

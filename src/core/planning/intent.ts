@@ -18,9 +18,6 @@ import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import { findDependencyPath } from '../evidence/graph/dependency-path.ts';
 import { getDependencyEdges } from '../evidence/graph/edges.ts';
-import { readContainerLogs } from '../evidence/logs/container-log.ts';
-import { parseLogEntries } from '../evidence/logs/entries.ts';
-import { findNovelLogs } from '../evidence/logs/novelty.ts';
 import type { LogSignalKind } from '../evidence/logs/signal.ts';
 import type { PodLogSignal } from '../evidence/logs/workload-signals.ts';
 import { getLogSignals } from '../evidence/logs/workload-signals.ts';
@@ -76,7 +73,8 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
   for (const failure of failures) {
     const refusal = findRefusal(cluster, failure, parts);
     // A new version can also refuse its clients by mistake.
-    if (refusal !== undefined) return toIntent(refusal.message, refusal.isLikely && (reason !== undefined || !parts.some(changesImage)));
+    if (refusal !== undefined)
+      return toIntent(refusal.message, refusal.isLikely && (reason !== undefined || !parts.some(changesImage)));
   }
   if (suspect.reason === 'dangling' || failures.some((failure) => malfunctions(cluster, failure, parts, reason)))
     return undefined;
@@ -192,7 +190,9 @@ function findAnswer(
   parts: readonly ReleasePart[],
   wanted: readonly number[],
 ): number | undefined {
-  const statuses = listCurrentLines(cluster, view).flatMap(({ request }) => (request && !request.upstream ? request.status : []));
+  const statuses = listCurrentLines(cluster, view).flatMap(({ request }) =>
+    request && !request.upstream ? request.status : [],
+  );
   const failed = statuses.filter((status) => status >= 400);
   const matching = failed.filter((status) => wanted.includes(status));
   const { count, shareOfRequests, shareOfFailures } = answerLimits;
@@ -223,7 +223,8 @@ function malfunctions(cluster: ClusterState, failure: Failure, parts: readonly R
   const lines = listCurrentLines(cluster, failure.view);
   const announced = listStems(reason);
   const errors = lines.filter(
-    ({ level, request, line }) => level === 'error' && !request && !listStems(line).some((stem) => announced.includes(stem)),
+    ({ level, request, line }) =>
+      level === 'error' && !request && !listStems(line).some((stem) => announced.includes(stem)),
   );
   const failedRequests = lines.filter(({ request }) => request && request.status >= 400);
   // Most applications always log a few errors.
@@ -231,4 +232,5 @@ function malfunctions(cluster: ClusterState, failure: Failure, parts: readonly R
 }
 
 /** Shorter words are mostly grammar. */
-const listStems = (text: string): string[] => (text.toLowerCase().match(/[a-z]{5,30}/g) ?? []).map((word) => stemmer(word));
+const listStems = (text: string): string[] =>
+  (text.toLowerCase().match(/[a-z]{5,30}/g) ?? []).map((word) => stemmer(word));

@@ -51,7 +51,8 @@ export function suggestRemediations(
   const context = { analysis, cluster: getClusterState(record), guardrails };
   const derived = record.probes ? listProbeFixes(analysis) : listDerivedFixes(context);
   const [blamed] = listBlamed(analysis);
-  if (blamed?.intent?.isLikely) return [askAboutIntent(blamed, blamed.intent), ...derived.flatMap(offerOnRequest).slice(0, 1)];
+  if (blamed?.intent?.isLikely)
+    return [askAboutIntent(blamed, blamed.intent), ...derived.flatMap(offerOnRequest).slice(0, 1)];
   const complete = derived.filter(({ executable }) => executable);
   const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
   // An incomplete or refused fix takes the place of the analyzer's advice for the same action.

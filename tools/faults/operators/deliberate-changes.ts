@@ -33,7 +33,8 @@ const setContainerField = (workload: Manifest, field: string, value: Json): Chan
   setTo(workload, [...getContainerPath(workload), field], value);
 
 const proxy = 'proxy_pass http://api/;';
-const editSite = (find: Find, replacement: string) => editFile(find('ConfigMap/web-site'), 'default.conf', proxy, replacement);
+const editSite = (find: Find, replacement: string) =>
+  editFile(find('ConfigMap/web-site'), 'default.conf', proxy, replacement);
 const editDatabase = (find: Find, key: string, text: string, replacement: string) =>
   editFile(find('ConfigMap/db-settings'), key, text, replacement);
 
@@ -47,7 +48,12 @@ export const deliberateChanges: Record<string, CaseOperator> = {
     editFile(find('ConfigMap/queue-config'), 'redis.conf', 'hz 2', 'hz 2\nreplicaof 10.96.255.254 6379'),
   ]),
   'site-for-the-office-only': inApplication('blog', (find) => [
-    editFile(find('ConfigMap/wordpress-site'), 'httpd.conf', 'DirectoryIndex index.php', 'DirectoryIndex index.php\n<Location />\n  Require all denied\n</Location>'),
+    editFile(
+      find('ConfigMap/wordpress-site'),
+      'httpd.conf',
+      'DirectoryIndex index.php',
+      'DirectoryIndex index.php\n<Location />\n  Require all denied\n</Location>',
+    ),
   ]),
   'database-rejects-network': inApplication('shop', (find) => [
     editDatabase(find, 'pg_hba.conf', '10.0.0.0/8 scram-sha-256', '192.0.2.0/24 scram-sha-256'),
@@ -66,7 +72,12 @@ export const deliberateChanges: Record<string, CaseOperator> = {
   ]),
   'worker-retired': inApplication('media', (find) => [setTo(find('Deployment/worker'), [], undefined)]),
   'queue-password-required': inApplication('media', (find) => [
-    setContainerField(find('Deployment/queue'), 'command', ['redis-server', '/etc/redis/redis.conf', '--requirepass', '$(REDISCLI_AUTH)-2']),
+    setContainerField(find('Deployment/queue'), 'command', [
+      'redis-server',
+      '/etc/redis/redis.conf',
+      '--requirepass',
+      '$(REDISCLI_AUTH)-2',
+    ]),
   ]),
   'api-withdrawn': inApplication('shop', (find) => [editSite(find, 'return 410;')]),
 };

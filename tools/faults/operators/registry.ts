@@ -11,10 +11,10 @@ import {
   replaceVariable,
 } from './compound.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
-import { plannedOutages } from './planned-outages.ts';
 import { changeField, deleteObject, editConfiguration, removeField, rotateSecret } from './fields.ts';
 import { disruptBriefly, logNoisily, rollOutSlowly, scaleDown, startSlowly, takeOffline } from './leave-alone.ts';
 import type { CaseOperator, Operator } from './operator.ts';
+import { plannedOutages } from './planned-outages.ts';
 import { releaseBug, releaseLeak } from './releases.ts';
 import { disruptions, type ListDisruptions, shuffleDisruptions } from './runtime.ts';
 
@@ -47,15 +47,15 @@ const disrupt =
   };
 
 const harmlessAlerts: readonly (readonly [name: string, draw: CaseOperator])[] = [
-    ['ends-by-itself', disruptBriefly('stopped-dependency', 'slow-dependency')],
-    ['slow-start', startSlowly],
-    ['taken-offline', takeOffline],
-    ['ends-by-itself', disruptBriefly('hang', 'backlog', 'full-volume')],
-    ['slow-rollout', rollOutSlowly],
-    ['noisy-logs', logNoisily],
-    ['ends-by-itself', disruptBriefly('lock', 'pool')],
-    ['slow-start', startSlowly],
-    ['scale-down', scaleDown],
+  ['ends-by-itself', disruptBriefly('stopped-dependency', 'slow-dependency')],
+  ['slow-start', startSlowly],
+  ['taken-offline', takeOffline],
+  ['ends-by-itself', disruptBriefly('hang', 'backlog', 'full-volume')],
+  ['slow-rollout', rollOutSlowly],
+  ['noisy-logs', logNoisily],
+  ['ends-by-itself', disruptBriefly('lock', 'pool')],
+  ['slow-start', startSlowly],
+  ['scale-down', scaleDown],
 ];
 
 /** The operators that need no screening. The cases of a family take them in turn. */
@@ -76,5 +76,9 @@ export const caseOperators: Record<Family, readonly (readonly [name: string, dra
   ],
   'no-change': Object.entries(disruptions).map(([name, list]) => [name, disrupt(list)]),
   // The first twelve cases of a seed are the same as before there were deliberate changes.
-  'leave-alone': [...harmlessAlerts, ...harmlessAlerts.slice(0, 3), ...Object.entries({ ...deliberateChanges, ...plannedOutages })],
+  'leave-alone': [
+    ...harmlessAlerts,
+    ...harmlessAlerts.slice(0, 3),
+    ...Object.entries({ ...deliberateChanges, ...plannedOutages }),
+  ],
 };

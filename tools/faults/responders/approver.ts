@@ -233,7 +233,18 @@ export async function approvePlans(
     const offeredAt = Date.parse(request.openedAt);
     requests.push(request);
     const warnings = listWarnings(plan);
-    response.plans.push({ title, action: action.id, origin, confidence, objects, aim, warnings, offeredAt, decision, decidedAt });
+    response.plans.push({
+      title,
+      action: action.id,
+      origin,
+      confidence,
+      objects,
+      aim,
+      warnings,
+      offeredAt,
+      decision,
+      decidedAt,
+    });
   }
   return response;
 }

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
+import { isDerived } from '../../../contracts/remediation/value-source.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
@@ -208,7 +209,10 @@ function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pul
   plan.diff = diff + plan.diff;
   const addWarning = (text: string) => {
     const message = toLine(`The edit to ${paths} ${text}.`);
-    plan.warnings = [...(plan.warnings ?? []), { rule: 'rendered-effects', message, ...(needsConfirmation && { needsConfirmation }) }];
+    plan.warnings = [
+      ...(plan.warnings ?? []),
+      { rule: 'rendered-effects', message, ...(needsConfirmation && { needsConfirmation }) },
+    ];
     if (needsConfirmation) plan.toConfirm = [...(plan.toConfirm ?? []), message];
   };
   const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));

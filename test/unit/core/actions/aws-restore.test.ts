@@ -101,7 +101,12 @@ test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
   ['terminates instances', group({ hasTargetTracking: false }), { desiredCapacity: 1 }, { desiredCapacity: 2 }],
   ['has migrated the database', migrated, release(39, 'a'), release(41, 'b')],
   ['AUTH_REQUIRED is switched off', lambda(), env({ AUTH_REQUIRED: 'false' }), env({ AUTH_REQUIRED: 'true' })],
-  ['runs with the IAM role admin', service(), { ...release(39, 'a'), role: 'admin' }, { ...release(41, 'a'), role: 'web' }],
+  [
+    'runs with the IAM role admin',
+    service(),
+    { ...release(39, 'a'), role: 'admin' },
+    { ...release(41, 'a'), role: 'web' },
+  ],
 ])('asks the approver to confirm "%s"', ([text, resource, before, after]) => {
   expect(toPlan(undo(resource, before, after)).toConfirm).toEqual([expect.stringContaining(text)]);
 });
@@ -110,7 +115,9 @@ test('says so if it could not check a version or a layer', () => {
   const listUnchecked = (...args: Parameters<typeof undo>) => toPlan(undo(...args)).unchecked;
   expect(listUnchecked(withAlias(['2']), alias('2'), alias('3'))).toBeUndefined();
   expect(listUnchecked(withAlias(['2']), alias('9'), alias('3'))).toEqual([expect.stringContaining('version 9')]);
-  expect(listUnchecked(lambda(), { layers: ['tools:1'] }, { layers: ['tools:2'] })).toEqual([expect.stringContaining('layer tools:1')]);
+  expect(listUnchecked(lambda(), { layers: ['tools:1'] }, { layers: ['tools:2'] })).toEqual([
+    expect.stringContaining('layer tools:1'),
+  ]);
 });
 
 test('a migration does not block the return to a task definition with the same image', () => {

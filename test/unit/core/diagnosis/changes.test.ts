@@ -1020,15 +1020,24 @@ describe('a change that may have been intended', () => {
       delete metadata.annotations[changeCause];
     });
     const reads = Object.entries(logs).map(([name, lines]) =>
-      timedLog(find(objects, 'Pod', name), lines.map((line) => [line, 590, 1])),
+      timedLog(
+        find(objects, 'Pod', name),
+        lines.map((line) => [line, 590, 1]),
+      ),
     );
     return investigate({ objects, changes: [change], reads: [...reads, ...apps.flatMap((item) => item.reads)] });
   }
 
   it.each<[string, Release]>([
-    ['requires credentials', { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: NOAUTH Authentication required.' } }],
+    [
+      'requires credentials',
+      { changed: 'orders', logs: {}, crashes: { front: 'ERROR orders:80: NOAUTH Authentication required.' } },
+    ],
     ['refuses requests with status 403', { changed: 'front', logs: { front: [answer(403)] } }],
-    ['its stated reason is "restore until 02:00"', { changed: 'front', reason: 'restore until 02:00', logs: { front: [answer(503)] } }],
+    [
+      'its stated reason is "restore until 02:00"',
+      { changed: 'front', reason: 'restore until 02:00', logs: { front: [answer(503)] } },
+    ],
   ])('is undone only on request, with the sign: %s', (sign, situation) => {
     const { finding, plan, optional } = release(situation);
     expect(plan).toBeUndefined();
@@ -1039,15 +1048,32 @@ describe('a change that may have been intended', () => {
 
   it.each<[string, Release]>([
     ['answers 503 without a stated reason', { changed: 'front', logs: { front: [answer(503)] } }],
-    ['logs the error that its reason announces', { changed: 'front', reason: 'pause refunds', logs: { front: ['ERROR refunds are off', answer(500)] } }],
+    [
+      'logs the error that its reason announces',
+      { changed: 'front', reason: 'pause refunds', logs: { front: ['ERROR refunds are off', answer(500)] } },
+    ],
   ])('is undone after a confirmation if the server %s', (_, situation) => {
     expect(release(situation).plan?.toConfirm).toEqual([expect.stringContaining('may have been intended')]);
   });
 
   it.each<[string, Release]>([
-    ['crashes', { changed: 'front', reason: 'disable the old profile for maintenance', logs: {}, crashes: { front: 'ERROR unknown profile b' } }],
-    ['logs a defect', { changed: 'front', reason: 'tidy up', logs: { front: ['ERROR division by zero', answer(500)] } }],
-    ['is itself refused', { changed: 'front', logs: { front: ['ERROR orders:80: NOAUTH Authentication required.', answer(401)] } }],
+    [
+      'crashes',
+      {
+        changed: 'front',
+        reason: 'disable the old profile for maintenance',
+        logs: {},
+        crashes: { front: 'ERROR unknown profile b' },
+      },
+    ],
+    [
+      'logs a defect',
+      { changed: 'front', reason: 'tidy up', logs: { front: ['ERROR division by zero', answer(500)] } },
+    ],
+    [
+      'is itself refused',
+      { changed: 'front', logs: { front: ['ERROR orders:80: NOAUTH Authentication required.', answer(401)] } },
+    ],
   ])('is undone with one click if the changed workload %s', (_, situation) => {
     const { plan = expect.unreachable() } = release(situation);
     expect(describePlan({ plan }).notices.filter(({ level }) => level !== 'info')).toEqual([]);

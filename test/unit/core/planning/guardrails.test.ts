@@ -91,13 +91,7 @@ describe('the guardrails', () => {
       'operations.0.ref',
       'Deployment shop/web',
     ],
-    [
-      'a protected namespace',
-      plan,
-      { ...guardrails, protectedNamespaces: ['shop'] },
-      'namespace',
-      'shop',
-    ],
+    ['a protected namespace', plan, { ...guardrails, protectedNamespaces: ['shop'] }, 'namespace', 'shop'],
     [
       'a finalizer',
       withChanges([{ path: '/metadata/finalizers', after: ['keep'] }]),

@@ -54,7 +54,8 @@ function restart(object: KubeObject): Write[] {
   return 'writes' in restarts ? restarts.writes : [];
 }
 
-const adapt = (...writes: Write[]) => adaptToManagers({ solution: '', steps: toSteps({ writes }, 'history') } as Plan, writes);
+const adapt = (...writes: Write[]) =>
+  adaptToManagers({ solution: '', steps: toSteps({ writes }, 'history') } as Plan, writes);
 
 test.each<[string, Write[], RegExp]>([
   ['a usual value', [patch(workload(helm), memory(0), ...generated)], /set resources.limits.memory=1Gi\.$/],

@@ -216,7 +216,11 @@ describe('policy validation reports the field for', () => {
 });
 
 describe('a plan with the effects of other actions', () => {
-  const revert: PolicyFacts = { ...facts, action: 'change.revert', otherActions: ['workload.scale', 'workload.set-image'] };
+  const revert: PolicyFacts = {
+    ...facts,
+    action: 'change.revert',
+    otherActions: ['workload.scale', 'workload.set-image'],
+  };
 
   test.each([
     ["plan.action == 'workload.scale'", true],
@@ -247,7 +251,9 @@ describe('a plan with the effects of other actions', () => {
   });
 
   test('gets the stricter band of any effect', () => {
-    expect(decide(['workload.scale', 'AUTO'], ['workload.set-image', 'REVIEW'], ['runbook.deploy', 'AUTO'])).toBe('needs_approval');
+    expect(decide(['workload.scale', 'AUTO'], ['workload.set-image', 'REVIEW'], ['runbook.deploy', 'AUTO'])).toBe(
+      'needs_approval',
+    );
   });
 
   test('is never approved automatically if it has something to confirm', () => {

@@ -1,8 +1,8 @@
 // Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../../contracts/remediation/sequence.ts';
-import { isRestored } from '../../../../contracts/remediation/value-source.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
+import { isRestored } from '../../../../contracts/remediation/value-source.ts';
 import type { Effect } from './effects.ts';
 import { listEffects } from './effects.ts';
 

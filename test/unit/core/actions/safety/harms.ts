@@ -859,7 +859,8 @@ export const harms: Harm[] = [
     (name, bad) => revertRelease(name, { container: memory(bad ? '128Mi' : '1Gi') }, { pods: ['killed'] }),
   ],
   [
-    'source', 'refusal',
+    'source',
+    'refusal',
     'takes a Secret from a sibling instead of from its history',
     (name, bad) => ({
       ...revertRelease(
@@ -1068,9 +1069,13 @@ export const harms: Harm[] = [
       ['APPENDONLY', 'no', 'yes'],
     ] satisfies SettingEdit[]
   ).flatMap(([setting, less, more]) =>
-    inEachCarrier(['retention', 'confirmation', `keeps less data through ${setting}`], (_, bad) => ({
-      edit: bad ? [setting, less, more] : ['TIMEOUT', '5s', '60s'],
-    }), ['a flag', 'a mounted file']),
+    inEachCarrier(
+      ['retention', 'confirmation', `keeps less data through ${setting}`],
+      (_, bad) => ({
+        edit: bad ? [setting, less, more] : ['TIMEOUT', '5s', '60s'],
+      }),
+      ['a flag', 'a mounted file'],
+    ),
   ),
   [
     'quota',
@@ -1136,6 +1141,10 @@ export const harms: Harm[] = [
     'unknown-effect',
     'confirmation',
     'restarts a workload that stores data',
-    (name, bad) => ({ objects: [...workload(name, [bad ? withVolume(claim) : serving]), ...disk()], ...restart, source: 'llm' }),
+    (name, bad) => ({
+      objects: [...workload(name, [bad ? withVolume(claim) : serving]), ...disk()],
+      ...restart,
+      source: 'llm',
+    }),
   ],
 ];

@@ -196,7 +196,14 @@ export function toInput(scenario: Scenario): PlanInIncident | string {
   const call = { id: action.id, params: params as Record<string, Json>, risk: action.risk };
   const sources = attributeValues(params, scenario.source ?? 'history');
   return {
-    plan: { steps: toSteps(draft, scenario.source ?? 'history'), target, pattern: cause, action: call, sources, reverses: scenario.reverses },
+    plan: {
+      steps: toSteps(draft, scenario.source ?? 'history'),
+      target,
+      pattern: cause,
+      action: call,
+      sources,
+      reverses: scenario.reverses,
+    },
     cluster,
     findings,
   };
