@@ -85,6 +85,10 @@ export const Remediation = z.strictObject({
   openedAt: Instant,
   /** Set while another plan holds a lock that this one needs. */
   blockedSince: Instant.optional(),
+  /** Set while its plan waits, because an alert fires but no check since this time has shown the problem. */
+  quietSince: Instant.optional(),
+  /** The incident's `alertRevision` at the last verdict of a verification. That verdict covers no later alert. */
+  verifiedRevision: z.int().optional(),
   endedAt: Instant.optional(),
 });
 export type Remediation = z.infer<typeof Remediation>;

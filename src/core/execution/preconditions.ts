@@ -9,7 +9,7 @@ export type PreconditionVerdict = 'valid' | 'gone' | 'changed' | 'unknown' | 'st
 
 /**
  * Decides whether a plan can be executed now. A plan that is no longer needed is withdrawn whether or not it was
- * approved.
+ * approved. While the problem may return, the verdict is `quiet` instead: the plan neither runs nor ends.
  *
  * @param options - `approved` is the approved plan hash, or undefined without an approval.
  */
@@ -24,7 +24,9 @@ export function checkPreconditions(options: {
   stopped: boolean;
   /** Why the approval, by users or by the policy, no longer counts. */
   lapse?: string | undefined;
-}): { verdict: PreconditionVerdict; message: string; hasLapsed?: true } {
+  /** Set if an alert fires, and the problem has not been absent for long enough to have ended. */
+  mayReturn?: boolean;
+}): { verdict: PreconditionVerdict | 'quiet'; message: string; hasLapsed?: true } {
   const { plan, results, policy, approved, stopped, lapse = stopped ? 'the kill switch is on' : undefined } = options;
   const awaitsApproval = policy.verdict === 'needs_approval' && approved === undefined;
   // The kill switch blocks execution but leaves pending approval requests open.
@@ -37,6 +39,10 @@ export function checkPreconditions(options: {
   for (const result of results) {
     // An evidence gap is not a reason to withdraw a pending approval request.
     if (result.is === 'unknown' && awaitsApproval) continue;
+    if (options.mayReturn && isQuiet(result)) {
+      if (awaitsApproval) continue;
+      return { verdict: 'quiet', message: 'an alert is still firing, but the problem does not show at the moment' };
+    }
     // A workload that was deleted or scaled to zero has not recovered.
     if (result.is === 'gone' && result.state !== 'healthy')
       return { verdict: 'refused', message: `the plan no longer applies: ${result.message}` };
@@ -49,6 +55,10 @@ export function checkPreconditions(options: {
   return { verdict: 'valid', message: 'all preconditions are met' };
 }
 
+/** Whether a check found neither the problem nor another one in its place. */
+const isQuiet = (result: RevalidationResult): boolean =>
+  (result.is === 'gone' && result.state === 'healthy') || (result.is === 'changed' && result.signal === 'gone');
+
 /** Maps a precondition verdict to the remediation's next status or outcome. */
 export function toRemediationUpdate(verdict: PreconditionVerdict, message: string): Partial<Remediation> {
   switch (verdict) {
@@ -59,7 +69,7 @@ export function toRemediationUpdate(verdict: PreconditionVerdict, message: strin
     case 'needs_approval':
       return { status: 'waiting', reason: 'waiting for approval' };
     case 'gone':
-      return { outcome: 'withdrawn', reason: `withdrawn because the problem has resolved: ${message}` };
+      return { outcome: 'withdrawn', reason: `withdrawn because the problem no longer shows: ${message}` };
     case 'unknown':
       return { outcome: 'failed', reason: `could not revalidate the preconditions: ${message}` };
     case 'refused':

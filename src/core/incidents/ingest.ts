@@ -137,8 +137,9 @@ async function buildIncidentUpdate(
     updatedAt: now,
   };
   const writes = [updateItem(schemas.incident, stored, next)];
-  // An alert that was still in the queue when the incident recovered is not a recurrence.
-  const isRecurrence = next.status === 'recovered' && delivery.receivedAt >= (next.closedAt ?? now);
+  // An alert that was still in the queue when the incident recovered is not a recurrence, unless it had resolved.
+  const isRecurrence =
+    next.status === 'recovered' && (delivery.receivedAt >= (next.closedAt ?? now) || noLongerResolved > 0);
   const isIdle = next.status === 'escalated' || next.status === 'closed' || isRecurrence;
   if (!hasFiringAlerts(next) || (hasNewAlerts && isIdle))
     writes.push(await queueReconciliation(store, { tenant: next.tenant, incident: next.id, now }));

@@ -78,8 +78,10 @@ export async function buildOutcome(
     return combine({ writes: continuation }, await buildNextInvestigation(store, stored, restart, origin));
   }
   const writes = [buildFollowUpRow('index', incident, now), buildFollowUpRow('summarize', incident, now)];
-  if (end.status === 'escalated') writes.push(reconciliation);
-  return combine({ writes }, await buildEnding(store, stored, { ...end, outcome: ended.outcome }, origin));
+  // A new alert can turn any ending into an escalation, and must then be investigated.
+  if (end.status === 'escalated' || incident.dirty) writes.push(reconciliation);
+  const { outcome, verifiedRevision } = ended;
+  return combine({ writes }, await buildEnding(store, stored, { ...end, outcome, verifiedRevision }, origin));
 }
 
 /** Whether an undo changed nothing, or only removed a temporary fix. Users are told to do that, so it must not page them. */

@@ -1,11 +1,11 @@
-import { isMoreSevere, type Severity } from '../../contracts/alerts/alert.ts';
+import { isMoreSevere, type Severity, sendsResolveEvent } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { StepId } from '../../contracts/deployment/wiring.ts';
 import type { Actor, AuditEntryDraft, EventName } from '../../contracts/incidents/audit-log.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { cancelApprovalRequest } from '../approvals/outbox.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -132,15 +132,42 @@ export async function buildCancellation(
 /** How automatic work on an incident ends. */
 export interface Ending extends Escalation, Pick<Incident, 'closedAs' | 'closedAt'> {
   status: 'recovered' | 'escalated' | 'closed';
+  /** The incident's `alertRevision` that a recovery was verified against. */
+  verifiedRevision?: number | undefined;
 }
 
-/** Sets the final status of an incident that has no remediation in progress, and notifies users. */
+/** Finds an alert that is firing, and whose source will report its end. */
+export const findFiringAlert = async (store: Store, { tenant, id }: Incident) =>
+  (await listItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert))
+    .map(({ value }) => value)
+    .find((record) => sendsResolveEvent(record.alert) && getAlertState(record) === 'firing')?.alert;
+
+/**
+ * Turns an ending that would hide a firing alert into an escalation. Only two things outweigh such an alert: a user's
+ * decision, which includes the alerts that the triage settings ignore, and a verification that knew of the alert.
+ */
+async function keepVisible(store: Store, incident: Incident, ending: Ending): Promise<Ending> {
+  const { alertRevision = 0 } = incident;
+  const { status, closedAs, verifiedRevision = alertRevision } = ending;
+  const isDismissed = closedAs === 'manual' || closedAs === 'false_positive';
+  const isVerified = status === 'recovered' && verifiedRevision === alertRevision;
+  const alert =
+    status === 'escalated' || isDismissed || isVerified ? undefined : await findFiringAlert(store, incident);
+  if (alert === undefined) return ending;
+  return { ...ending, status: 'escalated', reason: `the alert "${alert.title}" is firing; ${ending.reason}` };
+}
+
+/**
+ * Sets the final status of an incident that has no remediation in progress, and notifies users. An incident with a
+ * firing alert is escalated instead of ended, and closes when its alerts resolve.
+ */
 export async function buildEnding(
   store: Store,
   stored: Stored<Incident>,
-  ending: Ending,
+  proposed: Ending,
   origin: Origin,
 ): Promise<Transition> {
+  const ending = await keepVisible(store, stored.value, proposed);
   const { status, reason, closedAs } = ending;
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;

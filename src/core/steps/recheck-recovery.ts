@@ -85,6 +85,7 @@ export const recheckRecovery = defineStep({
         ...context.remediation.value,
         outcome,
         reason: message,
+        verifiedRevision: initial.incident.value.alertRevision ?? 0,
         ...(outcome === 'recovered' && describeRecovery(proposal.plan, verification)),
       };
       const detail = { verdict, message, checks: verification.checks };

@@ -3,6 +3,7 @@ import { addSeconds, type Instant, secondsBetween } from '../../contracts/common
 import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
 import { findNewObjection } from '../actions/safety/check-safety.ts';
+import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { queueFollowUpEmails } from '../approvals/outbox.ts';
 import { deriveApprovalId, isOpen } from '../approvals/requests.ts';
 import { findApprovalLapse } from '../execution/authorization.ts';
@@ -12,14 +13,14 @@ import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } fro
 import { checkPrecondition, createCheckContext, getVerifier } from '../execution/verification/registry.ts';
 import { recordSymptoms } from '../execution/verification/symptoms/check.ts';
 import type { CheckContext } from '../execution/verification/verifier.ts';
-import { startVerification } from '../execution/verification/verify.ts';
+import { defaultAlertResolveSeconds, getStabilityWindow, startVerification } from '../execution/verification/verify.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
   type RemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
-import { combine, type Transition } from '../incidents/transitions.ts';
+import { combine, findFiringAlert, type Transition } from '../incidents/transitions.ts';
 import { decideApproval } from '../learning/autonomy.ts';
 import { checkLivePlan } from '../planning/live-state.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -41,8 +42,8 @@ type Output = { verdict: PreconditionVerdict } | { verdict: 'blocked'; notBefore
 /**
  * Runs the final checks before execution: no other plan is changing the same resources, the preconditions are met, the
  * safety check has no new objection, the current policy allows the plan, the approval matches the plan hash and still
- * counts, and the kill switch is off. It waits for
- * freezes and hourly limits, then takes the locks and stores the baseline for verification.
+ * counts, and the kill switch is off. It waits for freezes, for hourly limits and for a problem that comes and goes to
+ * show again. It then takes the locks and stores the baseline for verification.
  */
 export const revalidatePreconditions = defineStep({
   id,
@@ -69,9 +70,6 @@ export const revalidatePreconditions = defineStep({
     const safety = results.every(({ is }) => is === 'valid')
       ? await checkLivePlan(ports, proposal, initial.incident.value, now)
       : undefined;
-    const record = await checks.getEvidence();
-    const evidence =
-      record === undefined ? null : await ports.objects.put(new TextEncoder().encode(JSON.stringify(record)));
     return commit<Output>(store, scope, async () => {
       if (!isJsonEqual(locks, await prepareLocks(store, proposal)))
         throw new MendgateError('Contended', 'another plan started while evidence was collected', 'Retry the check.');
@@ -87,15 +85,20 @@ export const revalidatePreconditions = defineStep({
         approved: request?.value.status === 'approved' ? request.value.planHash : undefined,
         stopped: await isKillSwitchOn(store, tenant),
         lapse: (await findApprovalLapse(ports, context.proposal.value))?.message,
+        mayReturn: await mayProblemReturn(ports, context, now),
       });
+      if (verdict === 'quiet') return awaitProblem(store, context, message, now);
       const start = verdict === 'valid' ? await checkStart(ports, context) : { writes: [] };
       if ('blocked' in start) return holdPlan(ports, input, start.blocked);
-      const update = { ...toRemediationUpdate(verdict, message), blockedSince: undefined };
+      const update = { ...toRemediationUpdate(verdict, message), blockedSince: undefined, quietSince: undefined };
       const writes = await buildRemediationUpdate(store, context, now, update);
       if (verdict === 'valid') writes.push(...locks.writes, ...start.writes, await buildBaseline(checks));
       // Approvers must see why a plan that was auto-approved now needs them.
       if (verdict === 'needs_approval' && context.proposal.value.policy?.verdict === 'allow')
         writes.push(updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, policy: decision }));
+      const record = await checks.getEvidence();
+      const evidence =
+        record === undefined ? null : await ports.objects.put(new TextEncoder().encode(JSON.stringify(record)));
       const detail = { verdict, message, evidence, policy: decision.band };
       const log = [buildSystemEntry(id, now, 'preconditions_revalidated', proposal.id, detail)];
       return {
@@ -134,6 +137,38 @@ async function buildBaseline(checks: CheckContext): Promise<Write> {
   });
 }
 
+/**
+ * One check cannot tell a problem that comes and goes from one that has ended before its alert. The wait for either is
+ * as long as a verification's: the stability window, and the time that the alert may take to resolve, if it ever does.
+ */
+async function mayProblemReturn(
+  { store, settings }: StepPorts<typeof id>,
+  { incident, proposal, remediation }: RemediationContext,
+  now: Instant,
+): Promise<boolean> {
+  if (!hasFiringAlerts(incident.value)) return false;
+  const recovery = (await settings.read(incident.value.tenant, 'recovery')).value;
+  const { alertResolveSeconds = defaultAlertResolveSeconds } = recovery;
+  const window = getStabilityWindow(recovery, proposal.value.plan.verification.longestGapSeconds ?? 0);
+  const lag = (await findFiringAlert(store, incident.value)) ? alertResolveSeconds : 0;
+  return secondsBetween(remediation.value.quietSince ?? now, now) < window + lag;
+}
+
+/** Has the preconditions checked again soon. If the alerts resolve first, that closes the incident. */
+async function awaitProblem(
+  store: Store,
+  context: RemediationContext,
+  message: string,
+  now: Instant,
+): Promise<ChangeSet<Output>> {
+  const { quietSince = now, proposal } = context.remediation.value;
+  return {
+    output: { verdict: 'blocked', notBefore: addSeconds(now, getPollDelay(quietSince, now)) },
+    writes: await buildRemediationUpdate(store, context, now, { quietSince, reason: `waiting, because ${message}` }),
+    log: quietSince === now ? [buildSystemEntry(id, now, 'execution_blocked', proposal, { message })] : [],
+  };
+}
+
 /** Waits at most as long as an approval request stays open, so that an old approval does not run unexpectedly. */
 async function holdPlan(
   { store, settings }: StepPorts<typeof id>,
@@ -154,7 +189,11 @@ async function holdPlan(
   const notBefore = getEarliestRunTime(workflow.windows, addSeconds(now, getPollDelay(blockedSince, now)));
   return {
     output: { verdict: 'blocked', notBefore },
-    writes: await buildRemediationUpdate(store, context, now, { blockedSince, reason: `waiting, because ${message}` }),
+    writes: await buildRemediationUpdate(store, context, now, {
+      blockedSince,
+      quietSince: undefined,
+      reason: `waiting, because ${message}`,
+    }),
     log: blockedSince === now ? [buildSystemEntry(id, now, 'execution_blocked', proposal, { message })] : [],
   };
 }

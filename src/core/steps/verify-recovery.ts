@@ -4,7 +4,7 @@ import type { StopRequest, Verification } from '../../contracts/remediation/reme
 import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
 import { scheduleRecheck } from '../execution/verification/recheck.ts';
 import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
-import { isAlertStillFiring, observeRecovery } from '../execution/verification/run-check.ts';
+import { observeRecovery } from '../execution/verification/run-check.ts';
 import {
   getMinInterval,
   getTimeUntilCheck,
@@ -18,6 +18,7 @@ import {
   loadRemediationContext,
   RemediationInput,
 } from '../incidents/remediation.ts';
+import { findFiringAlert } from '../incidents/transitions.ts';
 import { buildSuspension } from '../learning/suspensions.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
@@ -49,7 +50,7 @@ export const verifyRecovery = defineStep({
     // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved or an approver
     // has asked it to stop.
     const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && (!previous.awaitsAlert || (await isAlertStillFiring(store, proposal))))
+    if (dueInSeconds > 0 && (!previous.awaitsAlert || (await findFiringAlert(store, initial.incident.value))))
       return { verdict: 'continue', waitSeconds: getWait(dueInSeconds, previous.awaitsAlert) } satisfies Output;
     const receipt = getStepIdempotencyKey('verify-recovery', input);
     const { stopRequest } = proposal;
@@ -98,7 +99,7 @@ export const verifyRecovery = defineStep({
         conclusion.next === 'close' &&
         conclusion.update.outcome === 'kept' &&
         context.incident.value.alerts > 0 &&
-        !(await isAlertStillFiring(store, proposal));
+        !(await findFiringAlert(store, context.incident.value));
       // An alert that resolved while the fix was in place says nothing about the state after its undo.
       const isUndo = context.remediation.value.source.type === 'undo';
       const updates =
@@ -108,7 +109,7 @@ export const verifyRecovery = defineStep({
               store,
               context,
               now,
-              conclusion.update,
+              { ...conclusion.update, verifiedRevision: initial.incident.value.alertRevision ?? 0 },
               hasOutlastedAlerts || isUndo ? { recurredAt: now } : undefined,
             );
       return {

@@ -144,6 +144,20 @@ const mutants: Mutant[] = [
     simulation: { ...successfulFix, decision: 'rejected', crashes: 0, paging: {} },
   },
   {
+    name: 'a withdrawn plan closes an incident whose alert fires',
+    file: 'src/core/incidents/transitions.ts',
+    from: 'await keepVisible(store, stored.value, proposed)',
+    to: 'proposed',
+    simulation: { ...successfulFix, symptom: 'hidden', crashes: 0, paging: {} },
+  },
+  {
+    name: 'one healthy check withdraws an approved plan',
+    file: 'src/core/execution/preconditions.ts',
+    from: 'options.mayReturn',
+    to: 'false',
+    simulation: { ...successfulFix, symptom: 'intermittent', crashes: 0 },
+  },
+  {
     name: 'a failed email is not retried',
     file: 'src/core/notifications/dispatch.ts',
     from: '  throw result;',

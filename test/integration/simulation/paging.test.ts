@@ -73,7 +73,7 @@ const ways: Record<IncidentStatus | RemediationOutcome | Wait['kind'], Way> = {
   running: fixed,
   recovered: fixed,
   closed: fixedExternally,
-  withdrawn: fixedExternally,
+  withdrawn: { symptom: 'hidden' },
   escalated: { paging: { wrapPorts: failTriage } },
   rejected: { decision: 'rejected' },
   expired: { decision: 'none' },
@@ -96,13 +96,24 @@ const cases = [...Map.groupBy(Object.entries(ways), ([, way]) => way)].map(([way
   names: entries.map(([name]) => name),
 }));
 
-test.for(cases)('a human is told once when one is needed: $names', { timeout: 300_000 }, async ({ way, names }) => {
-  const usual = { scenario: 'demo-memory', decision: 'approved', crashes: 3, paging: {}, defaultConfig } as const;
-  const missing = new Set(names);
-  for (let seed = 1; seed <= Number(process.env.SEEDS ?? 10) / 10 || (missing.size > 0 && seed <= 3); seed++) {
-    const { violations, reached } = await simulate(seed, { ...usual, ...way });
-    expect(violations, `seed ${seed}`).toEqual([]);
-    for (const name of reached) missing.delete(name);
-  }
-  expect([...missing]).toEqual([]);
-});
+test.for(cases)(
+  'a firing alert stays visible, and a human is told once: $names',
+  { timeout: 300_000 },
+  async ({ way, names }) => {
+    const usual = {
+      scenario: 'demo-memory',
+      decision: 'approved',
+      symptom: 'intermittent',
+      crashes: 3,
+      paging: {},
+      defaultConfig,
+    } as const;
+    const missing = new Set(names);
+    for (let seed = 1; seed <= Number(process.env.SEEDS ?? 10) / 10 || (missing.size > 0 && seed <= 3); seed++) {
+      const { violations, reached } = await simulate(seed, { ...usual, ...way });
+      expect(violations, `seed ${seed}`).toEqual([]);
+      for (const name of reached) missing.delete(name);
+    }
+    expect([...missing]).toEqual([]);
+  },
+);

@@ -26,6 +26,7 @@ import { routeGroups } from '../../../src/core/routes/registry.ts';
 import { defaultTenant, getDefaultWebhooks, upsertWebhook } from '../../../src/runtime/local/bootstrap.ts';
 import { composeServer, type ServerComponents } from '../../../src/runtime/local/compose.ts';
 import { createSeededRandom } from '../../support/random.ts';
+import { createIntermittentFault } from '../../support/server/intermittent.ts';
 import { listPendingApprovals } from '../../support/server/pending-approvals.ts';
 import { allowPreparation } from '../../support/server/plans.ts';
 import { type CrashInjector, createCrashInjector } from './crash-injector.ts';
@@ -75,6 +76,11 @@ export interface SimulationOptions {
   lastStep?: LastStep;
   /** What an approver keeps asking for once the plan has run. Crashes then start only with that request. */
   control?: 'roll_back' | 'keep' | 'undo';
+  /**
+   * The workload looks healthy when the first plan is decided, while its alert keeps firing. With `intermittent`, the
+   * problem returns within half a minute. With `hidden`, it never does.
+   */
+  symptom?: 'intermittent' | 'hidden';
   crashes: number;
   /** What else goes wrong once approval is requested. Any ending is then correct, as long as the invariants hold. */
   disturbances?: readonly DisturbanceKind[];
@@ -126,6 +132,9 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const database = openDatabase(':memory:');
   const demo = openDemoCluster({ path: ':memory:', clock: trueClock });
   demo.seed(config.firstFault ?? config.scenario);
+  let isQuiet = false;
+  const scenario = typeof config.scenario === 'string' ? scenarios[config.scenario] : config.scenario;
+  const fault = config.symptom && createIntermittentFault(scenario, trueClock, () => isQuiet);
   now = addSeconds(now, 60);
   const alertBody = new TextEncoder().encode(JSON.stringify(demo.buildAlert(config.scenario, now)));
   const alertCount = (JSON.parse(new TextDecoder().decode(alertBody)) as { alerts: object[] }).alerts.length;
@@ -173,6 +182,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   const subscriber = createSubscriber({ store, clock, user: approver, seed });
   let executorCalls = 0;
   let hasUserActed = false;
+  let quietUntil = '';
   // Fewer losses than the workflow has retries.
   let losses = 3;
   const isLost = () => random.chance(0.15) && losses-- > 0;
@@ -191,6 +201,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
         async open(_id, identity) {
           if (identity === 'executor') executorCalls += 1;
           const cluster = demo.cluster(identity);
+          if (fault && identity === 'reader') return fault.wrapReader(cluster);
           return disturbances?.wrapCluster(cluster, identity === 'executor') ?? cluster;
         },
       },
@@ -270,6 +281,8 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     const isMissing =
       approvalRequest.kind === 'confirmation' && !listAppliedWrites(demo).some(({ ref }) => ref.kind === 'Deployment');
     hasUserActed = true;
+    if (approvalRequest.kind === 'plan_approval' && listAppliedWrites(demo).length === 0)
+      quietUntil = addSeconds(now, config.symptom === 'hidden' ? 1e6 : 10 + (seed % 20));
     const isRejected = disturbances ? approvalRequest.kind === 'confirmation' && random.chance(0.4) : isMissing;
     const verdict = isRejected || config.decision === 'rejected' ? 'rejected' : 'approved';
     disturbances?.recordDecision(approvalRequest, verdict);
@@ -337,6 +350,13 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     if (disturbances === undefined) await subscriber.ensureConnected();
     const incident = await getCurrentIncident();
     if (incident) await pager?.observe(incident, now);
+    isQuiet = now < quietUntil;
+    // Nobody closes an incident here, and its alert resolves only after a manual fix.
+    const isFiring = !(config.fixedExternally && resolvesAt !== undefined && now >= resolvesAt);
+    // Without `alertResolveSeconds`, the operator has chosen that a verification need not wait for the alert.
+    const mayRecover = defaultConfig.recovery.alertResolveSeconds === 0;
+    if (isFiring && (incident?.status === 'closed' || (incident?.status === 'recovered' && !mayRecover)))
+      violations.add(`the incident was ${incident.status} while its alert fired: ${incident.reason}`);
     if (pager?.isOverdue('manual_step')) await fixExternally(demo);
     if (relapses && incident?.status === 'escalated') {
       demo.seed(config.scenario);
@@ -421,6 +441,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   // Hundreds of seeds run in one process.
   database.close();
   demo.close();
+  fault?.close();
   return {
     seed,
     violations: [...violations],

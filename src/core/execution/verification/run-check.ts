@@ -3,9 +3,8 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { Proposal, Verification } from '../../../contracts/remediation/remediation.ts';
+import type { Verification } from '../../../contracts/remediation/remediation.ts';
 import { redactText } from '../../platform/common/redaction.ts';
-import type { Store } from '../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
@@ -61,12 +60,6 @@ export async function observeRecovery(
     return { check: { is: 'unknown', message }, settings, now };
   }
 }
-
-/** Whether an alert of the plan's incident has neither resolved nor lost its data. */
-export const isAlertStillFiring = async (store: Store, proposal: Proposal): Promise<boolean> =>
-  (await loadAlerts(store, proposal)).some(
-    ({ alert, resolvedAt, noData }) => sendsResolveEvent(alert) && !resolvedAt && !noData,
-  );
 
 async function findOtherFix({ ports, proposal }: CheckContext): Promise<Observation['otherFix']> {
   const pk = incidentPartition(proposal.tenant, proposal.incident);

@@ -14,7 +14,7 @@ const toleratedDelaySeconds = 15;
 /** The starts of the periods that verification measures. */
 const runningSince = ['firstCheckAt', 'progressAt', 'stableSince', 'failingSince'] as const;
 /** Covers a five-minute rule window and two Alertmanager group intervals. */
-const defaultAlertResolveSeconds = 900;
+export const defaultAlertResolveSeconds = 900;
 const maxListedSymptoms = 3;
 
 /**

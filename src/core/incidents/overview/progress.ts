@@ -97,6 +97,10 @@ function describeActive(facts: OverviewFacts): Progress {
     const text = `The plan starts ${formatSchedule(approved.schedule)}. Until then, it can be canceled.`;
     return { state: 'pending', label: 'Scheduled', text };
   }
+  if (waiting?.remediation.quietSince) {
+    const text = `The target is healthy at the moment. The plan starts if the problem shows again. ${noAction}`;
+    return { state: 'pending', label: 'Queued', text };
+  }
   if (waiting?.remediation.blockedSince)
     return {
       state: 'pending',

@@ -62,7 +62,7 @@ describe('a scheduled plan', () => {
       .cluster('executor')
       .patch({ kind: 'Deployment', namespace: 'shop', name: 'cart' }, [op], { dryRun: false, manager: 'kubectl' });
     await server.pass(600);
-    expect((await server.reach('closed')).reason).toContain('resolved');
+    expect((await server.reach('escalated')).reason).toContain('no longer shows');
   });
 
   test('needs a usable time, which a second approver cannot move', async () => {

@@ -173,10 +173,7 @@ describe('plans', () => {
     expect(server.requests).toEqual([]);
   });
 
-  test.each([
-    ['70Mi', 'escalated'],
-    ['200Mi', 'closed'],
-  ])('does not run an approved plan after a user set the limit to %s', async (value, status) => {
+  test.each(['70Mi', '200Mi'])('does not run an approved plan after a user set the limit to %s', async (value) => {
     const server = await start(scriptAgent([]));
     const request = await server.openApprovalRequest();
     await server.demo
@@ -188,7 +185,7 @@ describe('plans', () => {
       );
     server.advance(200);
     await server.approve(request);
-    expect(await server.finish()).toMatchObject({ status });
+    expect(await server.finish()).toMatchObject({ status: 'escalated' });
     expect(server.appliedCount(), "only the user's change").toBe(1);
   });
 });

@@ -92,17 +92,19 @@ const table: Row[] = [
     { verdict: 'valid', message: /preconditions are met/, proposal: 'approved', remediation: approvedRunning },
   ],
   [
-    'withdraws the plan if the problem has resolved',
+    'withdraws the plan if the problem has not shown for a long time',
     async (fixture) => {
       await fixture.approve();
       fixture.server.demo.seed('demo-healthy');
       fixture.server.advance(60);
+      await revalidatePreconditions.run(fixture.ports, fixture.input());
+      fixture.server.advance(3600);
     },
     {
       verdict: 'gone',
       message: /./,
       proposal: 'withdrawn',
-      remediation: { outcome: 'withdrawn', reason: expect.stringContaining('the problem has resolved') },
+      remediation: { outcome: 'withdrawn', reason: expect.stringContaining('the problem no longer shows') },
       event: 'plan_withdrawn',
     },
   ],
@@ -195,19 +197,12 @@ const table: Row[] = [
     ],
   ),
   [
-    'withdraws a pending request if the problem has resolved',
+    'keeps a request pending if the workload is healthy while its alert fires',
     async (fixture) => {
       fixture.server.demo.seed('demo-healthy');
       fixture.server.advance(60);
     },
-    {
-      verdict: 'gone',
-      message: /./,
-      proposal: 'withdrawn',
-      remediation: { outcome: 'withdrawn' },
-      event: 'plan_withdrawn',
-      approvalRequest: 'withdrawn',
-    },
+    { ...stillPending, approvalRequest: 'pending' },
   ],
   [
     'supersedes a pending request if the problem has changed',

@@ -5,6 +5,7 @@ import type { AnalysisResult, Finding } from '../../../../contracts/diagnosis/di
 import type { FindingRecord } from '../../../../contracts/incidents/incident.ts';
 import { getOrigin, type Plan, type Precondition, type Target } from '../../../../contracts/remediation/plan.ts';
 import type { Alternative, Proposal } from '../../../../contracts/remediation/remediation.ts';
+import { hasFiringAlerts } from '../../../alerts/incoming.ts';
 import { suspectChange } from '../../../diagnosis/causes/changes/suspect-change.ts';
 import { needsSymptom } from '../../../diagnosis/causes/registry.ts';
 import { diagnose } from '../../../diagnosis/diagnose.ts';
@@ -123,7 +124,10 @@ export async function rebuildFromFinding(
       ? reuseFinding(previousFinding, precondition, record)
       : diagnoseAgain(previousFinding.analysis, precondition, record, scope, guardrails);
   // The precondition is that of another finding. The one of the new plan is checked before it runs.
-  const latest = findingId === previousId ? diagnoseLatest() : previousFinding;
+  const found = findingId === previousId ? diagnoseLatest() : previousFinding;
+  // The problem may come and go. The new plan runs only if it shows again.
+  const mayReturn = 'refused' in found && found.isResolved && !isSpent && hasFiringAlerts(incident);
+  const latest = mayReturn ? previousFinding : found;
   if ('refused' in latest) return { ...latest, isCauseMissing: true };
   // Entered values must not give way to another plan. If the problem really has changed, revalidation stops this one.
   const current = chosen && losesInputs(chosen, previousFinding, latest) ? previousFinding : latest;
@@ -168,7 +172,7 @@ function reuseFinding(
   const hasOtherSuspects = getOrigin(precondition) === 'rules' && finding.analysis.suspects !== undefined;
   if (result.is === 'valid' || (result.is === 'changed' && hasOtherSuspects)) return finding;
   return result.is === 'gone' && result.state === 'healthy'
-    ? { refused: `withdrawn because the problem has resolved: ${result.message}`, isResolved: true }
+    ? { refused: `withdrawn because the problem no longer shows: ${result.message}`, isResolved: true }
     : { refused: `the finding can no longer be confirmed: ${result.message}` };
 }
 
@@ -202,7 +206,7 @@ function diagnoseAgain(
         ? revalidatePrecondition(precondition, createClusterState(clusterState))
         : undefined;
     if (revalidation?.is === 'gone' && revalidation.state === 'healthy')
-      return { refused: `withdrawn because the problem has resolved: ${revalidation.message}`, isResolved: true };
+      return { refused: `withdrawn because the problem no longer shows: ${revalidation.message}`, isResolved: true };
     const message =
       revalidation !== undefined && 'message' in revalidation
         ? revalidation.message
