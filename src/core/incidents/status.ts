@@ -45,6 +45,10 @@ export function deriveActiveStatus(
   return remediations.some((remediation) => remediation.status === 'waiting') ? 'waiting' : current;
 }
 
+/** Whether an incident needs a human, and none has acknowledged it. No timer may end such an escalation. */
+export const isUnseenEscalation = ({ status, acknowledged }: Incident): boolean =>
+  status === 'escalated' && acknowledged === undefined;
+
 /** Whether a user asked for an undo that could not be completed. */
 export const isFailedUndo = ({ source, outcome }: Remediation): boolean =>
   source.type === 'undo' && ['refused', 'failed', 'rolled_back'].includes(outcome);

@@ -7,10 +7,11 @@ import { getLockKey } from '../../execution/locks.ts';
 import { listFileDocuments, requestRemoval } from '../../knowledge/documents.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Item, Key, Store, Write } from '../../platform/ports/storage.ts';
-import { incidentPartition, keys, llmPartition, threadPartition } from '../../platform/store/keys.ts';
-import { parseList } from '../../platform/store/read.ts';
+import { incidentPartition, indexes, keys, llmPartition, threadPartition } from '../../platform/store/keys.ts';
+import { iterateIndex, loadItem, parseList } from '../../platform/store/read.ts';
 import { type ItemSchema, schemas } from '../../platform/store/schemas.ts';
 import { getDocumentPath } from '../past-incidents.ts';
+import { isUnseenEscalation } from '../status.ts';
 import { lifetimes, type Period } from './lifetimes.ts';
 
 /** The ports that deletion needs. */
@@ -37,14 +38,20 @@ const skeletonTypes = new Set([schemas.incident.type, schemas.log.type, schemas.
 /**
  * Deletes the part of an incident that lives for a period. With `incident`, only the incident record and its audit log remain.
  *
+ * @param leaving - The incidents that are deleted at the same time, including this one.
  * @returns The records that remain in the incident's own partition.
  */
-export async function deleteContent(ports: DeletionPorts, incident: Incident, period: Period): Promise<Item[]> {
-  const { store, objects } = ports;
+export async function deleteContent(
+  ports: DeletionPorts,
+  incident: Incident,
+  period: Period,
+  leaving: readonly Incident[] = [incident],
+): Promise<Item[]> {
+  const { store } = ports;
   const { tenant, id, project } = incident;
   const items = await readPartition(store, incidentPartition(tenant, id));
   // What the records refer to goes first, because nothing else leads to it.
-  for (const sha256 of new Set(listObjects(items, period))) await objects.remove(sha256);
+  for (const sha256 of new Set(listObjects(items, period))) await releaseObject(ports, sha256, leaving);
   const linked = await readPartition(store, llmPartition(tenant, id));
   if (period === 'incident') {
     for (const stored of await listFileDocuments(store, tenant, { project, path: getDocumentPath(id) }))
@@ -59,6 +66,27 @@ export async function deleteContent(ports: DeletionPorts, incident: Incident, pe
   const isDue = ({ type }: Item) => (period === 'incident' ? !skeletonTypes.has(type) : evidenceTypes.has(type));
   await deleteItems(store, [...linked, ...items.filter(isDue)]);
   return items.filter((item) => !isDue(item));
+}
+
+/**
+ * Deletes an object unless another incident needs it. Each incident needs the payloads of its alerts, and an unseen
+ * escalation also needs its evidence. An erasure deletes evidence regardless, because it is how a leaked secret is removed.
+ */
+export async function releaseObject(
+  { store, objects }: DeletionPorts,
+  sha256: string,
+  leaving: readonly Incident[] = [],
+): Promise<void> {
+  const partitions = new Set(leaving.map(({ tenant, id }) => incidentPartition(tenant, id)));
+  const isErasure = leaving.some(({ erasedAt }) => erasedAt !== undefined);
+  for await (const { pk, type } of iterateIndex(store, { list: indexes.objectReferences(sha256), limit: 100 })) {
+    if (partitions.has(pk)) continue;
+    partitions.add(pk);
+    const other = (await loadItem(store, schemas.incident, { ...keys.incident('', ''), pk }))?.value;
+    if (other === undefined || other.erasedAt !== undefined) continue;
+    if (type === schemas.alert.type || (isUnseenEscalation(other) && !isErasure)) return;
+  }
+  await objects.remove(sha256);
 }
 
 const select = <T>(schema: ItemSchema<T>, items: readonly Item[]): T[] =>

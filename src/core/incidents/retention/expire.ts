@@ -2,6 +2,7 @@
 
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
+import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { loadTenants } from '../../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
@@ -10,7 +11,8 @@ import { buildSystemEntry, commit } from '../../platform/store/commit.ts';
 import { indexes, keys, prefixes } from '../../platform/store/keys.ts';
 import { iterateIndex, iterateList, loadItem, parseList } from '../../platform/store/read.ts';
 import { createItem, deleteItem, parseItem, schemas, upsertItem } from '../../platform/store/schemas.ts';
-import { type DeletionPorts, deleteContent, deleteItems } from './delete-content.ts';
+import { isUnseenEscalation } from '../status.ts';
+import { type DeletionPorts, deleteContent, deleteItems, releaseObject } from './delete-content.ts';
 import { completeErasure, immediately } from './erase.ts';
 import { lifetimes, type Period } from './lifetimes.ts';
 
@@ -66,10 +68,11 @@ export async function applyRetention(ports: RetentionPorts, tenant: string, now:
 
 /** Deletes a page of each type that has its own index. Returns the number deleted. */
 async function deleteAgedRecords(
-  { store, objects }: RetentionPorts,
+  ports: RetentionPorts,
   tenant: string,
   cutoffs: Cutoffs & { expiry: Instant },
 ): Promise<number> {
+  const { store } = ports;
   let count = 0;
   for (const lifetime of Object.values(lifetimes)) {
     if (!('after' in lifetime)) continue;
@@ -81,7 +84,7 @@ async function deleteAgedRecords(
     let deleted = 0;
     for await (const item of iterateIndex(store, { list: list(tenant), ...query })) {
       if ((getTime && getTime(item) > cutoff) || deleted >= 100) break;
-      if (item.type === schemas.deadLetter.type) await objects.remove(String(item.body.raw));
+      if (item.type === schemas.deadLetter.type) await releaseObject(ports, String(item.body.raw));
       // The index can be behind, and a record that has changed is not due.
       if ((await store.write([{ remove: { pk: item.pk, sk: item.sk }, when: item.rev }])).ok) deleted += 1;
     }
@@ -144,10 +147,11 @@ async function pruneOrDefer(
 ): Promise<Write[]> {
   const found = await loadIncident(ports.store, ref);
   if (found === undefined) return [];
-  const { incident, isActive } = found;
+  const { incident } = found;
+  const isInUse = found.isActive || isUnseenEscalation(incident);
   if (incident.erasedAt !== undefined) await completeErasure(ports, incident);
-  else if (!isActive && incident.updatedAt <= before) await deleteContent(ports, incident, 'evidence');
-  else return buildDeferral(ports.store, ref, isActive ? addSeconds(before, daySeconds) : incident.updatedAt);
+  else if (!isInUse && incident.updatedAt <= before) await deleteContent(ports, incident, 'evidence');
+  else return buildDeferral(ports.store, ref, isInUse ? addSeconds(before, daySeconds) : incident.updatedAt);
   return [];
 }
 
@@ -167,13 +171,13 @@ async function loadIncident(store: Store, { tenant, id }: Pick<Incident, 'tenant
   return incident && { incident, isActive: (await store.get(keys.active(tenant, id))) !== undefined };
 }
 
-/** Deletes a page of incidents with their audit logs. Returns the number deleted. */
+/** Deletes a page of ended incidents with their audit logs. Returns the number deleted. */
 async function deleteIncidents(ports: RetentionPorts, tenant: string, before: Instant, now: Instant): Promise<number> {
   const { store } = ports;
   const due: Incident[] = [];
   for await (const { value } of iterateList(store, schemas.incident, { list: indexes.incidents(tenant), limit: 2 })) {
     if (value.openedAt > before || due.length === pageSize) break;
-    const found = value.updatedAt <= before ? await loadIncident(store, value) : undefined;
+    const found = hasEnded(value.status) && value.updatedAt <= before ? await loadIncident(store, value) : undefined;
     if (found && !found.isActive && found.incident.updatedAt <= before) due.push(found.incident);
   }
   if (due.length === 0) return 0;
@@ -184,7 +188,7 @@ async function deleteIncidents(ports: RetentionPorts, tenant: string, before: In
   }));
   await Promise.all(
     due.map(async (incident) => {
-      const remaining = await deleteContent(ports, incident, 'incident');
+      const remaining = await deleteContent(ports, incident, 'incident', due);
       // The incident record goes last, so that an interrupted deletion is found again.
       const isIncident = ({ type }: { type: string }) => Number(type === schemas.incident.type);
       await deleteItems(

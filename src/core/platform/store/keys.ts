@@ -246,6 +246,8 @@ export const indexes = {
   dueThreads: (tenant: string, channel: string) => `${tenant}#DUETHREADS#${channel}`,
   /** Of all tenants, for Socket Mode. */
   slackChannels: () => '*#SLACKCHANNELS',
+  /** The alerts and evidence that refer to a stored object. Of all tenants, because equal content is stored once. */
+  objectReferences: (sha256: string) => `*#OBJECT#${sha256}`,
   deadLetters: (tenant: string) => `${tenant}#DEAD`,
   knowledgeJobs: (tenant: string) => `${tenant}#KNOWLEDGE#JOBS`,
   suppressedAlerts: (tenant: string) => `${tenant}#SUPPRESSED`,

@@ -121,7 +121,7 @@ export const schemas = {
   rediagnosis: defineSchema('REDIAGNOSIS', Rediagnosis, ({ tenant, incident, nextAt }) =>
     nextAt === undefined ? undefined : { list: indexes.rediagnoses(tenant), order: incident },
   ),
-  alert: defineSchema('ALERT', AlertRecord, undefined, 7),
+  alert: defineSchema('ALERT', AlertRecord, ({ raw, id }) => ({ list: indexes.objectReferences(raw), order: id }), 7),
   tenants: defineSchema('TENANTS', Tenants),
   projects: defineSchema('PROJECTS', Projects),
   sharedRead: defineSchema('READ', SharedRead, ({ lease, latest }, key) =>
@@ -144,7 +144,12 @@ export const schemas = {
   deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
   trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
-  evidence: defineSchema('EVIDENCE', EvidenceRecord, undefined, 2),
+  evidence: defineSchema(
+    'EVIDENCE',
+    EvidenceRecord,
+    ({ sha256, id }) => ({ list: indexes.objectReferences(sha256), order: id }),
+    2,
+  ),
   incidentChanges: defineSchema('INCCHANGES', ChangeReport, undefined, 2),
   finding: defineSchema('FINDING', FindingRecord, undefined, 5),
   remediation: defineSchema(

@@ -91,7 +91,7 @@ test('the first sign-in link can be replaced only until someone signs in', async
 });
 
 test('each tenant has its own retention period', async () => {
-  const { server, deliver, waitForStatus } = await setUp();
+  const { server, other, deliver, waitForStatus } = await setUp();
   const { document } = await administer(server, 'GET', '/settings/workflow');
   await administer(server, 'PUT', '/settings/workflow', { ...(document as object), retentionDays: 200 });
   const request = await server.openApprovalRequest();
@@ -100,6 +100,7 @@ test('each tenant has its own retention period', async () => {
   const { executions } = server.rowCounts();
   await deliver(undefined, buildAlertmanagerPayload({ ...shop, deployment: 'cart' }));
   const { id } = (await waitForStatus('escalated')) as { id: string };
+  await other('POST', `/incidents/${id}/commands`, { command: 'acknowledge' });
 
   const hasReceipts = async (tenant: string, incident: string) => {
     const pk = incidentPartition(tenant, incident);

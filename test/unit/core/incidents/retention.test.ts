@@ -29,6 +29,26 @@ async function setupRecoveredIncident(): Promise<HttpTestServer> {
   await server.until('the incident to end', () => findEndedIncident(server));
   return server;
 }
+/** Starts a server with two escalated incidents, whose alerts came in one payload. */
+async function setupEscalations() {
+  const server = await startTestServer();
+  const alerts = ['web', 'checkout'].map((deployment) => ({
+    status: 'firing',
+    labels: { alertname: 'HighErrorRate', namespace: 'shop', deployment },
+    annotations: {},
+    startsAt: server.now(),
+  }));
+  await server.deliver({ version: '4', status: 'firing', alerts });
+  const ids = await server.until('two escalations', async () => {
+    const escalated = (await server.incidents()).filter(({ status }) => status === 'escalated');
+    return escalated.length === 2 ? escalated.map(({ id }) => id) : undefined;
+  });
+  const { store, objects } = server.ports;
+  const [alert] = await loadItems(store, schemas.alert, incidentPartition(tenant, ids[0] ?? ''), prefixes.alert);
+  return { server, ids, hasPayload: async () => (await objects.get(alert?.value.raw ?? '')) !== undefined };
+}
+const sendCommand = (server: HttpTestServer, id: string, command: string) =>
+  server.send('POST', `/api/v1/incidents/${id}/commands`, { as: 'ada', body: { command } });
 const listReceipts = async (server: HttpTestServer) =>
   loadItems(
     server.ports.store,
@@ -107,6 +127,28 @@ describe('after the retention period', () => {
     await server.ports.store.write([createItem(schemas.active, keys.active(tenant, id), marker)]);
     await applyRetention(server.ports, tenant, '2026-12-01T12:00:00.000Z');
     expect((await listReceipts(server)).length).toBe(receipts);
+  });
+
+  test('keeps the evidence of an escalation until it is acknowledged, and the incident until it is closed', async () => {
+    const { server, ids } = await setupEscalations();
+    const [id = '', other = ''] = ids;
+    const [digest = ''] = listEvidenceDigests(await server.log(id));
+    expect(listEvidenceDigests(await server.log(other))).toContain(digest);
+    await sendCommand(server, other, 'close');
+    await sweepAfter(server, 400 * day);
+    expect(await server.incidents()).toMatchObject([{ id }]);
+    expect(await server.ports.objects.get(digest)).toBeDefined();
+    await sendCommand(server, id, 'acknowledge');
+    await sweepAfter(server, 400 * day);
+    expect(await server.incidents()).toMatchObject([{ id }]);
+    expect(await server.ports.objects.get(digest)).toBeUndefined();
+  });
+
+  test('deletes a shared payload if its incidents expire together', async () => {
+    const { server, ids, hasPayload } = await setupEscalations();
+    for (const id of ids) await sendCommand(server, id, 'close');
+    await sweepAfter(server, 400 * day);
+    expect(await hasPayload()).toBe(false);
   });
 
   test('deletes nothing if no retention period is set', async () => {
@@ -264,6 +306,9 @@ test('storage stops growing at a steady rate of alerts, apart from what is kept'
   });
   const first = await handleAlert(server, 'first');
   await server.deliver({ alerts: 'none' });
+  await server.drain();
+  const unreadable = (await server.incidents()).find(({ status }) => status === 'escalated');
+  await sendCommand(server, unreadable?.id ?? '', 'close');
   async function runDays(count: number) {
     for (let n = 0; n < count; n++) {
       server.advance(day);
@@ -358,6 +403,18 @@ describe('erasing an incident', () => {
     expect((await erase(server, id)).status).toBe(202);
     await sweepAfter(server, 0);
     expect(listTablesWithValue(server)).toEqual([]);
+  });
+
+  test('keeps a payload until the last incident that shares it is erased', async () => {
+    const { server, ids, hasPayload } = await setupEscalations();
+    const kept: boolean[] = [];
+    for (const id of ids) {
+      await sendCommand(server, id, 'close');
+      await erase(server, id);
+      await sweepAfter(server, 0);
+      kept.push(await hasPayload());
+    }
+    expect(kept).toEqual([true, false]);
   });
 
   test('a forged erasure does not hide a change to an anchored entry', async () => {
