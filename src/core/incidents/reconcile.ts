@@ -1,3 +1,4 @@
+import { isMoreSevere } from '../../contracts/alerts/alert.ts';
 import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { hasEnded } from '../../contracts/incidents/filter.ts';
@@ -29,6 +30,8 @@ import {
 /** Each further investigation waits this much longer after the last, so that a stream of alerts cannot cause a loop. */
 const backoffStepSeconds = 30;
 const maxBackoffSeconds = 300;
+/** The pause after a request has expired. It doubles with each further investigation whose request expires. */
+const unansweredPauseSeconds = { min: 8 * 3600, max: 7 * 86_400 };
 
 interface State {
   incident: Incident;
@@ -139,10 +142,26 @@ function decide(state: State): NextStep {
     return incident.review.expiresAt > now ? 'later' : 'expire_review';
   // A running investigation picks up new alerts itself, and a pending plan is revalidated before it runs.
   const isIdle = incident.status === 'escalated' || incident.status === 'recovered' || incident.closedAs !== undefined;
-  if (!incident.dirty || !isIdle) return 'none';
+  if (!incident.dirty || !isIdle || isPaused(state)) return 'none';
   const isDamped =
     incident.flapping && !hasNewAlerts(incident) && getInvestigationAge(state) < state.flapping.quietSeconds;
   return isDamped ? 'later' : 'investigate';
+}
+
+/**
+ * Whether it is too soon to ask again for a plan that nobody answered. Each request sends several emails, and many
+ * sources repeat an alert every few hours. The first repeat after the pause starts the next investigation.
+ */
+function isPaused({ incident, remediations, now }: State): boolean {
+  const { status, notified, triage, restartedAt = '' } = incident;
+  const expired = remediations.filter(({ outcome, openedAt }) => outcome === 'expired' && openedAt >= restartedAt);
+  const last = expired.find(({ id }) => incident.remediations.includes(id));
+  // An alert that had stopped clears the reason of the last notification.
+  const isRepeat = notified?.reason && !hasNewAlerts(incident) && !isMoreSevere(triage?.severity, notified.severity);
+  if (status !== 'escalated' || !isRepeat || last?.endedAt === undefined) return false;
+  const investigations = new Set(expired.map(({ openedAt }) => openedAt)).size;
+  const { min, max } = unansweredPauseSeconds;
+  return secondsBetween(last.endedAt, now) < Math.min(min * 2 ** (investigations - 1), max);
 }
 
 function decideResolved(state: State): NextStep {

@@ -7,6 +7,7 @@ import { listApprovers } from '../approvals/approvers.ts';
 import { selectAskedApprovers } from '../approvals/follow-ups.ts';
 import { isOpen } from '../approvals/requests.ts';
 import { loadOverview } from '../incidents/details.ts';
+import { isUnseenEscalation } from '../incidents/status.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
@@ -20,7 +21,7 @@ import { leaseRow, maxConsecutiveFailures } from './email-retries.ts';
 import type { Recipient } from './recipients.ts';
 import type { EmailPorts } from './send.ts';
 
-/** About a day, at the longest backoff. */
+/** About a day, at the longest backoff. An escalation is retried until a human has seen it. */
 const maxAttempts = 100;
 
 /**
@@ -36,8 +37,9 @@ export async function deliverAnnouncement(ports: EmailPorts, row: Stored<Announc
   if (leased === undefined) return 'deferred';
 
   const { tenant, incident, event, attempts } = leased.value;
-  const { sent, refused, errors } = await sendEmails(ports, leased.value);
-  if (errors.length > 0 && attempts < maxAttempts) {
+  const { value } = await requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`);
+  const { sent, refused, errors } = await sendEmails(ports, leased.value, value);
+  if (errors.length > 0 && (attempts < maxAttempts || (event === 'escalated' && isUnseenEscalation(value)))) {
     await store.write([updateItem(schemas.outbox, leased, { ...leased.value, sent, refused })]);
     throw errors[0];
   }
@@ -53,9 +55,7 @@ export async function deliverAnnouncement(ports: EmailPorts, row: Stored<Announc
   });
 }
 
-async function sendEmails(ports: EmailPorts, row: Announcement) {
-  const key = keys.incident(row.tenant, row.incident);
-  const { value: incident } = await requireItem(ports.store, schemas.incident, key, `incident ${row.incident}`);
+async function sendEmails(ports: EmailPorts, row: Announcement, incident: Incident) {
   const templates = (await ports.settings.read(row.tenant, 'emails')).value;
   const results = { sent: [...row.sent], refused: [...row.refused] };
   const errors: Error[] = [];

@@ -9,6 +9,7 @@ import type {
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
+import { isUnseenEscalation } from '../../incidents/status.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { commit } from '../../platform/store/commit.ts';
@@ -28,7 +29,7 @@ const leaseSeconds = 60;
 const pauseSeconds = 20;
 /** The longest delay that SQS supports. */
 const maxDelaySeconds = 900;
-/** About 18 hours. */
+/** About 18 hours. An escalation is retried until a human has seen it. */
 const maxAttempts = 100;
 /** A message that the channel refuses holds up the later ones, so it is given up sooner. */
 const maxRejections = 4;
@@ -148,7 +149,8 @@ async function sendNext(ports: DeliveryPorts, channel: Channel, ref: ThreadRef):
   const result = await attempt(ports, channel, thread, await buildMessage(ports, snapshot, notification));
   if (result.is === 'failed') {
     const attempts = thread.attempts + 1;
-    if (attempts < (result.isRejected ? maxRejections : maxAttempts)) {
+    const isUnseen = notification.event === 'escalated' && isUnseenEscalation(snapshot.incident);
+    if (result.isRejected ? attempts < maxRejections : attempts < maxAttempts || isUnseen) {
       await scheduleRetry(ports, ref, attempts);
       return false;
     }
