@@ -85,8 +85,10 @@ export async function buildOutcome(
     return combine({ writes: continuation }, await buildNextInvestigation(store, stored, restart, origin));
   }
   const writes = [buildFollowUpRow('index', incident, now), buildFollowUpRow('summarize', incident, now)];
-  if (end.status === 'escalated') writes.push(reconciliation);
-  const ending = { ...end, outcome: ended.outcome, isMitigated: hasMitigation(remediations) };
+  // A new alert can turn any ending into an escalation, and must then be investigated.
+  if (end.status === 'escalated' || incident.dirty) writes.push(reconciliation);
+  const { outcome, verifiedRevision } = ended;
+  const ending = { ...end, outcome, verifiedRevision, isMitigated: hasMitigation(remediations) };
   return combine({ writes }, await buildEnding(store, stored, ending, origin));
 }
 
