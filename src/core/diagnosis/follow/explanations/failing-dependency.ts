@@ -1,8 +1,9 @@
+import { findContention } from '../../../evidence/databases/contention.ts';
 import { findAddressCheck } from '../../../evidence/graph/address-checks.ts';
 import { summarizeEntry } from '../../../evidence/logs/entries.ts';
 import { describeCertificateError } from '../../causes/dependency/tls.ts';
 import { dependencyFailing } from '../../causes/requests/registry.ts';
-import { hasKind, isServerFault, isTimeout } from '../error-kinds.ts';
+import { fitsBusyServer, hasKind, isServerFault, isTimeout } from '../error-kinds.ts';
 import { describeAddress, type Explainer, quoteError } from './explanation.ts';
 
 /** Names the certificate, or the dependency outside the cluster, that the errors are about. No action can fix either. */
@@ -14,6 +15,9 @@ export const explainByFailingDependency: Explainer = (trail) => {
     : undefined;
   if (callee.component !== undefined && certificate === undefined) return undefined;
   const name = callee.component?.view.name ?? callee.address.host;
+  // A database that reports what its clients wait for is not failing.
+  const isContended = findContention(cluster, [source.object]).some(({ database }) => database.name === name);
+  if (isContended && fitsBusyServer(error) !== 'no') return undefined;
   const check = findAddressCheck(cluster, callee.address);
   const isConfirmed = check?.result === 'fails';
   const isGuess = callee.isAssumed && !isConfirmed;
