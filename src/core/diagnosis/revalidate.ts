@@ -96,8 +96,9 @@ export function revalidatePrecondition(
 
 /** The alerts say whether such a failure goes on. Its object must only be still running. */
 function checkStillRunning(object: KubeObject, objectRef: string): RevalidationResult {
-  const isRunning =
-    object.kind === 'Job' ? Boolean(asRecord(object.status).active) : asRecord(object.spec).replicas !== 0;
+  const { active, phase } = asRecord(object.status);
+  const hasEnded = phase === 'Succeeded' || phase === 'Failed' || Boolean(object.metadata.deletionTimestamp);
+  const isRunning = !hasEnded && (object.kind === 'Job' ? Boolean(active) : asRecord(object.spec).replicas !== 0);
   return isRunning ? { is: 'valid' } : { is: 'gone', state: 'idle', message: `${objectRef} is no longer running` };
 }
 

@@ -43,6 +43,7 @@ const classifyWrite = memoizeByObject((write: Write): readonly (Relief | undefin
 function classifyFieldEdit(kind: string, edit: FieldEdit): Relief | undefined {
   const { schema, before, after } = edit;
   if (kind === 'Job' && schema === 'spec.suspend' && after === 'true') return 'suspension';
+  if (schema === 'spec.replicas' && after === '0') return 'suspension';
   if (schema === 'spec.unschedulable' && after === 'true') return 'drain';
   // A probe that is too strict is itself the cause.
   if (schema.includes('Probe.')) return undefined;
@@ -64,7 +65,7 @@ function classifyStep(step: PlanStep): Relief | undefined {
 
 const temporaryField = /^\/spec\/(?:replicas|m(?:in|ax)Replicas|suspend)$|\/resources\/\w+\/cpu$/;
 
-/** Whether a mitigation only adds replicas, CPU or nodes, or suspends a Job. It is needed only while the load lasts. */
+/** Whether a mitigation only adds replicas, CPU or nodes, or suspends a workload. It is needed only while the load lasts. */
 export const isTemporary = ({ remainingCause, steps }: Plan): boolean =>
   remainingCause !== undefined &&
   steps

@@ -93,7 +93,7 @@ export const scaleWorkload = defineSpecAction({
   id: 'workload.scale',
   kinds: ['Deployment', 'StatefulSet', 'Rollout'],
   reads: [],
-  params: z.strictObject({ replicas: z.int().min(1).max(1000) }),
+  params: z.strictObject({ replicas: z.int().min(0).max(1000) }),
   edit: ({ replicas }, { target, ref }) => ({
     title: `Scale ${target.name} to ${replicas} ${replicas === 1 ? 'replica' : 'replicas'}`,
     kubectl: ['scale', ref, `--replicas=${replicas}`],

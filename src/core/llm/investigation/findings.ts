@@ -117,7 +117,10 @@ function toFinding(accepted: AcceptedFinding, { findings: rules }: Diagnosis, is
     cause: analysis.cause,
     confidence: analysis.confidence,
     evidence: analysis.evidence.map((line, index) => ({ id: `e${evidenceCount + index + 1}`, ...line })),
-    affected: [...known, ...affected.filter((target) => !known.some((other) => isSameTarget(other, target)))],
+    affected: [
+      ...known,
+      ...affected.filter((target) => ![analysis.object, ...known].some((other) => isSameTarget(other, target))),
+    ],
     actions: action === undefined ? [] : [isAdvice ? toAdvice(action) : action],
     ...(resolution && { resolution }),
     ...(ruledOut.length > 0 && { ruledOut }),

@@ -29,7 +29,7 @@ export interface AcceptedFinding {
   recommended?: string;
   /** Why it opposes candidates, by their IDs. */
   objections: Map<string, string>;
-  /** The other workloads that must recover. */
+  /** The workloads that must recover. They include its own object only if its plan targets another. */
   affected: Resource[];
   ruledOut: string[];
   resolution?: Resolution;
@@ -62,12 +62,14 @@ export function validateFinding(
   const { candidate, fix, ...decision } = checkDecision(finding, stated, subject);
   const problems = decision.problems.map(cleanProblem);
   const workloads = listAffected([ref, ...(fix?.targets ?? [])], subject);
+  // Verification checks the target of a plan, which need not be the object of its finding.
+  const target = fix?.action.target ?? ref;
   const accepted = {
     analysis: addFacts(stated, fix, workloads, getSurroundings(subject).cluster),
     ...(fix && { action: fix.action }),
     ...(candidate && { recommended: candidate }),
     objections,
-    affected: workloads.filter((workload) => toTargetKey(workload) !== toTargetKey(ref)),
+    affected: workloads.filter((workload) => [ref, target].some((item) => toTargetKey(item) !== toTargetKey(workload))),
     ruledOut: finding.ruledOut.map(clean),
   };
   // The advice probably describes the rejected plan, and must not ask a user to do it instead.

@@ -336,6 +336,12 @@ describe('a Job that has just started', () => {
     });
   });
 
+  test('is evicted instead if it is a bare pod', async () => {
+    const pods = job(onset + 5).slice(1);
+    const bare = pods.map((item) => ({ ...item, metadata: { ...item.metadata, ownerReferences: [] } }));
+    expect((await run(bare)).fixes).toEqual(['pod.evict backfill-x7k2p']);
+  });
+
   test.for([
     ['started long before', () => run(job(5000))],
     ['started afterwards', () => run(job(30))],

@@ -4,6 +4,7 @@ import type { Deployment, Pod } from '../../../../contracts/kubernetes/core.ts';
 import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { isBarePod } from '../../../evidence/cluster/workloads/ownership.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { resolveMaxUnavailable } from '../../workloads/workload.ts';
@@ -28,7 +29,7 @@ const listOwners = (pods: readonly Pod[]): string => [...new Set(pods.map((pod) 
 const downtime: SafetyRule = {
   id: 'downtime',
   check(effect) {
-    const last = listLastReadyPods(effect);
+    const last = listLastReadyPods(effect).filter((pod) => !isBarePod(pod));
     const rollouts = effect.workloads.flatMap((change) => {
       const ready = change.pods.filter(isReady).length;
       if (ready === 0 || countStoppedFirst(change) < ready) return [];

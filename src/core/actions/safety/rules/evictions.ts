@@ -10,6 +10,7 @@ import { listNodeInfos, type NodeInfo } from '../../../evidence/cluster/scheduli
 import { isControlPlaneTaint } from '../../../evidence/cluster/scheduling/taints.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
 import { matchesLabelSelector } from '../../../evidence/cluster/workloads/label-selector.ts';
+import { isBarePod } from '../../../evidence/cluster/workloads/ownership.ts';
 import { createListParser } from '../../../evidence/state/parse.ts';
 import { listKnown } from '../../edit.ts';
 import { isNodeReady } from '../../objects/disruption.ts';
@@ -22,7 +23,7 @@ const notRecreated: SafetyRule = {
   id: 'not-recreated',
   check: ({ removed }) =>
     removed
-      .filter(({ metadata }) => !metadata.ownerReferences?.some(({ kind }) => kind !== 'Node'))
+      .filter((pod) => isBarePod(pod) || getPodOwner(pod).kind === 'Node')
       .flatMap((pod) =>
         confirm(`nothing will recreate ${formatPod(pod)}, so its work and whatever it holds are lost for good`),
       ),

@@ -56,7 +56,7 @@ const autoscaler: SafetyRule = {
       const keda = metadata?.ownerReferences?.find(({ kind }) => kind === 'ScaledObject');
       if (keda) return refuse(`KEDA's ScaledObject ${keda.name} would undo the change: change its limits instead`);
       // Unlike KEDA, a HorizontalPodAutoscaler is inactive while its target has no replicas.
-      if (metadata === undefined || before.spec.replicas === 0) return [];
+      if (metadata === undefined || before.spec.replicas === 0 || after.spec.replicas === 0) return [];
       return refuse(`HorizontalPodAutoscaler ${metadata.name} would undo the change: change its limits instead`);
     }),
 };

@@ -3,8 +3,8 @@
 import * as z from 'zod';
 import { type Cause, type CauseDefinition, defineCause, type FactSchemas } from '../cause.ts';
 import { addCapacity } from '../fixes/capacity.ts';
-import { suspendJob } from '../fixes/jobs.ts';
 import { restartPods } from '../fixes/rollouts.ts';
+import { stopWorkload } from '../fixes/stop.ts';
 import { onWorkload } from '../fixes/workloads.ts';
 
 const defineFollowedCause = <S extends FactSchemas>(
@@ -24,10 +24,13 @@ export const clientBlocksDependency = defineFollowedCause({
     'workload.pods-stuck',
     'pod.probe-too-aggressive',
   ],
-  // If it is not known when the failure began, the client may only have happened to start.
-  facts: { dependency, isTimely: z.boolean() },
-  recommendations: ['job.suspend', 'escalate'],
-  fixes: [{ ...suspendJob, derive: (context) => (context.facts.isTimely ? suspendJob.derive(context) : undefined) }],
+  // `shouldStop` is set if the evidence identifies the client, and the failing requests do not need it.
+  facts: { dependency, shouldStop: z.boolean() },
+  recommendations: ['job.suspend', 'pod.evict', 'workload.scale', 'escalate'],
+  fixes: stopWorkload.map(({ action, derive }) => ({
+    action,
+    derive: (context) => (context.facts.shouldStop ? derive(context) : undefined),
+  })),
 });
 
 /** A server refuses a password that a client read from a Secret. */

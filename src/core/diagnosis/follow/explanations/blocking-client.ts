@@ -46,13 +46,15 @@ export const explainByContention: Explainer = (trail) => {
   const who = holder
     ? `${holder.kind} ${holder.metadata.name}${isHolderInferred ? ' probably' : ''}`
     : 'An unknown client';
+  // Stopping a workload that serves the failing requests would complete the outage.
+  const shouldStop = holder !== undefined && ![trail.source, ...trail.relays].some(({ object }) => object === holder);
   return {
     cause: clientBlocksDependency,
     object: holder ?? database.workload ?? trail.source.object,
     title: `${who} holds ${what}`,
     confidence: holder ? 0.9 : 0.75,
     evidence: [...evidence.slice(0, 1), ...quoteTrail(trail), ...evidence.slice(1)],
-    facts: { dependency: database.name, isTimely: true },
+    facts: { dependency: database.name, shouldStop },
     recommendations: holder
       ? recommendStop(holder, database.name)
       : [{ id: 'escalate', message: `Find the client that holds ${what}, and ask its owner to end its sessions` }],
@@ -80,7 +82,7 @@ function findNewClient(trail: Trail, isBusy: boolean): Explanation | undefined {
     .filter(({ object }) => !components.some((item) => item.object === object))
     .flatMap(({ object }) => findStart(cluster, object) ?? [])
     .filter(({ at }) => at >= addSeconds(onset.earliest, -leadSeconds) && at <= addSeconds(failedBy, clockSeconds))
-    .flatMap((start) => findUse(cluster, start.view, shared).map((use) => ({ ...start, ...use })))
+    .flatMap((start) => findUse(cluster, start.object, start.view, shared).map((use) => ({ ...start, ...use })))
     .sort((a, b) => compareStrings(b.at, a.at));
   if (client === undefined) return undefined;
   const { object, at, server, link } = client;
@@ -97,7 +99,8 @@ function findNewClient(trail: Trail, isBusy: boolean): Explanation | undefined {
       },
       ...quoteTrail(trail),
     ],
-    facts: { dependency: store, isTimely: isDated },
+    // If it is not known when the failure began, the client may only have happened to start.
+    facts: { dependency: store, shouldStop: isDated },
     recommendations: recommendStop(object, store),
   };
 }
@@ -134,8 +137,8 @@ function measureRun(status: { startTime?: unknown; completionTime?: unknown } | 
 }
 
 /** Finds the component that a client uses: by an address or, because that is often secret, by a data store's Secret. */
-function findUse(cluster: ClusterState, client: WorkloadView, shared: readonly Component[]) {
-  const edges = getDependencyEdges(cluster, { ...client.object, kind: client.kind });
+function findUse(cluster: ClusterState, object: KubeObject, client: WorkloadView, shared: readonly Component[]) {
+  const edges = getDependencyEdges(cluster, object);
   const called = shared.flatMap((server) => {
     const edge = edges.find(
       ({ destination }) => destination.to === 'service' && selectsWorkload(destination.service, server.view),

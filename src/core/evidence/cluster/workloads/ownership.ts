@@ -19,6 +19,9 @@ export const getController = ({ metadata, spec }: Pick<KubeObject, 'metadata'> &
         !(kubernetesApi.test(String(apiVersion)) || asRecord(spec).restartPolicy === 'Never')),
   );
 
+/** Whether an object is a pod without a controller, which nothing recreates. */
+export const isBarePod = (object: KubeObject): boolean => object.kind === 'Pod' && getController(object) === undefined;
+
 /** Whether the owner references point to this object. */
 export const isOwner = (owner: KubeObject, references: OwnerReferences): boolean =>
   (references ?? []).some(

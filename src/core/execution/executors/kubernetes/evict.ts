@@ -21,7 +21,7 @@ export const evictExecutor: Executor<EvictStep> = {
     return {
       forward: { ok: true, message: `dry run allowed ${pods.length - warnings.length} of ${pods.length} evictions` },
       warnings,
-      limitations: ['whether replacement pods can be scheduled and become ready'],
+      limitations: ['whether any replacement pods can be scheduled and become ready'],
     };
   },
 

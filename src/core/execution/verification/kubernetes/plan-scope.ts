@@ -7,9 +7,7 @@ import { findSubject, listPreconditionQueries } from '../../../diagnosis/revalid
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../../../platform/access/tenancy/projects.ts';
 import type { CheckContext } from '../verifier.ts';
-import { listPlanObjects, listRemovedPods } from './subjects.ts';
-
-const listAffected = ({ verification }: Plan) => (verification.type === 'kubernetes' && verification.affected) || [];
+import { listAffected, listPlanObjects, listRemovedPods } from './subjects.ts';
 
 /** Returns the plan's namespace, or undefined if it concerns several or its finding is cluster-scoped. */
 export function getPlanNamespace(plan: Plan): string | undefined {

@@ -13,6 +13,10 @@ export const listPlanObjects = (plan: Plan): Target[] => [
   ...plan.steps.filter(({ type }) => type.startsWith('kubernetes.') || type === 'git.change').map(({ ref }) => ref),
 ];
 
+/** Lists the other objects that a plan is meant to restore. */
+export const listAffected = ({ verification }: Plan): Target[] =>
+  (verification.type === 'kubernetes' && verification.affected) || [];
+
 /**
  * Lists the objects that must be healthy after a plan: those that it names, the affected ones and the workloads whose
  * pods it removes.
@@ -35,7 +39,7 @@ function isRetired(plan: Plan, object: Target): boolean {
   if (created.some((ref) => isSameObject(ref, object))) return false;
   return (
     isCordoned(plan, object) ||
-    isSuspended(plan, object) ||
+    isStopped(plan, object) ||
     (object.kind === 'Job' && created.some(({ kind }) => kind === 'Job')) ||
     listRemovedPods(plan).some((pod) => isSameObject(pod, object)) ||
     plan.steps.some(({ type, ref }) => type === 'kubernetes.delete' && isSameObject(ref, object))
@@ -64,9 +68,15 @@ const listPatches = (plan: Plan, object: Target): PatchStep[] =>
     .filter((step) => step.type === 'kubernetes.patch')
     .filter(({ ref }) => isSameObject(ref, object));
 
-/** Whether the plan suspends a Job. Its pods then end, so only other objects can show a recovery. */
-export const isSuspended = (plan: Plan, object: Target): boolean =>
-  object.kind === 'Job' && findPlannedValue(plan, object, '/spec/suspend') === true;
+/**
+ * Whether the plan suspends a Job, or scales a workload to zero for the sake of another. Its pods then end, so only other
+ * objects can show a recovery.
+ */
+export function isStopped(plan: Plan, object: Target): boolean {
+  if (object.kind === 'Job') return findPlannedValue(plan, object, '/spec/suspend') === true;
+  const isScaledToZero = (target: Target) => findPlannedValue(plan, target, '/spec/replicas') === 0;
+  return isScaledToZero(object) && !listAffected(plan).every(isScaledToZero);
+}
 
 /** A node that is drained may have been cordoned before the plan. */
 const isCordoned = (plan: Plan, object: Target): boolean =>

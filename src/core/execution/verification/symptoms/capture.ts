@@ -23,7 +23,7 @@ import { getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
 import { detectGrowth } from '../../../evidence/metrics/memory.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
-import { isSuspended, listPlanObjects } from '../kubernetes/subjects.ts';
+import { isStopped, listAffected, listPlanObjects } from '../kubernetes/subjects.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
 import { findView, type SymptomReader } from './evidence.ts';
 import { fullVolumePercent, getMemoryLimit } from './growth.ts';
@@ -54,7 +54,6 @@ export interface SymptomSubject {
 /** Records what is wrong at the objects of a plan, at those that the alerts name, and at their callers. */
 export async function captureSymptoms(reader: SymptomReader, subject: SymptomSubject): Promise<SymptomRecord> {
   const { plan, alerts } = subject;
-  const affected = plan.verification.type === 'kubernetes' ? (plan.verification.affected ?? []) : [];
   const planned = selectResources(listRunningObjects(plan));
   const named = dedupe([...planned, ...selectResources(alerts.flatMap(({ resource }) => resource ?? []))]);
 
@@ -70,10 +69,10 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
   ) => expand(resources, (cluster, item) => resolveWorkloads(cluster, item).flatMap((view) => list(cluster, view)));
 
   const reported = await expand(named, resolveWorkloads);
-  const others = await expand(selectResources(affected), resolveWorkloads);
+  const others = await expand(selectResources(listAffected(plan)), resolveWorkloads);
   const callers = await expandWorkloads(named, listUpstreamCallers);
   const workloads = dedupe([...reported, ...others, ...callers])
-    .filter((view) => !isSuspended(plan, view))
+    .filter((view) => !isStopped(plan, view))
     .slice(0, limits.workloads);
   const logs = await Promise.all(workloads.map((view) => captureLogs(reader, view, subject)));
   const metrics = await Promise.all(workloads.map((view) => captureMetrics(reader, view)));
@@ -85,8 +84,9 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
     ...metrics.flatMap((item) => item.symptoms),
     ...(await expand(dedupe([...named, ...services]), findCheckSymptoms)),
     ...(await expand(services, findMissingEndpoints)),
+    // Stopping the workload that an alert is about resolves the alert, but is no recovery.
     ...reported
-      .filter((view) => !hasReadyPods(view))
+      .filter((view) => !hasReadyPods(view) || isStopped(plan, view))
       .map((view) => ({ type: 'unready_pods', object: toTarget(view) }) as const),
   ];
   const endings = [...logs, ...metrics].flatMap(({ hadEnded }) => hadEnded ?? []);
@@ -99,7 +99,7 @@ export async function captureSymptoms(reader: SymptomReader, subject: SymptomSub
   };
 }
 
-const listRunningObjects = (plan: Plan) => listPlanObjects(plan).filter((object) => !isSuspended(plan, object));
+const listRunningObjects = (plan: Plan) => listPlanObjects(plan).filter((object) => !isStopped(plan, object));
 
 /** Selects the namespaced objects that are within the limits. */
 function selectResources(resources: readonly Resource[]): Resource[] {

@@ -2,10 +2,11 @@ import { expect, test } from 'vitest';
 import type { Suspect } from '../../../../../src/contracts/changes/suspect.ts';
 import type { Json } from '../../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
+import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
 import { findAction } from '../../../../../src/core/actions/registry.ts';
 import type { Fix } from '../../../../../src/core/diagnosis/causes/fix.ts';
 import { addCapacity } from '../../../../../src/core/diagnosis/causes/fixes/capacity.ts';
-import { suspendJob } from '../../../../../src/core/diagnosis/causes/fixes/jobs.ts';
+import { stopWorkload } from '../../../../../src/core/diagnosis/causes/fixes/stop.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
 import { listSubjects } from '../../../../../src/core/execution/verification/kubernetes/subjects.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
@@ -65,13 +66,13 @@ const job = (active: number, metadata = {}) =>
   );
 
 test('a running Job is suspended reversibly, and need not complete for the plan to succeed', () => {
-  const [suspension] = plan([suspendJob], [job(1)]);
+  const [suspension] = plan(stopWorkload, [job(1)]);
   expect(suspension?.steps).toMatchObject([
     { effect: 'reversible', changes: [{ path: '/spec/suspend', after: true }] },
   ]);
   const affected = web().slice(0, 1).map(toTarget);
   expect(suspension && listSubjects(suspension, affected, toCluster({ objects: [] }))).toEqual(affected);
-  expect(plan([suspendJob], [job(0)])).toEqual([]);
+  expect(plan(stopWorkload, [job(0)])).toEqual([]);
 });
 
 test.each([
@@ -79,7 +80,25 @@ test.each([
   ['Allow', 'CronJob nightly still starts its next run'],
 ])('suspending a run says what a CronJob with the policy %s does next', (concurrencyPolicy, text) => {
   const cron = object('CronJob', 'nightly', { spec: { schedule: '@daily', concurrencyPolicy } });
-  expect(plan([suspendJob], [job(1, ownedBy('CronJob', 'nightly')), cron])[0]?.solution).toContain(text);
+  expect(plan(stopWorkload, [job(1, ownedBy('CronJob', 'nightly')), cron])[0]?.solution).toContain(text);
+});
+
+test('a StatefulSet is stopped although it has an autoscaler, and is verified only through other workloads', () => {
+  const scaler = object('HorizontalPodAutoscaler', 'etl', {
+    spec: { scaleTargetRef: { kind: 'StatefulSet', name: 'etl' }, maxReplicas: 3 },
+  });
+  const objects = [...workload('etl', [{ pods: ['ready'] }], { kind: 'StatefulSet' }), scaler];
+  const [stop = expect.unreachable()] = plan(stopWorkload, objects);
+  expect(stop).toMatchObject({ action: { params: { replicas: 0 } }, remainingCause: expect.any(String) });
+  const listVerified = (affected: Target[]) =>
+    listSubjects(
+      { ...stop, verification: { type: 'kubernetes', longestGapSeconds: 0, affected } },
+      affected,
+      toCluster({ objects }),
+    );
+  const affected = web().slice(0, 1).map(toTarget);
+  expect(listVerified(affected)).toEqual(affected);
+  expect(listVerified([])).toEqual([stop.target]);
 });
 
 const withPool = web({ container: { env: [{ name: 'POOL_SIZE', value: '5' }] } });
