@@ -13,6 +13,7 @@ export const ValueSource = z.enum([
   'typo',
   'human',
   'runbook',
+  'alert',
   'submitter',
   'llm',
   // Stored before sources were recorded.
@@ -36,6 +37,7 @@ const descriptions: Record<ValueSource, string> = {
   typo: 'the correction of an evident typo',
   human: 'entered by a user',
   runbook: 'from the runbook',
+  alert: 'from the text of the alert',
   submitter: 'chosen by the submitter',
   llm: 'chosen by the LLM',
   unknown: 'of unknown origin',

@@ -15,7 +15,12 @@ import {
 } from '../../contracts/remediation/plan.ts';
 import { patchActionId, sequenceActionId } from '../../contracts/remediation/sequence.ts';
 import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
-import { attributeValues, type ValueSource, type ValueSources } from '../../contracts/remediation/value-source.ts';
+import {
+  attributeValues,
+  isDerived,
+  type ValueSource,
+  type ValueSources,
+} from '../../contracts/remediation/value-source.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../actions/action.ts';
 import { draftAction } from '../actions/draft.ts';
 import { findTarget } from '../actions/edit.ts';
@@ -174,9 +179,11 @@ function assemblePlan(
   const { object, cause } = analysis;
   const suspect = findSuspect(analysis, call);
   const origin = getOrigin(analysis);
-  const steps = toSteps(draft, call.source);
-  const rollback = describeRollback(steps);
   const sources = listSources(options);
+  // One entered parameter can shape every field that an action writes. These two record the source of each field.
+  const entered = [patchActionId, sequenceActionId].includes(action.id) ? [] : Object.values(sources);
+  const steps = toSteps(draft, entered.find((source) => !isDerived(source)) ?? call.source);
+  const rollback = describeRollback(steps);
   const reverses = describeReversal(analysis, call, draft);
   const remainingCause = findRemainingCause(analysis, call, draft);
   const sentences = [

@@ -12,6 +12,7 @@ export const sourceReliability: Readonly<Record<ValueSource, number>> = {
   runbook: 0.85,
   default: 0.75,
   estimate: 0.75,
+  alert: 0.75,
   llm: 0.75,
   submitter: 0.65,
   unknown: 0.65,

@@ -14,7 +14,7 @@ import { diffObjects } from '../../../src/core/evidence/changes/diff.ts';
 import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import type { ExecutionContext } from '../../../src/core/execution/executors/executor.ts';
 import { gitExecutor } from '../../../src/core/execution/executors/git.ts';
-import { toStep } from '../../../src/core/planning/build-plan.ts';
+import { toSteps } from '../../../src/core/planning/build-plan.ts';
 import { renderDiff } from '../../../src/core/planning/diff.ts';
 import { attachPullRequests } from '../../../src/core/planning/gitops/plan-pull-requests.ts';
 import { adaptToManagers } from '../../../src/core/planning/managed-objects.ts';
@@ -94,7 +94,7 @@ export async function planConfigFix(fault: ConfigFault, { provider = 'github', s
     rootCause: title,
     evidence: [],
     verification: {},
-    steps: writes.map(toStep),
+    steps: toSteps({ writes }, 'history'),
   };
   const plan = adaptToManagers(drafted as unknown as Plan, writes);
   const proposal = await attachPullRequests(ports, {

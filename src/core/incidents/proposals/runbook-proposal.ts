@@ -6,7 +6,7 @@ import { getIncidentScope } from '../../../contracts/tenancy/project.ts';
 import { isResultUnknown } from '../../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { checkLivePlan } from '../../planning/live-state.ts';
-import { compileRunbook } from '../../planning/runbooks/compile.ts';
+import { type CompileOptions, compileRunbook } from '../../planning/runbooks/compile.ts';
 import { loadActiveVersion } from '../../planning/runbooks/store.ts';
 import { createRunbookError } from '../../planning/runbooks/template.ts';
 import type { Choice } from '../../planning/select-plan.ts';
@@ -26,6 +26,7 @@ export type RunbookPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'aws'
 export interface RunbookDraftOptions extends ProposalOptions {
   chosen?: Choice | undefined;
   runbook: Omit<PlanRunbook, 'version'>;
+  givenBy?: CompileOptions['givenBy'];
 }
 
 /**
@@ -67,11 +68,11 @@ async function compile(ports: RunbookPorts, options: RunbookDraftOptions): Promi
     definition: active.definition,
     runbook: { ...runbook, version: active.version },
     inputs: chosen?.inputs ?? {},
+    givenBy: options.givenBy,
     guard: await loadCommandGuard((await ports.settings.read(tenant, 'guard')).value),
     describeConnection: (name) => ports.connectors.describe(scope, name),
     // The plan builder takes the risk from the catalog.
-    planAction: (id, params, target) =>
-      planAction(ports, options, { id, params, risk: 'critical', source: 'runbook' }, target),
+    planAction: (call, target) => planAction(ports, options, { ...call, risk: 'critical' }, target),
   });
 }
 

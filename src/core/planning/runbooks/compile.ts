@@ -9,13 +9,16 @@ import {
   type Plan,
   type PlanRunbook,
   Precondition,
+  type SourcedCall,
 } from '../../../contracts/remediation/plan.ts';
 import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts';
+import type { ValueSource } from '../../../contracts/remediation/value-source.ts';
 import type { RunbookCommand, RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { resolveParameters } from './parameters.ts';
+import { findActionSource, type RunbookValues } from './sources.ts';
 import {
   createResolver,
   createRunbookError,
@@ -32,13 +35,16 @@ export interface CompileOptions {
   runbook: PlanRunbook;
   /** Values that an approver entered. */
   inputs: Record<string, Json>;
+  /** Who chose the parameters in `runbook.given`, if it was not a user. */
+  givenBy?: 'llm' | undefined;
   guard: CommandGuard;
   describeConnection(name: string): Promise<ConnectionInfo | undefined>;
   /** Builds a catalog action from live state, within the guardrails. */
-  planAction(id: string, params: ActionCall['params'], target: Resource): Promise<Plan>;
+  planAction(call: Pick<SourcedCall, 'id' | 'params' | 'source'>, target: Resource): Promise<Plan>;
 }
 
 interface Context extends CompileOptions {
+  values: RunbookValues;
   resolve: Resolver;
   target: Resource;
 }
@@ -80,7 +86,9 @@ export async function compileRunbook(options: CompileOptions): Promise<Plan> {
     runbook.variables,
   );
   const target = Resource.safeParse(runbook.variables.resource).data ?? { kind: 'Runbook', name: runbook.name };
-  const context = { ...options, target, resolve: createResolver({ ...runbook.variables, params }) };
+  const { parameters } = definition;
+  const values = { parameters, variables: runbook.variables, params, sources: listSources(params, options) };
+  const context = { ...options, target, values, resolve: createResolver({ ...runbook.variables, params }) };
   if (missing.length > 0) return { ...assemblePlan(context, params, []), inputs: missing };
 
   const parts: Part[] = [];
@@ -144,7 +152,9 @@ async function compileAction(id: string, step: RunbookStep, context: Context): P
   const fields = Object.entries(step.target ?? {}).map(([field, text = '']) => [field, renderText(text, resolve)]);
   const location = { region: resource.region, account: resource.account };
   const target = step.target ? Resource.parse({ ...location, ...Object.fromEntries(fields) }) : resource;
-  const action = await context.planAction(id, renderObject(step.with ?? {}, resolve), target);
+  const params = renderObject(step.with ?? {}, resolve);
+  const source = findActionSource(step.with ?? {}, context.values);
+  const action = await context.planAction({ id, params, source }, target);
   const pause = step.checkpoint ? [buildPause(`Checkpoint: ${step.name}`, step, action.preview, context)] : [];
   return {
     steps: [...pause, ...action.steps],
@@ -218,18 +228,20 @@ async function bindCommand(command: RunbookCommand, context: Context, mustBeRead
   return { connection, isReadOnly, text: redactText(preview) };
 }
 
-/** A user who requests a runbook, or approves it, can give parameters. The runbook determines the others. */
-function listSources(
-  params: ActionCall['params'],
-  { given }: PlanRunbook,
-  inputs: ActionCall['params'],
-): Plan['sources'] {
-  const isEntered = (name: string) => Object.hasOwn(given, name) || Object.hasOwn(inputs, name);
-  return Object.fromEntries(Object.keys(params).map((name) => [name, isEntered(name) ? 'human' : 'runbook']));
+/** Whoever requests a runbook, or approves it, can give parameters. The alert or the runbook determines the others. */
+function listSources(params: ActionCall['params'], options: CompileOptions): Plan['sources'] {
+  const { definition, runbook, inputs, givenBy = 'human' } = options;
+  const findSource = (name: string): ValueSource => {
+    if (Object.hasOwn(inputs, name)) return 'human';
+    if (Object.hasOwn(runbook.given, name)) return givenBy;
+    const parameter = definition.parameters[name];
+    return /\balert\b/.test(parameter?.from ?? '') && params[name] !== parameter?.default ? 'alert' : 'runbook';
+  };
+  return Object.fromEntries(Object.keys(params).map((name) => [name, findSource(name)]));
 }
 
 function assemblePlan(
-  { definition, runbook, target, inputs }: Context,
+  { definition, runbook, target, values }: Context,
   params: ActionCall['params'],
   parts: readonly Part[],
 ): Plan {
@@ -250,7 +262,7 @@ function assemblePlan(
     confidence: matchConfidence,
     pattern: id,
     action: { id, params, risk: risks.reduce((a, b) => (getRiskRank(b) > getRiskRank(a) ? b : a)) },
-    sources: listSources(params, runbook, inputs),
+    sources: values.sources,
     runbook,
     target: actions[0]?.target ?? target,
     preconditions: runbook.variables.rule === undefined ? [] : [Precondition.parse(runbook.variables.rule)],

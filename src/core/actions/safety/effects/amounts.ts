@@ -61,7 +61,7 @@ const capacityField =
   /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max)|allocatedStorageGiB|memorySize|reservedConcurrency)$|\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$|Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/;
 /** The last words of the settings of applications that only add capacity when they rise. */
 const capacitySetting =
-  /\b(?:pool(?: size)?|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory(?: limit)?|old space size|buffers?(?: size)?|backlog)$/;
+  /\b(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|old space size|buffers?(?: size)?|backlog)$/;
 
 /** Whether an edit is a bounded increase of settings that are known to be capacities. */
 export function isBoundedIncrease(edit: FieldEdit): boolean {

@@ -5,13 +5,11 @@ import type { FieldDiff, FieldPath } from '../../../../contracts/changes/change.
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
-import { patchActionId, sequenceActionId } from '../../../../contracts/remediation/sequence.ts';
 import { type GitStep, type PatchStep, type PlanStep, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
-import { isDerived, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import type { ValueSource } from '../../../../contracts/remediation/value-source.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
-import { asRecord, asRecords } from '../../../evidence/state/parse.ts';
+import { asRecord } from '../../../evidence/state/parse.ts';
 import { formatPointer, parsePointer } from '../../../platform/common/json.ts';
-import { flattenValues } from '../fields.ts';
 import { type FieldEdit, listFieldEdits } from './field-edits.ts';
 
 /** One thing that a plan does to one resource. */
@@ -27,28 +25,11 @@ export interface Effect {
 }
 
 /** The parts of a plan that determine its effects. */
-export type EffectivePlan = Pick<Plan, 'steps'> & Partial<Pick<Plan, 'finalSteps' | 'action' | 'sources'>>;
+export type EffectivePlan = Pick<Plan, 'steps'> & Partial<Pick<Plan, 'finalSteps' | 'action'>>;
 
 /** Lists the effects of a plan's steps and final steps, in order. It needs no cluster state. */
-export function listEffects(plan: EffectivePlan): Effect[] {
-  const entered = listEnteredValues(plan);
-  return [...plan.steps, ...(plan.finalSteps ?? [])].flatMap(listStepEffects).map((effect) => {
-    const { after } = effect.field ?? {};
-    const isUsed = ({ text }: { text: string }) => after === text || (text.length > 2 && after?.includes(text));
-    return isDerived(effect.source) ? { ...effect, source: entered.find(isUsed)?.source ?? effect.source } : effect;
-  });
-}
-
-/** A rule or a runbook can take a parameter from a user or a model. The fields that get its value have that source. */
-function listEnteredValues({ action, sources = {} }: EffectivePlan): { text: string; source: ValueSource }[] {
-  // The steps of these record the source of each field.
-  if (action === undefined || action.id === sequenceActionId || action.id === patchActionId) return [];
-  return Object.entries(sources)
-    .filter(([, source]) => !isDerived(source))
-    .flatMap(([name, source]) =>
-      [...flattenValues(action.params[name]).values()].map((value) => ({ text: String(value), source })),
-    );
-}
+export const listEffects = (plan: EffectivePlan): Effect[] =>
+  [...plan.steps, ...(plan.finalSteps ?? [])].flatMap(listStepEffects);
 
 /** Policy reads the effects of a plan several times for each decision. */
 const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
@@ -62,7 +43,10 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
     case 'kubernetes.patch': {
       const diffs = direct.changes.map((change) => ({ ...change, path: toFieldPath(change.path, direct) }));
       const edits = toEdits(compareSides(diffs));
-      return [...(edits.length > 0 ? edits : [toEffect('restart')]), ...rendered];
+      const rollsOut = direct.changes.some(({ path }) => path.startsWith('/spec/template'));
+      // A new pod template that differs in none of its fields only restarts the pods.
+      const isRestart = !edits.some(({ field }) => !rollsOut || field?.schema.startsWith('spec.template'));
+      return [...edits, ...(isRestart ? [toEffect('restart')] : []), ...rendered];
     }
     case 'kubernetes.create': {
       // A new Job is a copy of a failed one, so it has no values of its own.
@@ -110,29 +94,37 @@ function listRenderedEffects(step: GitStep): Effect[] {
   return isUnrendered ? [...effects, { ...common, resource: step.ref, type: 'opaque' }] : effects;
 }
 
+/** A path whose list elements can have a position too, because two of them can have the same name. */
+type ElementPath = readonly (string | (Exclude<FieldPath[number], string> & { index?: string }))[];
+
 /** Names the list elements in a JSON Pointer. A patch tests the name of each element that it edits. */
-function toFieldPath(pointer: string, { patch }: PatchStep): FieldPath {
+function toFieldPath(pointer: string, { patch }: PatchStep): ElementPath {
   const keys = parsePointer(pointer) ?? [];
   return keys.map((key, index) => {
     // A key of a map can be a number too.
     if (!/^\d+$/.test(key) || /^(?:data|labels|annotations)$/.test(keys[index - 1] ?? '')) return key;
     const path = formatPointer([...keys.slice(0, index + 1), 'name']);
     const test = patch.find((op) => op.op === 'test' && op.path === path);
-    return { key: 'name', value: test?.op === 'test' ? String(test.value) : key };
+    return { key: 'name', value: test?.op === 'test' ? String(test.value) : key, index: key };
   });
 }
 
 /** Builds two objects that have only the given fields, and lists the single values in which they differ. */
-function compareSides(diffs: readonly Pick<FieldDiff, 'path' | 'before' | 'after'>[]): FieldEdit[] {
+function compareSides(diffs: readonly (Pick<FieldDiff, 'before' | 'after'> & { path: ElementPath })[]): FieldEdit[] {
   const build = (side: 'before' | 'after') =>
     diffs.reduce<unknown>((object, diff) => withField(object, diff.path, diff[side]), { metadata: {} }) as KubeObject;
   return listFieldEdits(build('before'), build('after'));
 }
 
-function withField(parent: unknown, [part, ...rest]: FieldPath, value: unknown): unknown {
+/** Identifies a list element without being one of its fields. */
+const elementId = Symbol('elementId');
+
+function withField(parent: unknown, [part, ...rest]: ElementPath, value: unknown): unknown {
   if (part === undefined) return value;
   if (typeof part === 'string') return { ...asRecord(parent), [part]: withField(asRecord(parent)[part], rest, value) };
-  const items = asRecords(parent);
-  const item = items.find((other) => other[part.key] === part.value) ?? { [part.key]: part.value };
-  return [...items.filter((other) => other !== item), withField(item, rest, value)];
+  const items: ({ [elementId]?: unknown } | undefined)[] = Array.isArray(parent) ? parent : [];
+  const id = part.index ?? part.value;
+  const item = items.find((other) => other?.[elementId] === id);
+  const edited = withField(item ?? { [elementId]: id, [part.key]: part.value }, rest, value);
+  return item === undefined ? [...items, edited] : items.map((other) => (other === item ? edited : other));
 }

@@ -1,7 +1,7 @@
 // Names each effect by the action that has it, so that a restriction on an action holds however the change is made.
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../../contracts/remediation/sequence.ts';
-import { createsObject } from '../../../../contracts/remediation/step.ts';
+import { createsObject, unwrapGitStep } from '../../../../contracts/remediation/step.ts';
 import { isRestored } from '../../../../contracts/remediation/value-source.ts';
 import type { Effect } from './effects.ts';
 import { listEffects } from './effects.ts';
@@ -21,7 +21,7 @@ const actionsByField: [field: RegExp, action: string][] = [
   [/\.spec\.imagePullSecrets\b/, 'workload.set-pull-secret'],
   [/\.serviceAccount(?:Name)?$/, 'workload.set-service-account'],
   [
-    /\.(?:nodeSelector|nodeName|affinity|tolerations|topologySpreadConstraints|priorityClassName)\b/,
+    /\.(?:nodeSelector|nodeName|affinity|tolerations|topologySpreadConstraints|priorityClassName|schedulerName)\b/,
     'workload.set-scheduling',
   ],
   [/\.securityContext\b/, 'workload.set-security-context'],
@@ -67,8 +67,9 @@ export function listEquivalentActions({ type, step, resource: { kind }, field, s
   const isOn = field.after === 'true';
   if (field.schema === 'spec.suspend') return [isOn ? 'job.suspend' : 'cron.resume'];
   if (field.schema === 'spec.unschedulable') return [isOn ? 'node.cordon' : 'node.uncordon'];
-  // The fields of a new object belong to its creation, unless they are configuration.
-  if (createsObject(step) && kind !== 'ConfigMap' && kind !== 'NetworkPolicy') return [];
+  // The fields of a new object belong to its creation, unless they are configuration or a later step edited them.
+  const isOriginal = createsObject(step) && source === (unwrapGitStep(step).source ?? 'unknown');
+  if (isOriginal && kind !== 'ConfigMap' && kind !== 'NetworkPolicy') return [];
   const actions = actionsByField.filter(([pattern]) => pattern.test(`${kind} ${field.schema}`)).map(([, id]) => id);
   return isRestored(source) && field.schema.includes('.template.') ? [...actions, 'workload.roll-back'] : actions;
 }

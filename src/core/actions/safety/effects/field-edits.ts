@@ -2,7 +2,7 @@
 
 import { diffArrays } from 'diff';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { type ChangedField, listChangedFields } from '../../../evidence/changes/fields.ts';
+import { type ChangedField, type Field, listChangedFields, listFields } from '../../../evidence/changes/fields.ts';
 import { diffSettings, readConfigMapSettings } from '../settings.ts';
 import { splitTokens, type Token } from './tokens.ts';
 
@@ -10,6 +10,14 @@ import { splitTokens, type Token } from './tokens.ts';
 export interface FieldEdit extends ChangedField {
   /** The names of the changed settings, if the field holds configuration: a variable, an annotation or a file. */
   settings: string[];
+  /** The objects that were compared. Whether a value is a secret depends on what is next to it. */
+  versions?: ObjectVersions;
+}
+
+/** An object, or a part of one, before and after a step. */
+export interface ObjectVersions {
+  before: KubeObject | undefined;
+  after: KubeObject;
 }
 
 /** Mendgate writes these to restart pods. */
@@ -26,9 +34,30 @@ export function listFieldEdits(object: KubeObject | undefined, result: KubeObjec
   const parents = new Set(changed.flatMap(({ path }) => path.map((_, end) => JSON.stringify(path.slice(0, end)))));
   const isEmptyMap = ({ path, schema, before, after }: ChangedField) =>
     !before && !after && (parents.has(JSON.stringify(path)) || /\.(?:annotations|resources)$/.test(schema));
-  return changed
+  const versions = { before: object, after: result };
+  return [...changed, ...listReorderings(versions)]
     .filter((edit) => !isEmptyMap(edit) && !isRestartAnnotation(edit))
-    .map((edit) => ({ ...edit, settings: listSettings(edit) }));
+    .map((edit) => ({ ...edit, settings: listSettings(edit), versions }));
+}
+
+/** Named elements are compared by name, but init containers run in order, and a variable can use only earlier ones. */
+function listReorderings({ before, after }: ObjectVersions): ChangedField[] {
+  const groupNames = (object: KubeObject | undefined) =>
+    Map.groupBy(
+      [...listFields(object).values()].filter(({ schema }) => /\.(?:initContainers|env)\.\*\.name$/.test(schema)),
+      ({ path }) => path.slice(0, -2).join('.'),
+    );
+  const listShared = (fields: Field[], others: Field[]) =>
+    fields.map(({ text }) => text).filter((name) => others.some(({ text }) => text === name));
+  const old = groupNames(before);
+  return [...groupNames(after)].flatMap(([list, fields]) => {
+    const [first] = fields;
+    const earlier = old.get(list) ?? [];
+    const order = { before: listShared(earlier, fields).join(', '), after: listShared(fields, earlier).join(', ') };
+    if (first === undefined || order.before === order.after) return [];
+    const schema = first.schema.replace(/\.\*\.name$/, '');
+    return { ...order, id: `${list} (order)`, path: first.path.slice(0, -2), schema, name: 'order' };
+  });
 }
 
 const isRestartAnnotation = ({ schema, name, after }: ChangedField): boolean =>
@@ -64,16 +93,15 @@ function listReplacements<T>(before: T[], after: T[], comparator: (a: T, b: T) =
 }
 
 /** Compares the lines of a field. */
-export const compareLines = ({ before, after }: FieldEdit): Replacement<string>[] =>
+export const compareLines = ({ before, after }: Pick<FieldEdit, 'before' | 'after'>): Replacement<string>[] =>
   listReplacements(before?.split('\n') ?? [], after?.split('\n') ?? [], Object.is);
 
 /** Compares the tokens of a field. A comment in a file has none, so removing its sign adds them all. */
 export function compareTokens(edit: FieldEdit): Replacement<Token>[] {
   const isFile = `${edit.before}${edit.after}`.includes('\n');
+  const isComment = (line: string) => isFile && edit.path[0] === 'data' && /^\s*(?:#|;|\/\/)/.test(line);
   const split = (lines: string[]) =>
-    lines.flatMap((line) =>
-      isFile && /^\s*(?:#|;|\/\/)/.test(line) ? [] : splitTokens(line, isFile ? '' : edit.name),
-    );
+    lines.flatMap((line) => (isComment(line) ? [] : splitTokens(line, isFile ? '' : edit.name)));
   const isSame = (a: Token, b: Token) => a.text === b.text && a.type === b.type;
   return compareLines(edit).flatMap(({ removed, added }) => listReplacements(split(removed), split(added), isSame));
 }

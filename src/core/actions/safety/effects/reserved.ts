@@ -77,6 +77,9 @@ export function findReservedKind(edit: FieldEdit, surroundings: Surroundings): R
 /** Whether an edit of a reserved value still writes no new one. A model may make such an edit, with a confirmation. */
 export function keepsReservedValue(edit: FieldEdit, kind: ReservedKind, surroundings: Surroundings): boolean {
   const isInText = edit.settings.length > 0 || kind === 'command';
+  // A switch names no image, command, address or identity, whatever its setting is called.
+  if (kind !== 'security setting' && edit.settings.length > 0 && /^(?:true|false)$/i.test(edit.after ?? ''))
+    return true;
   switch (kind) {
     case 'image':
       return false;

@@ -4,7 +4,7 @@
 export interface Token {
   text: string;
   type: 'address' | 'port' | 'number' | 'switch' | 'word';
-  /** The word before it, or else the name of its field. */
+  /** The token before it, or else the name of its field. */
   setting: string;
 }
 
@@ -33,16 +33,17 @@ export const isAddressSetting = (name: string): boolean =>
 /** Splits one line of a field. A host with its dots and a path with its slashes are each one token. */
 export function splitTokens(line: string, fieldName: string): Token[] {
   const text = line.replaceAll('://', ':@');
-  let setting = fieldName;
-  return [...text.matchAll(tokenPattern)].map(({ 0: value, index }) => {
+  // The name of an address also applies to the values after the first.
+  let lastWord = fieldName;
+  return [...text.matchAll(tokenPattern)].map(({ 0: value, index }, position, all) => {
     const [before, after] = [text.slice(Math.max(0, index - 2), index), text.substr(index + value.length, 2)];
     const isAddress = isPartOfAddress(value, text.slice(Math.max(0, index - 300), index), after);
     const token = {
       text: value,
-      type: isAddress ? 'address' : classify(value, splitName(setting), before, after),
-      setting,
+      type: isAddress ? 'address' : classify(value, splitName(lastWord), before, after),
+      setting: all[position - 1]?.[0] ?? fieldName,
     };
-    if (token.type === 'word' && after !== ':@') setting = value;
+    if (token.type === 'word' && after !== ':@') lastWord = value;
     return token;
   });
 }

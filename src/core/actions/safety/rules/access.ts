@@ -9,6 +9,7 @@ import { isJsonEqual } from '../../../platform/common/json.ts';
 import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { getTemplatePath, listItems } from '../../workloads/workload.ts';
 import { listChangedSettings } from '../effect.ts';
+import type { Effect } from '../effects/effects.ts';
 import { flattenValues, listValueChanges, type ValueChange } from '../fields.ts';
 import { adviseAgainst, confirm, type SafetyRule } from '../rule.ts';
 import type { SettingChange } from '../settings.ts';
@@ -51,15 +52,31 @@ const exposureAnnotation =
 // The words in the name of a setting that show what it does.
 const permission = /\b(?:allow|anonymous|bypass|insecure|noauth|public|unauthenticated|unsafe)\b/;
 const protection =
-  /\b(?:acl|o?auth[nz]?|authenticat\w+|authori[sz]\w+|csrf|encrypt\w*|mfa|rbac|secure|security|ssl|(?:pg)?sslmode|m?tls|verif\w+)\b/;
+  /\b(?:acl|o?auth[nz]?|authenticat\w+|authori[sz]\w+|csrf|encrypt\w*|mfa|protected|rbac|secure|security|ssl|(?:pg)?sslmode|m?tls|verif\w+)\b/;
 const negation = /\b(?:disabled?|no|skip)\b/;
 const allowList = /\b(?:admins|allow(?:ed|list)?|origins?|permitted|trusted|whitelist)\b/;
 const denyList = /\b(?:banned|blacklist|block(?:ed|list)|den(?:y|ied|ylist)|revoked)\b/;
+
+const anyAddress = ['0.0.0.0/0', '::/0'];
 
 const isOn = (value = ''): boolean => /^(?:true|yes|on|enabled?|required?|1)$/i.test(value);
 const isOff = (value = ''): boolean => /^(?:false|no|off|disabled?|none)$/i.test(value);
 const listEntries = (value = ''): string[] =>
   value.split(/[\s,;"'[\]]+/).filter((item) => !/^\d*$/.test(item) && !isOn(item) && !isOff(item));
+
+/** A connection string has settings of its own, as in `?sslmode=disable`. */
+function withQuerySettings(change: SettingChange): SettingChange[] {
+  const [old, query] = [change.before, change.after].map(
+    (url) => new URLSearchParams(/:\/\/\S*?\?(\S*)/.exec(url ?? '')?.[1]),
+  );
+  const names = new Set([...(old?.keys() ?? []), ...(query?.keys() ?? [])]);
+  const inner = [...names].map((name) => ({
+    name,
+    before: old?.get(name) ?? undefined,
+    after: query?.get(name) ?? undefined,
+  }));
+  return [change, ...inner];
+}
 
 /** Says how a setting seems to give more access, judging by its name. */
 function describeOpenedSetting({ name, before, after }: SettingChange): string[] {
@@ -75,6 +92,8 @@ function describeOpenedSetting({ name, before, after }: SettingChange): string[]
     if (isOff(after) || (isOn(before) && (!after || after === '0'))) return [`${name} is switched off`];
   }
   const [old, entries] = [listEntries(before), listEntries(after)];
+  if (anyAddress.some((range) => entries.includes(range) && !old.includes(range)))
+    return [`${name} applies to every address`];
   if (denyList.test(words)) return old.some((item) => !entries.includes(item)) ? [`${name} blocks less`] : [];
   const allowsOthers = entries.some((item) => !old.includes(item)) || (old.length > 0 && !after);
   return allowList.test(words) && allowsOthers ? [`${name} may allow what it does not allow now`] : [];
@@ -159,20 +178,24 @@ export const access: SafetyRule = {
     const clauses = [
       ...listChangedSettings(effect)
         .filter(({ resource }) => isNew(resource))
+        .flatMap(withQuerySettings)
         .flatMap(describeOpenedSetting),
       ...effect.objects.flatMap(({ before, after }) => (isNew(toTarget(after)) ? listWidenings(before, after) : [])),
       ...effect.created.flatMap((after) => listCreatedAccess(after, effect.isRevert)),
-      ...effect.effects.flatMap(({ resource, field }) =>
-        field && /^spec\.(?:role|executionRole)$/.test(field.schema) && field.after !== undefined
-          ? [`${formatResource(resource)} runs with the IAM role ${field.after}`]
-          : [],
-      ),
+      ...effect.effects.flatMap(listAwsAccess),
     ];
     // Together with another sign of intent, this shows that someone meant to close it.
     const objectTo = effect.plan.reverses?.intent ? adviseAgainst : confirm;
     return clauses.flatMap((clause) => objectTo(`this widens access: ${clause}`));
   },
 };
+
+function listAwsAccess({ resource, field }: Effect): string[] {
+  if (field?.after === undefined) return [];
+  const name = formatResource(resource);
+  if (/^spec\.(?:role|executionRole)$/.test(field.schema)) return [`${name} runs with the IAM role ${field.after}`];
+  return field.schema.endsWith('.secrets.*.valueFrom') ? [`${name} can read a secret`] : [];
+}
 
 function listCreatedAccess(object: KubeObject, isRevert: boolean): string[] {
   const { apiVersion, kind, metadata } = object;

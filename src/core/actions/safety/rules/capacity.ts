@@ -5,6 +5,7 @@ import { getRepository } from '../../../../contracts/kubernetes/image.ts';
 import { getPodOwner } from '../../../evidence/cluster/nodes/node-pods.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { isBarePod } from '../../../evidence/cluster/workloads/ownership.ts';
+import { toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { asRecord } from '../../../evidence/state/parse.ts';
 import { resolveMaxUnavailable } from '../../workloads/workload.ts';
@@ -54,6 +55,15 @@ const scaleDown: SafetyRule = {
       if (replicas >= getReplicas(before) || replicas >= ready) return [];
       return (replicas === 0 ? adviseAgainst : warn)(`${name} loses ${ready - replicas} of its ${ready} ready pods`);
     }),
+    ...workloads.flatMap(({ name, before, after }) =>
+      getReplicas(after) < getReplicas(before) &&
+      asRecord(asRecord(after.spec).persistentVolumeClaimRetentionPolicy).whenScaled === 'Delete'
+        ? confirm(
+            `${name} deletes the PVCs of the pods that it removes, so their data is lost for good`,
+            toTarget(after),
+          )
+        : [],
+    ),
     ...effects.flatMap(({ resource, field }) => {
       const isSize = field?.schema === 'spec.desiredCount' || field?.schema === 'spec.size.desired';
       if (!isSize || !(Number(field.after) < Number(field.before))) return [];

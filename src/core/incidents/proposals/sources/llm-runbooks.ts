@@ -3,7 +3,6 @@ import { getOrigin, type Plan, type SourcedCall } from '../../../../contracts/re
 import { buildLlmPrecondition } from '../../../diagnosis/llm-precondition.ts';
 import { describeBasis, llmNotice } from '../../../planning/build-plan.ts';
 import { estimateConfidence } from '../../../planning/confidence.ts';
-import { checkLivePlan } from '../../../planning/live-state.ts';
 import { parseRunbookActionId } from '../../../planning/runbooks/compile.ts';
 import type { BuiltPlans, SelectOptions } from '../../../planning/select-plan.ts';
 import type { ProposalOptions } from '../create-proposal.ts';
@@ -34,14 +33,19 @@ async function planRunbook(
   const variables = { alert: { labels: {} }, resource: Json.parse(call.target ?? analysis.object), causes: [] };
   const runbook = { name, reason: analysis.cause.title, given: call.params, variables };
   const inputs = chosen?.inputs && { action: call.id, inputs: chosen.inputs };
-  const draft = await draftRunbookProposal(ports, { incident, remediation, now, runbook, chosen: inputs });
+  const draft = await draftRunbookProposal(ports, {
+    incident,
+    remediation,
+    now,
+    runbook,
+    givenBy: 'llm',
+    chosen: inputs,
+  });
   if ('refused' in draft) return refuse(draft.refused);
-  const { plan: compiled, cluster, inputError } = draft.proposal;
+  const { plan: compiled, inputError } = draft.proposal;
   if (inputError !== undefined) return refuse(inputError);
   if (compiled.action.risk === 'critical')
     return refuse(`runbook ${name} has critical risk, so an LLM cannot propose it`);
-  const proposed = Object.keys(call.params).filter((key) => chosen?.inputs?.[key] === undefined);
-  const sources = { ...compiled.sources, ...Object.fromEntries(proposed.map((key) => [key, call.source])) };
   const plan: Plan = {
     ...compiled,
     origin: 'llm',
@@ -54,10 +58,7 @@ async function planRunbook(
       sources: ['runbook', call.source],
       hasOtherFaults: false,
     }),
-    sources,
     preconditions: [buildLlmPrecondition(analysis, call)],
   };
-  // Compiling assumed that a user has chosen the values.
-  const checked = await checkLivePlan(ports, { plan, cluster }, incident, now);
-  return 'refused' in checked ? refuse(checked.refused) : { plans: [checked.plan], refusals: [] };
+  return { plans: [plan], refusals: [] };
 }

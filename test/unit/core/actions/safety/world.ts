@@ -4,7 +4,7 @@ import type { Json } from '../../../../../src/contracts/common/json.ts';
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import { Kind, type KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
-import { attributeValues, type ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
+import type { ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
 import { findAction } from '../../../../../src/core/actions/registry.ts';
 import type { PlanInIncident } from '../../../../../src/core/actions/safety/effect.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
@@ -194,14 +194,12 @@ export function toInput(scenario: Scenario): PlanInIncident | string {
   if ('refused' in draft) return draft.refused;
   if (draft.writes.some((write) => write.verb === 'patch' && write.changes.length === 0)) return 'no change';
   const call = { id: action.id, params: params as Record<string, Json>, risk: action.risk };
-  const sources = attributeValues(params, scenario.source ?? 'history');
   return {
     plan: {
       steps: toSteps(draft, scenario.source ?? 'history'),
       target,
       pattern: cause,
       action: call,
-      sources,
       reverses: scenario.reverses,
     },
     cluster,

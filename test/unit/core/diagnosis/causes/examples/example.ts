@@ -103,7 +103,6 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
       cluster: state,
       guardrails,
       demo: false,
-      hasSuppliedInputs: !!answers,
     });
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;

@@ -1,0 +1,38 @@
+// Who chose the values of a runbook's plan. Activating a runbook approves its own text, but not what is filled in later.
+import type { Json } from '../../../contracts/common/json.ts';
+import type { ValueSource, ValueSources } from '../../../contracts/remediation/value-source.ts';
+import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
+import { isJsonEqual } from '../../platform/common/json.ts';
+import { attempt, createResolver, renderObject, type Variables } from './template.ts';
+
+/** The values that a runbook's expressions can read, and where each parameter comes from. */
+export interface RunbookValues {
+  parameters: RunbookDefinition['parameters'];
+  variables: Variables;
+  params: Readonly<Record<string, Json>>;
+  sources: ValueSources;
+}
+
+/** From the most reliable source to the least. */
+const sourceOrder = ['runbook', 'alert', 'human', 'llm'] as const;
+/** These parameters of actions select a part of the target, and are no new value. */
+const selectors = ['container', 'pods'];
+
+/** Returns the least reliable source that the parameters of an action depend on. */
+export function findActionSource(template: Readonly<Record<string, Json>>, values: RunbookValues): ValueSource {
+  const { parameters, variables, params, sources } = values;
+  const written = Object.fromEntries(Object.entries(template).filter(([name]) => !selectors.includes(name)));
+  const render = (known: readonly ValueSource[]) => {
+    // The runbook itself lists all values of these.
+    const isListed = (name: string) => parameters[name]?.enum !== undefined || parameters[name]?.type === 'boolean';
+    const available = Object.entries(params).filter(
+      ([name]) => isListed(name) || known.includes(sources[name] ?? 'llm'),
+    );
+    const alert = known.includes('alert') ? variables.alert : {};
+    return attempt(() =>
+      renderObject(written, createResolver({ ...variables, alert, params: Object.fromEntries(available) })),
+    );
+  };
+  const result = render(sourceOrder);
+  return sourceOrder.find((_, index) => isJsonEqual(render(sourceOrder.slice(0, index + 1)), result)) ?? 'llm';
+}

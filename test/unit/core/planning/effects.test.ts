@@ -1,0 +1,131 @@
+// Ways to hide an effect from the approver, or from a restriction.
+import { describe, expect, test } from 'vitest';
+import type { Json } from '../../../../src/contracts/common/json.ts';
+import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import type { ValueSource, ValueSources } from '../../../../src/contracts/remediation/value-source.ts';
+import { checkSafety } from '../../../../src/core/actions/safety/check-safety.ts';
+import { listPlanActions } from '../../../../src/core/actions/safety/effects/equivalent-actions.ts';
+import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
+import { findActionSource } from '../../../../src/core/planning/runbooks/sources.ts';
+import { guardrails } from '../../../support/llm/store-world.ts';
+import { type Fields, object, toCluster, toInput, toTarget, workload } from '../actions/safety/world.ts';
+
+const env = (values: Record<string, string>) => Object.entries(values).map(([name, value]) => ({ name, value }));
+const web = (container: Fields, spec: Fields = {}) => workload('web', [{ container, spec, pods: ['ready', 'ready'] }]);
+const restartedAt = 'spec.template.metadata.annotations[kubectl.kubernetes.io/restartedAt]';
+
+function draft(objects: KubeObject[], edits: Fields[], source: ValueSource = 'llm') {
+  const input = toInput({ objects, action: 'object.patch', params: { edits }, source });
+  return typeof input === 'string' ? expect.unreachable(input) : input;
+}
+/** Returns the text of a plan's refusals and confirmations. */
+function check(...args: Parameters<typeof draft>): string {
+  const { refusals, warnings } = checkSafety(draft(...args));
+  return [...refusals, ...warnings.filter((item) => item.needsConfirmation)].map(({ message }) => message).join('\n');
+}
+
+describe('the approver is asked about', () => {
+  const mounts = ['/a', '/b'].map((mountPath) => ({ name: 'files', mountPath }));
+  const [backUp, wipe] = ['back-up', 'wipe'].map((name) => ({ name, image: 'tool:1' }));
+
+  test.each<[string, KubeObject[], Fields[], string]>([
+    [
+      'the first of two elements with one name',
+      web({ volumeMounts: mounts }, { volumes: [{ name: 'files', emptyDir: {} }] }),
+      ['/etc/shadow', '/c'].map((value, index) => ({
+        path: `containers[app].volumeMounts[${index}].mountPath`,
+        value,
+      })),
+      '/etc/shadow',
+    ],
+    [
+      'a new order of init containers',
+      web({}, { initContainers: [backUp, wipe] }),
+      [{ path: 'initContainers', value: [wipe, { ...backUp, resources: { limits: { memory: '1Gi' } } }] }],
+      'to "wipe, back-up"',
+    ],
+    [
+      'a number that follows a capacity on its line',
+      web({ env: env({ OPTIONS: '--workers 4 --run.uid 1000' }) }),
+      [{ path: 'containers[app].env[OPTIONS].value', replace: '1000', value: '1001' }],
+      'uid 1001',
+    ],
+    [
+      'the images that the end of a pause releases',
+      workload('web', [{ pods: ['ready'] }], { spec: { paused: true } }),
+      [{ path: 'spec.paused' }],
+      'which runs registry.example/web',
+    ],
+  ])('%s', (_, objects, edits, text) => {
+    expect(check(objects, edits)).toContain(text);
+  });
+
+  test.each([
+    ['pg_hba.conf', 'host all all 10.0.0.0/8 md5\n', 'host all all 0.0.0.0/0 md5\n', 'applies to every address'],
+    ['DB', 'postgres://db/x?sslmode=require', 'postgres://db/x?sslmode=disable', 'sslmode is switched off'],
+  ])('an earlier %s that is more open', (key, present, value, text) => {
+    const settings = object('ConfigMap', 'db', { data: { [key]: present } });
+    expect(check([settings], [{ path: `data[${key}]`, value }], 'history')).toContain(text);
+  });
+
+  test('the PVCs that a derived scale-down deletes', () => {
+    const scale = (whenScaled: string) => {
+      const options = { kind: 'StatefulSet', spec: { persistentVolumeClaimRetentionPolicy: { whenScaled } } } as const;
+      const objects = workload('db', [{ pods: ['ready', 'ready'] }], options);
+      return check(objects, [{ path: 'spec.replicas', value: 1 }], 'history');
+    };
+    expect([scale('Delete'), scale('Retain')]).toEqual([expect.stringContaining('deletes the PVCs'), '']);
+  });
+
+  test("a value that they entered into a rule's fix, however short it is", () => {
+    const objects = web({ env: env({ STOCK_URL: 'http://db:80/x' }) });
+    const target = toTarget(objects[0] as KubeObject);
+    const params = { container: 'app', name: 'STOCK_URL', replace: 'db', value: 'ev' };
+    const build = (sources: ValueSources) =>
+      buildPlan({
+        analysis: createEmptyAnalysis(target, { id: 'external', title: 'Test' }),
+        action: { id: 'workload.set-env', params, risk: 'medium', source: 'state' },
+        sources,
+        cluster: toCluster({ objects }),
+        guardrails,
+        demo: false,
+        chosenBy: 'editor',
+      });
+    expect(build({ value: 'human' })).toMatchObject({ plan: { toConfirm: [expect.stringContaining('//ev:80')] } });
+    expect(build({})).not.toHaveProperty('plan.toConfirm');
+  });
+});
+
+test.each<[Fields, Fields]>([
+  [{ args: ['--password', 'sunflower'] }, { path: 'containers[app].args', value: ['--mode', 'fast'] }],
+  [{ env: env({ A: 'b', CONF: 'password: >\n  sunflower\n' }) }, { path: 'containers[app].env[CONF]' }],
+])('a confirmation does not quote a secret that only its surroundings reveal (%#)', (container, edit) => {
+  const text = check(web(container), [edit], 'submitter');
+  expect(text).toContain('secret:redacted');
+  expect(text).not.toContain('sunflower');
+});
+
+test('a restart counts as one beside another edit', () => {
+  const { plan } = draft(web({}), [
+    { path: restartedAt, value: 'ab' },
+    { path: 'spec.replicas', value: 3 },
+  ]);
+  const action = plan.action ?? expect.unreachable();
+  expect(listPlanActions({ ...plan, action })).toEqual(['object.patch', 'workload.scale', 'workload.restart']);
+});
+
+test.each<[Record<string, Json>, ValueSource]>([
+  [{ image: 'web:1', container: '${{ alert.labels.container }}' }, 'runbook'],
+  [{ image: 'web:${{ params.fixed }}-${{ params.track }}' }, 'runbook'],
+  [{ image: '${{ alert.labels.image }}' }, 'alert'],
+  [{ image: "web:${{ has(params.tag) ? params.tag : '1' }}" }, 'human'],
+  [{ replicas: '${{ params.count + 1 }}', image: '${{ params.tag }}' }, 'llm'],
+])("the runbook's action %j has the source %s", (template, source) => {
+  const values = {
+    parameters: { track: { type: 'string' as const, enum: ['stable', 'canary'] } },
+    variables: { alert: { labels: { container: 'app', image: 'other:1' } } },
+    params: { fixed: '1', track: 'canary', tag: 'v0', count: 2 },
+    sources: { fixed: 'runbook', track: 'human', tag: 'human', count: 'llm' } as const,
+  };
+  expect(findActionSource(template, values)).toBe(source);
+});
