@@ -36,12 +36,12 @@ export const addPreparation: StepEditor = async (steps, cluster) => {
   const web = await cluster.get({ kind: 'Service', namespace: 'shop', name: 'web' });
   const pod = (await cluster.list('Pod', 'shop')).find(({ metadata }) => metadata.labels?.app === 'web');
   if (web === undefined || pod === undefined) throw new Error('expected the demo shop');
-  return [
+  const preparation = [
     buildCreateStep(service),
     buildPatchStep(web, [{ path: '/metadata/labels/tier', after: 'front' }]),
     buildEvictStep(pod, [pod], { title: 'Evict a pod' }),
-    ...steps,
   ];
+  return [...preparation.map((step) => ({ ...step, source: 'state' as const })), ...steps];
 };
 
 /** Allows the memory fix to include an eviction, and shortens verification. */

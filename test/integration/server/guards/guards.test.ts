@@ -2,11 +2,14 @@
 import { describe, expect, test } from 'vitest';
 import { routes } from '../../../../src/contracts/api/routes/registry.ts';
 import { executorPorts } from '../../../../src/contracts/deployment/wiring.ts';
-import { PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
+import { type ApprovalRequest, PlanSource } from '../../../../src/contracts/remediation/remediation.ts';
 import { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import type { ExecutorPorts } from '../../../../src/core/execution/executors/executor.ts';
 import { guardWrites } from '../../../../src/core/execution/write-guard.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { loadItem } from '../../../../src/core/platform/store/read.ts';
+import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { startTestServer } from '../../../support/server/http.ts';
 import { administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
@@ -51,9 +54,14 @@ async function tryRequest(path: WritePath, stage: Stage, { change, attempt }: Ob
     await settle(stage);
   });
   if (hasWritten) return 'wrote';
-  return (await server.listRequests()).every(({ planHash }) => earlier.includes(planHash))
-    ? 'was stopped'
-    : 'was accepted';
+  const opened = (await server.listRequests()).filter(({ planHash }) => !earlier.includes(planHash));
+  const plans = await Promise.all(opened.map((request) => loadPlan(stage, request)));
+  // If the requested plan is refused, the approver can get a request for a value instead, which has no steps.
+  return plans.some((plan) => plan?.steps.length !== 0) ? 'was accepted' : 'was stopped';
+}
+
+async function loadPlan({ server }: Stage, { tenant, incident, proposal }: ApprovalRequest) {
+  return (await loadItem(server.ports.store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value.plan;
 }
 
 /** Makes the last decision, if the write needs one, with the obstacle put in place before or after it. */
@@ -102,6 +110,7 @@ test.for(Object.entries<WritePath>(writePaths))('every guard holds for %s', asyn
         : tryWrite(path, stage, obstacle, moment));
       expected[cell] = isListed(path.allowed) ? 'wrote' : 'was stopped';
       restore();
+      stage.resetTarget?.();
     }
   }
 

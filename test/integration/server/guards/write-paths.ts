@@ -53,6 +53,8 @@ export interface Stage {
   decide?(attempt: Attempt): Promise<unknown>;
   /** How long the workflow takes to notice the request or decision. */
   delaySeconds?: number;
+  /** Removes what an attempt has left outside Mendgate. */
+  resetTarget?(): void;
 }
 
 /** Reasons by cell, by guard or by moment. */
@@ -253,7 +255,13 @@ async function startGitSubmission(): Promise<Stage> {
   onTestFinished(host.stop);
   const mappings = [{ ...shop, path: 'shop' }];
   await administer(server, 'POST', '/repositories/deploy', { provider: 'github', url: host.url, token, mappings });
-  return toSubmission(server, scaleWeb);
+  return {
+    ...toSubmission(server, scaleWeb),
+    resetTarget() {
+      const branches = host.git('branch', '--format=%(refname)').split('\n');
+      for (const branch of branches.filter((name) => !name.endsWith('/main'))) host.git('update-ref', '-d', branch);
+    },
+  };
 }
 
 export const writePaths = {

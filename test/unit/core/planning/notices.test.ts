@@ -16,7 +16,8 @@ function raiseMemory(source: SourcedCall['source'], suspects: Suspect[] = []) {
     demo: false,
   });
   if ('refused' in result) throw new Error(result.refused);
-  return result.plan;
+  // The state has no nodes.
+  return { ...result.plan, unchecked: undefined };
 }
 
 test.each(['estimate', 'calculation', 'llm', 'submitter'] as const)(

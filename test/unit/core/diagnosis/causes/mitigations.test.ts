@@ -111,7 +111,7 @@ test.each<[string, boolean, KubeObject[], string, Record<string, Json>, KubeObje
   ['restores replicas', false, web(), 'workload.scale', { replicas: 3 }, web({ pods: ['ready', 'ready', 'ready'] })],
   ['starts a workload', false, workload('web', [{}], { spec: { replicas: 0 } }), 'workload.scale', { replicas: 2 }],
   ['raises the maximum of an autoscaler', true, [autoscaler(1, 2)], 'autoscaler.update', { maxReplicas: 4 }],
-  ['raises a memory limit', true, web(), 'workload.set-resources', { container: 'app', memoryLimit: '1Gi' }],
+  ['raises a memory limit', false, web(), 'workload.set-resources', { container: 'app', memoryLimit: '1Gi' }],
   ['enlarges a pool', true, withPool, 'object.patch', setPool('20')],
   ['shrinks a pool', false, withPool, 'object.patch', setPool('2')],
   ['restarts pods', true, web(), 'workload.restart', {}],
