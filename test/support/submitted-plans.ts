@@ -100,7 +100,9 @@ export async function runSubmittedPlansJourney(target: JourneyTarget): Promise<v
   const decision = `/approvals/${high.name}/decision`;
   // The owner is the approver only in single-approver mode.
   if (target.approver.token !== target.ownerToken)
-    await expect(owner.call(decision, { verdict: 'approved', planHash: high.planHash })).rejects.toThrow('submitted');
+    await expect(owner.call(decision, { verdict: 'approved', planHash: high.planHash, confirm: true })).rejects.toThrow(
+      'submitted',
+    );
   await approver.call(decision, { verdict: 'need_more_info', planHash: high.planHash, reason: 'Why this account?' });
   await approver.call(`/incidents/${incident}/decisions`, { verdict: 'approved', approvalRequests: toBatch(rest) });
 

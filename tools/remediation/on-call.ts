@@ -56,7 +56,7 @@ async function respond(
   if (plan.inputs === undefined) {
     await server.api.call('submit-decision', {
       params,
-      body: { verdict: 'approved', planHash },
+      body: { verdict: 'approved', planHash, confirm: true },
     });
     return { plan, cause: plan.preconditions[0]?.cause };
   }

@@ -71,7 +71,7 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
   }
   if (!failures.every(isRunning)) return undefined;
   for (const failure of failures) {
-    const refusal = findRefusal(cluster, failure, parts);
+    const refusal = findRefusal(cluster, failure, parts, reason !== undefined);
     // A new version can also refuse its clients by mistake.
     if (refusal !== undefined)
       return toIntent(refusal.message, refusal.isLikely && (reason !== undefined || !parts.some(changesImage)));
@@ -159,7 +159,12 @@ const listSignals = (cluster: ClusterState, { view }: Failure): PodLogSignal[] =
 const isRefusal = ({ kind }: PodLogSignal): boolean => kind in refusals;
 
 /** Finds the sign that a changed workload refuses its clients: in their logs, or in its own answers. */
-function findRefusal(cluster: ClusterState, server: Failure, parts: readonly ReleasePart[]): Intent | undefined {
+function findRefusal(
+  cluster: ClusterState,
+  server: Failure,
+  parts: readonly ReleasePart[],
+  hasReason: boolean,
+): Intent | undefined {
   const { object, name } = server.view;
   // A client with a wrong password passes on the refusals that it gets. A server that refuses logs the same words.
   const mayBeRefused = listSignals(cluster, server).some(isRefusal) && getDependencyEdges(cluster, object).length > 0;
@@ -169,7 +174,8 @@ function findRefusal(cluster: ClusterState, server: Failure, parts: readonly Rel
     if (signal && findDependencyPath(cluster, [client]).has(toObjectKey(object)))
       return {
         message: `${name} now ${refusals[signal.kind]} (${client.metadata.name}), and a revert removes that protection`,
-        isLikely: !mayBeRefused,
+        // A server also rejects writes when its memory or disk is full.
+        isLikely: !mayBeRefused && (hasReason || signal.kind !== 'read-only'),
       };
   }
   const status = mayBeRefused ? undefined : findAnswer(cluster, server, parts, refusalStatuses);

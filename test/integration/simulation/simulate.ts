@@ -288,7 +288,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
     disturbances?.recordDecision(approvalRequest, verdict);
     await callRoute('submit-decision', {
       params: { approvalRequest: formatApprovalName(approvalRequest) },
-      ...toJsonRequest({ verdict, planHash: approvalRequest.planHash }),
+      ...toJsonRequest({ verdict, planHash: approvalRequest.planHash, confirm: true }),
       user: (await disturbances?.loadApprover())?.value ?? approver,
     });
   };

@@ -38,7 +38,7 @@ test('approvals supply completes a plan that asks for a value', async () => {
   expect(await run('approvals', 'supply', code, 'value=eu=1')).toMatchObject({ code: 0 });
   server.advance(1);
   await server.until('the completed plan', () => findPendingApproval(server));
-  expect((await run('approve', '--yes')).stdout).toMatch(/value: eu=1.*Approved/s);
+  expect((await run('approve', '--yes', '--confirm')).stdout).toMatch(/value: eu=1.*Approved/s);
   expect(await server.until('the end', () => findEndedIncident(server))).toMatchObject({ status: 'recovered' });
 });
 

@@ -23,7 +23,7 @@ test('`approvals submit --wait` succeeds only once the plan is verified', async 
   expect(await submit('--timeout', '0')).toMatchObject({ code: 1, stderr: expect.stringContaining('No result') });
   const waiting = submit();
   const request = await server.until('an approval request', () => findPendingApproval(server));
-  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
+  await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash, confirm: true } });
   await server.until('the end', () => findEndedIncident(server));
   const { code, stdout } = await waiting;
   expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 0, incident: request.incident, succeeded: true });

@@ -57,7 +57,7 @@ test('an edited plan is checked again and runs at the scheduled time', async () 
   expect(edited).toMatchObject({ dryRun: { ok: true }, edit: { after: { memoryLimit: '300Mi' } } });
 
   const runAt = new Date(Date.now() + 8000).toISOString();
-  expect(await post(edited, 'decision', { verdict: 'approved', runAt })).toMatchObject({ status: 200 });
+  expect(await post(edited, 'decision', { verdict: 'approved', runAt, confirm: true })).toMatchObject({ status: 200 });
   await pollUntil('the write', async () => listWrites(namespace).length > 0, polling);
   expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(runAt));
   expect(await deployment.waitForIncidentEnd(namespace, token)).toMatchObject({ status: 'recovered' });

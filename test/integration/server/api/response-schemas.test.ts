@@ -106,7 +106,7 @@ test('every route returns its declared response, and every change is audited', a
   const edited = await server.until('the edited plan', () => findPendingApproval(server));
   const scope = { incident: edited.incident, approvalRequest: formatApprovalName(edited) };
   await call('list-pending-actions', scope);
-  const decision = { verdict: 'approved', planHash: edited.planHash };
+  const decision = { verdict: 'approved', planHash: edited.planHash, confirm: true };
   await call('answer-pending-action', scope, {
     body: { name: 'review_resolution', approvalRequest: scope.approvalRequest, decision },
   });

@@ -51,7 +51,12 @@ async function start(options: TestServerOptions = {}, outage?: 'config' | 'leak'
       server.advance(1);
       for (const as of (['ada', 'bob'] as const).slice(0, request.requiredApprovals))
         expect(
-          (await server.decide(request, { as, body: { verdict: 'approved', planHash: request.planHash } })).status,
+          (
+            await server.decide(request, {
+              as,
+              body: { verdict: 'approved', planHash: request.planHash, confirm: true },
+            })
+          ).status,
         ).toBe(200);
       await server.drain();
     },

@@ -64,7 +64,10 @@ async function runOutage(
     const request = await findPendingApproval(server);
     if (request) {
       requests.push(ApprovalDetails.parse(await get(server, `/api/v1/approvals/${formatApprovalName(request)}`)));
-      await server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash, reason: 'checked' } });
+      await server.decide(request, {
+        as: 'ada',
+        body: { verdict, planHash: request.planHash, reason: 'checked', confirm: true },
+      });
     }
     return (await server.incidents()).find((item) => item.id === id && /recovered|escalated|closed/.test(item.status));
   });

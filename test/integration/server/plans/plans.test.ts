@@ -21,7 +21,7 @@ import {
 import { findEndedIncident, findPendingApproval, tenant } from '../../../support/server/test-server.ts';
 
 const decide = (server: HttpTestServer, request: ApprovalRequest, verdict = 'approved') =>
-  server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash } });
+  server.decide(request, { as: 'ada', body: { verdict, planHash: request.planHash, confirm: true } });
 const nextRequest = (server: HttpTestServer) => server.until('a request', () => findPendingApproval(server));
 const finish = (server: HttpTestServer) => server.until('the end', () => findEndedIncident(server));
 const listWrites = ({ demo }: HttpTestServer) =>
@@ -175,7 +175,7 @@ test('two plans that change the same object run one after the other', { tags: ['
       steps[0]?.ref.namespace === 'shop'
         ? { path: '/metadata/labels/tier', after: 'front' }
         : { path: '/spec/ports/0/name', before: 'http', after: 'web' };
-    return web === undefined ? [] : [...steps, buildPatchStep(web, [change])];
+    return web === undefined ? [] : [...steps, { ...buildPatchStep(web, [change]), source: 'state' }];
   };
   const server = await startTestServer({ config: checkRarely, wrapPorts: (ports) => withSteps(ports, labelWeb) });
   const other = { ...scenarios['demo-memory'], namespace: 'outlet' };
