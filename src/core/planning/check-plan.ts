@@ -38,15 +38,15 @@ export function checkPlan(plan: Plan, { cluster, guardrails, findings }: CheckCo
   const [refusal] = refusals;
   if (refusal?.rule === 'unknown-effect') return { refused: refusal.message, is: 'unsafe' };
   // A sound change becomes a command for the user, which nobody confirms.
-  const manual = warnings.some(({ rule }) => rule === 'unknown-effect') ? 'restricted' : 'manual';
+  const ifSound = warnings.some(({ rule }) => rule === 'unknown-effect') ? 'restricted' : 'manual';
   const check = checkGuardrails(plan, guardrails);
   if (!check.ok && check.field === 'namespace')
-    return { refused: `namespace ${check.found} is protected: fix it manually`, is: manual };
+    return { refused: `namespace ${check.found} is protected: fix it manually`, is: ifSound };
   // The change is still right if it is made in the operator's resource.
   if (refusal !== undefined)
     return {
       refused: refusal.message,
-      is: refusal.rule === 'operator' && refusals.length === 1 && !advice ? manual : 'unsafe',
+      is: refusal.rule === 'operator' && refusals.length === 1 && !advice ? ifSound : 'unsafe',
     };
   if (!check.ok) return { refused: check.message, is: 'restricted' };
 

@@ -170,7 +170,10 @@ function findRefusal(
   const mayBeRefused = listSignals(cluster, server).some(isRefusal) && getDependencyEdges(cluster, object).length > 0;
   for (const { object: client } of listWorkloadSummaries(cluster, collectedNamespaces)) {
     const failure = toObjectKey(client) === toObjectKey(object) ? undefined : describeFailure(cluster, client);
-    const signal = failure && failure.shows !== 'nothing' ? listSignals(cluster, failure).find(isRefusal) : undefined;
+    const signals = failure ? listSignals(cluster, failure) : [];
+    // A client in the middle of a chain has no symptom of its own, but fails the requests that it gets.
+    const isAffected = failure?.shows !== 'nothing' || signals.some(({ kind }) => kind === 'requests-failed');
+    const signal = isAffected ? signals.find(isRefusal) : undefined;
     if (signal && findDependencyPath(cluster, [client]).has(toObjectKey(object)))
       return {
         message: `${name} now ${refusals[signal.kind]} (${client.metadata.name}), and a revert removes that protection`,

@@ -138,7 +138,10 @@ function getVerdict(
       explanation: `Refused because a ${facts.risk}-risk plan requires a rollback and this one has none`,
     };
   if (facts.irreversible)
-    return { verdict: 'needs_approval', explanation: 'Approval is required because a step cannot be undone' };
+    return {
+      verdict: 'needs_approval',
+      explanation: 'Approval is required because a step cannot be undone or may lose data',
+    };
   if (facts.inputs === 'supplied')
     return { verdict: 'needs_approval', explanation: 'Approval is required because a value was entered by hand' };
   if (facts.origin === 'external')

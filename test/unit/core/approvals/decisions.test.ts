@@ -119,6 +119,12 @@ describe('applyDecision rejects', () => {
     ['a decision that names another user', { request: { by: 'bob' } }, 'Forbidden', /ada.*bob/],
     ['a decision exactly at the expiry time', { approvalRequest: { expiresAt: now } }, 'Conflict', /expired/],
     [
+      'a late decision after a question',
+      { approvalRequest: { status: 'info_needed', expiresAt: now } },
+      'Conflict',
+      /expired/,
+    ],
+    [
       'a decision with another plan hash',
       { request: { planHash: 'b'.repeat(64) } },
       'PreconditionFailed',

@@ -68,6 +68,14 @@ describe('the approver is asked about', () => {
     expect(check([settings], [{ path: `data[${key}]`, value }], 'history')).toContain(text);
   });
 
+  test.each<Fields>([
+    { path: 'spec.policyTypes', value: ['Ingress'] },
+    { path: 'spec.podSelector.matchLabels[app]', value: 'other' },
+  ])('an earlier NetworkPolicy that isolates less (%#)', (edit) => {
+    const spec = { podSelector: { matchLabels: { app: 'web' } }, policyTypes: ['Ingress', 'Egress'] };
+    expect(check([object('NetworkPolicy', 'web', { spec })], [edit], 'history')).toContain('may allow traffic');
+  });
+
   test('the PVCs that a derived scale-down deletes', () => {
     const scale = (whenScaled: string) => {
       const options = { kind: 'StatefulSet', spec: { persistentVolumeClaimRetentionPolicy: { whenScaled } } } as const;

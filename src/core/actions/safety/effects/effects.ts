@@ -45,7 +45,8 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
       const edits = toEdits(compareSides(diffs));
       const rollsOut = direct.changes.some(({ path }) => path.startsWith('/spec/template'));
       // A new pod template that differs in none of its fields only restarts the pods.
-      const isRestart = !edits.some(({ field }) => !rollsOut || field?.schema.startsWith('spec.template'));
+      const editsTemplate = edits.some(({ field }) => field?.schema.startsWith('spec.template'));
+      const isRestart = edits.length === 0 || (rollsOut && !editsTemplate);
       return [...edits, ...(isRestart ? [toEffect('restart')] : []), ...rendered];
     }
     case 'kubernetes.create': {

@@ -21,6 +21,7 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
   });
   const mask = (object: KubeObject | undefined) => listFields(object && (masker.json(object, '') as KubeObject));
   const old = mask(before);
+  // Only the present version has been masked so far.
   const present = new Map(pseudonyms);
   return {
     before: old,
@@ -37,7 +38,8 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
  * Quotes the changed lines of a field, as a clause such as `change "1s" to "3s"`.
  *
  * @param isRestore - Set if the new text is from the resource, and so is masked like its other configuration.
- * @returns Undefined if masking would hide a part of the new text that the resource does not have now.
+ * @returns Undefined if masking would hide a part of the new text that the resource does not have now, or
+ *   the whole difference, or if the edit comes without the objects that masking needs.
  */
 export function quoteEdit({ id, before, after, versions }: FieldEdit, isRestore: boolean): string | undefined {
   if (versions === undefined) return undefined;

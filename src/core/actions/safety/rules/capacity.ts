@@ -53,7 +53,8 @@ const scaleDown: SafetyRule = {
     ...workloads.flatMap(({ name, before, after, pods }) => {
       const [replicas, ready] = [getReplicas(after), pods.filter(isReady).length];
       if (replicas >= getReplicas(before) || replicas >= ready) return [];
-      return (replicas === 0 ? adviseAgainst : warn)(`${name} loses ${ready - replicas} of its ${ready} ready pods`);
+      const message = `${name} loses ${ready - replicas} of its ${ready} ready pods`;
+      return replicas === 0 ? adviseAgainst(`${message}, and is then unavailable`) : warn(message);
     }),
     ...workloads.flatMap(({ name, before, after }) =>
       getReplicas(after) < getReplicas(before) &&

@@ -1,0 +1,132 @@
+// The guards in states that the table does not reach: partial access, a second identity, and a change in between.
+import { hash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import type { Webhook } from '../../../../src/contracts/alerts/webhook.ts';
+import { tenantTag } from '../../../../src/contracts/connectors/credential.ts';
+import { verifyWebhookSecret } from '../../../../src/core/alerts/authenticate.ts';
+import { signPayload } from '../../../../src/core/alerts/signatures.ts';
+import { isSingleApprover } from '../../../../src/core/approvals/quorum.ts';
+import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
+import { findApprovalLapse } from '../../../../src/core/execution/authorization.ts';
+import { checkPreconditions } from '../../../../src/core/execution/preconditions.ts';
+import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
+import { createConnectionLookup } from '../../../../src/core/platform/access/connections/lookup.ts';
+import { keys } from '../../../../src/core/platform/store/keys.ts';
+import { requireItem } from '../../../../src/core/platform/store/read.ts';
+import { createItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
+import { getProposalFacts } from '../../../../src/core/policy/facts.ts';
+import { findBlockingFreeze } from '../../../../src/core/policy/freezes.ts';
+import { startTestServer } from '../../../support/server/http.ts';
+import { editUser, signInByLink, withToken } from '../../../support/server/sign-in.ts';
+import { addClient, administer } from '../../../support/server/tenancy.ts';
+import { tenant } from '../../../support/server/test-server.ts';
+import { startGuardedServer } from './guarded-server.ts';
+
+async function startWithPlan() {
+  const server = await startGuardedServer();
+  await server.deliver(server.alertPayload());
+  const request = await server.nextRequest();
+  const key = keys.proposal(tenant, request.incident, request.proposal);
+  const stored = await requireItem(server.ports.store, schemas.proposal, key, 'the proposal');
+  const body = { verdict: 'approved', planHash: request.planHash };
+  return { server, request, stored, proposal: stored.value, body };
+}
+
+test('a member of a project can turn the kill switch on, but not off', async () => {
+  const server = await startGuardedServer();
+  const member = await addClient(server, 'finn', { projects: ['FINANCE'] });
+  expect((await member('PUT', '/kill-switch', { stopped: true })).status).toBe(200);
+  expect((await member('PUT', '/kill-switch', { stopped: false })).status).toBe(403);
+});
+
+test('a member of a project cannot approve a plan that also acts outside it', async () => {
+  const { server, request, stored, proposal, body } = await startWithPlan();
+  const member = await addClient(server, 'finn', { projects: ['FINANCE'] });
+  const elsewhere = proposal.plan.steps.map((step) => ({ ...step, ref: { ...step.ref, namespace: 'other' } }));
+  const plan = { ...proposal.plan, steps: [...proposal.plan.steps, ...elsewhere] } as typeof proposal.plan;
+  await server.ports.store.write([updateItem(schemas.proposal, stored, { ...proposal, plan })]);
+  const response = await member('POST', `/approvals/${formatApprovalName(request)}/decision`, body);
+  expect([response.status, response.bytes.toString()]).toEqual([403, expect.stringContaining('outside the projects')]);
+});
+
+test('a service token loses a project with its creator', async () => {
+  const { server, request } = await startWithPlan();
+  await administer(server, 'POST', '/projects', { id: 'HR' });
+  const member = await addClient(server, 'finn', { projects: ['FINANCE', 'HR'] });
+  const { body } = await member('POST', '/tokens', { name: 'ci', scopes: ['read'], projects: ['FINANCE', 'HR'] });
+  const read = async () =>
+    (await server.send('GET', `/api/v1/incidents/${request.incident}`, withToken(String(body.token)))).status;
+  expect(await read()).toBe(200);
+  await editUser(server, 'finn', { projects: ['HR'] });
+  expect(await read()).toBe(404);
+});
+
+test('an owner who has approved with the sign-in link of another user cannot approve again', async () => {
+  const { server, request, body } = await startWithPlan();
+  expect((await server.decide(request, { ...(await signInByLink(server, 'ada')), body })).status).toBe(200);
+  expect((await server.decide(request, { as: 'owner', body })).status).toBe(409);
+});
+
+test('single-approver mode ends for an open request when a second approver is added', async () => {
+  const server = await startTestServer();
+  for (const id of ['ada', 'bob']) await editUser(server, id, { roles: ['viewer'] });
+  const { value } = await server.ports.settings.read(tenant, 'workflow');
+  await administer(server, 'PUT', '/settings/workflow', { ...value, singleApprover: true });
+  const request = await server.openApprovalRequest();
+  expect(await isSingleApprover(server.ports.store, request, 'owner')).toBe(true);
+  await editUser(server, 'ada', { roles: ['approver'] });
+  expect(await isSingleApprover(server.ports.store, request, 'owner')).toBe(false);
+});
+
+test("a policy's approval does not outlast a use of the kill switch", async () => {
+  const { server, proposal } = await startWithPlan();
+  expect(await findApprovalLapse(server.ports, proposal)).toBeUndefined();
+  for (const stopped of [true, false]) await administer(server, 'PUT', '/kill-switch', { stopped });
+  expect(await findApprovalLapse(server.ports, proposal)).toEqual({ message: expect.stringContaining('kill switch') });
+});
+
+test('an approved plan does not run on evidence that could not be read', async () => {
+  const { plan } = (await startWithPlan()).proposal;
+  const { verdict } = checkPreconditions({
+    plan,
+    results: [{ is: 'unknown', message: 'the pods could not be listed' }],
+    policy: { verdict: 'needs_approval', reason: '' },
+    approved: computePlanHash(plan),
+    stopped: false,
+  });
+  expect(verdict).toBe('unknown');
+});
+
+test('the strictest of two freezes applies', async () => {
+  const { server, stored } = await startWithPlan();
+  const freezes = [true, false].map((allowApproved) => ({ name: `${allowApproved}`, timeZone: 'UTC', allowApproved }));
+  const policy = { ...(await server.ports.settings.read(tenant, 'policy')).value, freezes };
+  const facts = getProposalFacts({ proposal: stored, incident: { value: await server.incident() } });
+  expect(findBlockingFreeze(policy, facts, server.now())).toContain('freeze "false"');
+});
+
+test("an external secret is read only if it has the tenant's own tag", async () => {
+  const { store } = (await startTestServer()).ports;
+  const credential = { name: 'db', type: 'token', store: 'vault', path: 'db' } as const;
+  await store.write([createItem(schemas.credential, keys.credential(tenant, 'db'), credential)]);
+  const read = (owner: string) => {
+    const external = { read: async () => ({ value: 'abc', tags: { [tenantTag]: owner } }) };
+    return createConnectionLookup(store, undefined as never, external).readSecret(tenant, 'db');
+  };
+  await expect(read(tenant)).resolves.toBeDefined();
+  await expect(read('acme')).rejects.toThrow('no readable secret');
+});
+
+test('a signature with a revoked secret is refused while the store still returns it', async () => {
+  const { clock } = (await startTestServer()).ports;
+  const secrets = { read: async () => ['new', 'revoked'] } as never;
+  const webhook = { source: 'generic', auth: { kind: 'signature' }, secretHashes: [hash('sha256', 'new')] } as Webhook;
+  const body = new TextEncoder().encode('{}');
+  const verify = (secret: string) =>
+    verifyWebhookSecret({ secrets, clock }, webhook, {
+      body,
+      query: {},
+      headers: signPayload('generic', body, secret, clock.now()),
+    });
+  expect([await verify('new'), await verify('revoked')]).toEqual([true, false]);
+});
