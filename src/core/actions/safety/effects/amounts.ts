@@ -59,7 +59,7 @@ const maxResourceFactor = 10;
 /** The fields of Kubernetes and AWS that only add capacity, or time to start, when they rise. */
 const capacityField =
   /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max)|allocatedStorageGiB|memorySize|reservedConcurrency)$|\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$|Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/;
-/** The last words of the settings of applications that only add capacity when they rise. */
+/** Matches the end of the name of an application setting that only adds capacity when it rises. */
 const capacitySetting =
   /\b(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|old space size|buffers?(?: size)?|backlog)$/;
 
