@@ -14,7 +14,7 @@ const backoff = { share: 0.25, maxSeconds: 60 };
 const failingIntervalSeconds = 15;
 /** Enough samples for the trend of a usage. */
 const checksPerWindow = 3;
-/** The target is still checked this often if an alert's query has a longer period. */
+/** The target is still checked this often after a long time, or if an alert's query has a longer period. */
 const maxPeriodSeconds = 300;
 const wakeSeconds = 10;
 
@@ -27,7 +27,8 @@ export function getMinInterval(
   return Math.max(
     settings.checkIntervalSeconds,
     Math.ceil(getStabilityWindow(settings, longestGapSeconds) / maxChecksPerWindow),
-    Math.floor(secondsBetween(firstCheckAt ?? now, now) * elapsedShare),
+    // After a step of the clock, the elapsed time can be months.
+    Math.min(maxPeriodSeconds, Math.floor(secondsBetween(firstCheckAt ?? now, now) * elapsedShare)),
   );
 }
 

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { addSeconds } from '../../../../../src/contracts/common/time.ts';
 import { RecoverySettings } from '../../../../../src/contracts/config/settings.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import { Verification } from '../../../../../src/contracts/remediation/remediation.ts';
@@ -410,6 +411,11 @@ describe('stability window and check interval', () => {
     const custom = { ...settings, ...changed };
     expect(getStabilityWindow(custom, gap)).toBe(window);
     expect(getMinInterval(custom, buildVerification(gap), ranAt)).toBe(interval);
+  });
+
+  test('the interval stays at five minutes when the clock steps forward by a year', () => {
+    const verification = { ...buildVerification(0), firstCheckAt: ranAt };
+    expect(getMinInterval(settings, verification, addSeconds(ranAt, 365 * 86_400))).toBe(300);
   });
 
   test('the interval is an integer, at least the configured value, and allows at most 200 checks', () => {
