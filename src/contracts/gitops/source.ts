@@ -96,7 +96,7 @@ export const RenderedEffect = z.strictObject({
   /** The values as they are shown, with secrets hidden. A Secret has none. */
   before: z.string().optional(),
   after: z.string().optional(),
-  /** Set for a checksum annotation or version label that only follows the planned change. */
+  /** Set for what only follows from the planned change: a checksum, a version label or a replaced ConfigMap. */
   isMetadata: z.boolean().optional(),
 });
 export type RenderedEffect = z.infer<typeof RenderedEffect>;

@@ -215,7 +215,7 @@ function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
     // An email shows only the first lines, and the diff does not reveal these effects.
     { label: 'Other effects', text: listEffects(false) },
     { label: 'Diff', text: plan.diff, isDiff: true },
-    { label: 'Labels and checksums', text: listEffects(true) },
+    { label: 'Follows from the change', text: listEffects(true) },
     { label: 'Commands', text: plan.runbook ? plan.preview : '', hasSteps: true },
     { label: 'To undo it at the source', text: plan.reverses?.command ?? '' },
     { label: 'Patch to commit', text: !plan.runbook && needsManualCommit(plan) ? plan.preview : '' },

@@ -139,7 +139,11 @@ export async function planEdit(
       const lines = diffLines(before, after).flatMap(({ added, value: text }) => (added ? text : []));
       return `${file}: ${lines.join('').trim().replace(/\s+/g, ' ')}`;
     });
-    return { ...choice, edit: edits.join('; '), effects: effects.map(formatEffect) };
+    return {
+      ...choice,
+      edit: edits.join('; '),
+      effects: effects.filter(({ isMetadata }) => !isMetadata).map(formatEffect),
+    };
   } catch (error) {
     return { is: 'refused', reason: (error as Error).message };
   }

@@ -7,12 +7,10 @@ import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import { createsObject } from '../../../contracts/remediation/step.ts';
 import { listCredentials, repeatsCredential } from '../../actions/credentials.ts';
-import { listConfigMapNames } from '../../evidence/history/health.ts';
 import { defineRepositoryTask } from '../../platform/common/parser-task.ts';
 import { hasPlaceholder, redactText } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
-import { formatObjects, type PlacedStep } from '../managed-objects.ts';
-import { withField } from '../source-changes.ts';
+import type { PlacedStep } from '../managed-objects.ts';
 import { redactSourceEdit } from '../source-credentials.ts';
 import { type Choice, chooseEdit } from './proof/choose.ts';
 import { openRevision, type RenderHost, type Revision } from './proof/open.ts';
@@ -184,7 +182,7 @@ async function listEdits(source: Source): Promise<CandidateEdit[]> {
  * @throws MendgateError with the reason if no commit can be reverted.
  */
 async function listCommitReverts(
-  { git, group, edit, checkOut, getProver }: Source,
+  { git, edit, checkOut, getProver }: Source,
   synced: string,
   later: readonly string[] = [],
 ): Promise<CandidateEdit[]> {
@@ -206,8 +204,7 @@ async function listCommitReverts(
       );
       const undoes = commits.map((commit) => ({ ...commit, files: commit.files.filter(isOwn) }));
       // A later commit may have other work in it, which must stay.
-      if (files.length > 0)
-        candidates.push({ files, undoes, ...(commits.length > 1 && { mayOnlyRemove: listReplaced(group) }) });
+      if (files.length > 0) candidates.push({ files, undoes, mustBeExact: commits.length > 1 });
     } catch (error) {
       // To revert an earlier commit instead would hide the reason.
       if (commits[0]?.commit === synced && candidates.length === 0) throw error;
@@ -217,10 +214,3 @@ async function listCommitReverts(
   if (candidates.length === 0) throw refusal ?? cannotEdit('no recent commit changed the source');
   return candidates;
 }
-
-/** Names the ConfigMaps to which the planned fields refer now. A generator removes them with those references. */
-const listReplaced = (group: Source['group']): string[] =>
-  group
-    .flatMap(({ step }) => step.changes)
-    .flatMap(({ path, before }) => listConfigMapNames(withField({}, path, before)))
-    .map((name) => formatObjects({ ref: { kind: 'ConfigMap', name } }));

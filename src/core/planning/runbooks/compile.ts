@@ -18,7 +18,7 @@ import { redactText } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { resolveParameters } from './parameters.ts';
-import { findActionSource, type RunbookValues } from './sources.ts';
+import { findActionSource, findCommandSource, type RunbookValues } from './sources.ts';
 import {
   createResolver,
   createRunbookError,
@@ -186,6 +186,7 @@ async function compileCommand(step: RunbookStep, context: Context, mustBeReadOnl
         title: step.name,
         ref: { kind: 'Connection', name: isShared ? `${connection.name}/${context.target.name}` : connection.name },
         effect,
+        source: findCommandSource(context.values),
         idempotent: step.idempotent ?? effect === 'read_only',
         timeoutSeconds: timeouts.length > 0 ? Math.max(...timeouts) : defaultTimeoutSeconds,
         definition: step,

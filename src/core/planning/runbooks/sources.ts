@@ -18,15 +18,23 @@ const sourceOrder = ['runbook', 'alert', 'human', 'llm'] as const;
 /** These parameters of actions select a part of the target, and are no new value. */
 const selectors = ['container', 'pods'];
 
+/** Whether the runbook itself lists all values of a parameter. */
+const isListed = (name: string, { parameters }: RunbookValues): boolean =>
+  parameters[name]?.enum !== undefined || parameters[name]?.type === 'boolean';
+
+/** Returns who determines what the commands do. Any value of a model can reach any command, through a step's output. */
+export const findCommandSource = (values: RunbookValues): ValueSource =>
+  Object.entries(values.sources).some(([name, source]) => source === 'llm' && !isListed(name, values))
+    ? 'llm'
+    : 'runbook';
+
 /** Returns the least reliable source that the parameters of an action depend on. */
 export function findActionSource(template: Readonly<Record<string, Json>>, values: RunbookValues): ValueSource {
-  const { parameters, variables, params, sources } = values;
+  const { variables, params, sources } = values;
   const written = Object.fromEntries(Object.entries(template).filter(([name]) => !selectors.includes(name)));
   const render = (known: readonly ValueSource[]) => {
-    // The runbook itself lists all values of these.
-    const isListed = (name: string) => parameters[name]?.enum !== undefined || parameters[name]?.type === 'boolean';
     const available = Object.entries(params).filter(
-      ([name]) => isListed(name) || known.includes(sources[name] ?? 'llm'),
+      ([name]) => isListed(name, values) || known.includes(sources[name] ?? 'llm'),
     );
     const alert = known.includes('alert') ? variables.alert : {};
     return attempt(() =>

@@ -113,6 +113,27 @@ test.for<[string, Change, Files, unknown[]]>([
   });
 });
 
+test.for<[string, object[], string[]]>([
+  ['follows from the plan', [], []],
+  [
+    'is an effect if another object still names it',
+    [object('Job', 'seed', { spec: { args: ['settings-b'] } })],
+    ['Also removes ConfigMap settings-b'],
+  ],
+])('the removal of a ConfigMap that the planned field referred to %s', async ([, others, effects]) => {
+  const mount = (name: string) =>
+    deployment({ containers: [container()], volumes: [{ name: 'a', configMap: { name } }] });
+  const files = {
+    ...chart(mount('{{ .Values.settings }}'), object('ConfigMap', '{{ .Values.settings }}', {}), ...others),
+    'chart/prod.yaml': 'settings: settings-b\n',
+  };
+  const path = ['spec', 'template', 'spec', 'volumes', { key: 'name', value: 'a', index: 0 }, 'configMap', 'name'];
+  const result = await planEdit([mount('settings-b'), release('notes', 'prod.yaml')], [path, 'settings-a'], [files], {
+    searchPath,
+  });
+  expect(result.effects?.filter((effect) => effect.includes('removes'))).toEqual(effects);
+});
+
 const migration = (metadata: object, args = [tag]) => ({ ...object('Job', '', { spec: { args } }), metadata });
 const hook = migration({ generateName: 'migrate-' });
 const settings = (text: string) => object('ConfigMap', 'settings', { data: { file: text } });

@@ -70,7 +70,7 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
         ? toEdits(compareSides([{ ...direct.change, path: ['spec', 'resources', 'limits', 'memory'] }]))
         : [toEffect('restart')];
     case 'runbook.step':
-      return direct.effect === 'read_only' ? [] : [{ ...toEffect('opaque'), source: 'runbook' }];
+      return direct.effect === 'read_only' ? [] : [{ ...toEffect('opaque'), source: direct.source ?? 'runbook' }];
   }
 });
 

@@ -102,7 +102,7 @@ const nameField = ({ id, settings: [setting] }: FieldEdit): string =>
   escapeHidden(setting ?? id.replace(/^spec\.(?:(?:jobTemplate\.spec\.)?template\.spec\.)?/, ''));
 
 /** Says what an operation could lose, unless it is known to be safe. Other rules check the pods that go. */
-function checkOperation({ workloads, effects }: PlanEffect, { type, resource, step }: Effect): Objection[] {
+function checkOperation({ workloads, effects }: PlanEffect, { type, resource, step, source }: Effect): Objection[] {
   const name = formatResource(resource);
   switch (type) {
     case 'restart': {
@@ -127,6 +127,12 @@ function checkOperation({ workloads, effects }: PlanEffect, { type, resource, st
       return confirm(
         `"${step.title}" cannot be stopped or undone, and repeats any side effect of the work that it starts`,
       );
+    case 'opaque':
+      return step.type === 'runbook.step'
+        ? confirm(
+            `this runs ${escapeHidden(JSON.stringify(step.preview))} on ${resource.name}, with values ${describeSource(source)}. Mendgate cannot tell what that changes or deletes`,
+          )
+        : [];
     default:
       return [];
   }

@@ -14,12 +14,6 @@ export type Choice<T = CandidateEdit> =
 const countEffects = (effects: readonly RenderedEffect[]): number =>
   effects.filter(({ isMetadata }) => !isMetadata).length;
 
-const exceedsLimit = ({ mayOnlyRemove }: CandidateEdit, effects: readonly RenderedEffect[]): boolean =>
-  mayOnlyRemove !== undefined &&
-  effects.some(
-    ({ type, object, isMetadata }) => !isMetadata && !(type === 'removed' && mayOnlyRemove.includes(object)),
-  );
-
 /**
  * Returns the proven candidate with the fewest other effects. Without one, it returns an exact revert of files that no
  * other environment reads, or else suggests the first candidate that is not disproved.
@@ -55,7 +49,7 @@ export async function chooseEdit<T extends CandidateEdit>(
       // A traced place is a better suggestion than lines that may be about something else.
       if (unproven === undefined || unproven.candidate.reverts?.isExact === false)
         unproven = { is: isSafe ? 'revert' : 'suggestion', candidate, effects: proof.effects, reason: proof.reason };
-    } else if (exceedsLimit(candidate, proof.effects)) {
+    } else if (candidate.mustBeExact && countEffects(proof.effects) > 0) {
       refusal ??= 'a later commit builds on the release, and reverting both would undo more than the plan';
     } else if (proven === undefined || countEffects(proof.effects) < countEffects(proven.effects)) {
       proven = { is: 'proven', candidate, effects: proof.effects };

@@ -3,6 +3,7 @@ import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { FieldPath, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
+import { listConfigMapNames } from '../../../evidence/history/health.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { FileTree } from '../../../platform/ports/git.ts';
@@ -339,7 +340,7 @@ async function checkOwnSources(
       level === levels[0]
         ? [
             rendered ? checkObject(planned, renderings, rendered, target) : checkRestored(live, target),
-            checkOtherObjects(setup, source, rendered ?? target?.after, others),
+            checkOtherObjects(setup, source, renderings, rendered ?? target?.after, others),
           ]
         : [checkOwner(level.deploys, renderings, target, others)];
     for (const outcome of outcomes) {
@@ -464,6 +465,7 @@ function checkObject(
 function checkOtherObjects(
   { subjects }: Setup,
   { namespace }: RenderSource,
+  renderings: Renderings,
   rendered: KubeObject | undefined,
   others: readonly Difference[],
 ): Outcome {
@@ -482,9 +484,19 @@ function checkOtherObjects(
       if (place !== own) return disprove(`also ${describeDifference(other)} in namespace ${place}`);
       if (isOwner(object)) return disprove(`also ${describeDifference(other)}, which deploys other objects`);
     }
-    effects.push(...listSideEffects(other, follows));
+    if (isReplaced(other, planned, renderings))
+      effects.push({ type: 'removed', object: other.label, isMetadata: true });
+    else effects.push(...listSideEffects(other, follows));
   }
   return collectFindings({ effects });
+}
+
+/** Whether a ConfigMap disappears because the plan changes the last references to it, as a generated one does. */
+function isReplaced({ before, after }: Difference, planned: readonly SourceChange[], renderings: Renderings): boolean {
+  if (after !== undefined || before?.kind !== 'ConfigMap') return false;
+  const { name } = before.metadata;
+  const references = planned.flatMap((change) => listConfigMapNames(withField({}, change.path, change.before)));
+  return references.includes(name) && !renderings.after.some((document) => document.includes(name));
 }
 
 /** Whether one field contains the other. */

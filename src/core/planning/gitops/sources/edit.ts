@@ -24,8 +24,8 @@ export interface CandidateEdit {
   reverts?: { commit: string; isExact: boolean };
   /** Set if it reverts all that some commits did to these files, newest first. It is used only if it is proven. */
   undoes?: CommitFiles[];
-  /** Set if it may have no other effect than to remove these objects, which are named as in a `RenderedEffect`. */
-  mayOnlyRemove?: readonly string[];
+  /** Set if it is used only if it has no other effects than the planned ones. */
+  mustBeExact?: boolean;
 }
 
 /**
