@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { Node } from '../../../contracts/kubernetes/cluster.ts';
-import type { Pod } from '../../../contracts/kubernetes/core.ts';
 import { isActivePod, isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import {
   formatTaint,
@@ -8,7 +7,6 @@ import {
   isControlPlaneTaint,
   isTerminationTaint,
 } from '../../evidence/cluster/scheduling/taints.ts';
-import { isBarePod } from '../../evidence/cluster/workloads/ownership.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
 import type { Action, ActionContext, ActionRefusal, Write } from '../action.ts';
 import { editObject, listKnown } from '../edit.ts';
@@ -18,12 +16,7 @@ import { isNodeReady, listDrainablePods } from './disruption.ts';
 const Names = z.array(ObjectName).min(1).max(250);
 const nodeAction = { risk: 'high', group: 'nodes', rules: [{ kind: 'Node', verbs: ['patch'] }], reads: [] } as const;
 
-function describeRemoval(pods: readonly Pod[]): string {
-  const bare = pods.filter(isBarePod).map(({ metadata }) => metadata.name);
-  const replacement =
-    bare.length > 0 ? `No controller replaces pod ${bare.join(', ')}.` : 'Controllers create new pods.';
-  return `${replacement} PVCs are kept, and data in emptyDir volumes is lost.`;
-}
+const removalNote = 'PVCs are kept, and data in emptyDir volumes is lost.';
 
 function readWorker(context: ActionContext): { object: Node } | ActionRefusal {
   const found = readEditableTarget(context, ['Node'], Node);
@@ -127,7 +120,7 @@ const drain: Action<z.infer<typeof Drain>> = {
     if (pods.length === 0) return { refused: `found no pods to evict from node ${target.name}` };
     const summary = {
       title: `Cordon node ${target.name} and evict ${pods.length} of its pods`,
-      solution: `${describeRemoval(pods)} The node still needs repair or replacement.`,
+      solution: `${removalNote} The node still needs repair or replacement.`,
     };
     return toDraft(summary, [cordonNode(found.object), { verb: 'evict', object: found.object, pods }]);
   },
@@ -153,7 +146,7 @@ function definePodRemoval(verb: 'evict' | 'delete', title: string): Action<{ pod
         return { refused: 'deleting a ready pod would bypass its PodDisruptionBudget: use pod.evict' };
       const summary = {
         title: `${verb === 'evict' ? 'Evict' : 'Delete'} pod ${names.join(', ')}`,
-        solution: describeRemoval(pods),
+        solution: removalNote,
       };
       return toDraft(
         summary,

@@ -134,7 +134,7 @@ test.each<[string, Outage]>([
   expect(outcome, reason).toBe('recovered');
   expect(plan).toMatchObject({
     origin,
-    solution: expect.stringContaining('No controller replaces pod psql.'),
+    toConfirm: [expect.stringMatching(/^Nothing will recreate pod \S+\/psql,/)],
     warnings: [{ rule: 'not-recreated', needsConfirmation: true }],
     verification: { affected: expect.arrayContaining([expect.objectContaining({ name: 'checkout' })]) },
   });
