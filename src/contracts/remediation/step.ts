@@ -107,6 +107,10 @@ export const isImpliedStep = (step: PlanStep | undefined): boolean =>
 export const unwrapGitStep = (step: PlanStep): Exclude<PlanStep, GitStep> =>
   step.type === 'git.change' ? step.equivalent : step;
 
+/** Lists a plan's patches, whether it applies them directly or through Git. */
+export const listPatches = ({ steps }: { steps: readonly PlanStep[] }): PatchStep[] =>
+  steps.map(unwrapGitStep).filter((step) => step.type === 'kubernetes.patch');
+
 /** Whether a step creates its object, directly or through Git. */
 export const createsObject = (step: PlanStep): step is CreateStep | (GitStep & { equivalent: CreateStep }) =>
   unwrapGitStep(step).type === 'kubernetes.create';

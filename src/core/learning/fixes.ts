@@ -5,13 +5,7 @@ import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/learning/episode.ts';
 import { getOrigin, listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
-import {
-  createsObject,
-  type FieldChange,
-  isIrreversible,
-  type PatchStep,
-  unwrapGitStep,
-} from '../../contracts/remediation/step.ts';
+import { createsObject, type FieldChange, isIrreversible, listPatches } from '../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../actions/credentials.ts';
 import { findTarget } from '../actions/edit.ts';
 import { hasFieldValue, repeatChange } from '../actions/workloads/repeat-change.ts';
@@ -78,10 +72,6 @@ export const listConnections = (plan: Plan): string[] => [
     listAllSteps(plan).flatMap((step) => (step.type === 'runbook.step' && step.connection ? step.connection.name : [])),
   ),
 ];
-
-/** Lists a plan's patches, whether it applies them directly or through Git. */
-export const listPatches = ({ steps }: Plan): PatchStep[] =>
-  steps.map(unwrapGitStep).filter((step) => step.type === 'kubernetes.patch');
 
 /** Identifies field changes, in any order. */
 export const hashChanges = (changes: readonly FieldChange[]): string =>

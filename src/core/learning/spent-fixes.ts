@@ -5,13 +5,14 @@ import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { SpentFix } from '../../contracts/llm/reasoning.ts';
 import type { Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import { listPatches } from '../../contracts/remediation/step.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
-import { hashFix, listPatches } from './fixes.ts';
+import { hashFix } from './fixes.ts';
 import { loadEpisodes } from './memory.ts';
 
 /** Returns why a proposal's dry run failed, if it did. */

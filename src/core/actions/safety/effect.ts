@@ -4,8 +4,7 @@ import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../contracts/remediation/sequence.ts';
-import type { FieldChange } from '../../../contracts/remediation/step.ts';
-import { unwrapGitStep } from '../../../contracts/remediation/step.ts';
+import { type FieldChange, listPatches, unwrapGitStep } from '../../../contracts/remediation/step.ts';
 import { isRestored } from '../../../contracts/remediation/value-source.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
@@ -104,7 +103,7 @@ export interface PlanEffect extends PlanInIncident {
 /** Applies a plan's steps to copies of the objects. Steps whose object is gone are left to the executor. */
 export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident): PlanEffect {
   const steps = plan.steps.map(unwrapGitStep);
-  const patches = steps.filter((step) => step.type === 'kubernetes.patch');
+  const patches = listPatches(plan);
   const objects = [...Map.groupBy(patches, ({ ref }) => toTargetKey(ref)).values()].flatMap((group) => {
     const [before] = group.slice(0, 1).flatMap(({ ref }) => findObject(cluster, ref));
     const changes = group.flatMap((step) => step.changes);

@@ -1,7 +1,7 @@
 // Versions that a plan points to, and what Mendgate cannot see. The rule `replacement` checks the objects that pods need.
 
 import { formatResource } from '../../../../contracts/common/resource.ts';
-import { unwrapGitStep } from '../../../../contracts/remediation/step.ts';
+import { listPatches } from '../../../../contracts/remediation/step.ts';
 import { findAwsView } from '../../../evidence/aws/view.ts';
 import { listIdentities } from '../../../evidence/cluster/configuration/identities.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -45,9 +45,7 @@ function checkEffect({ cluster, workloads }: PlanEffect, { type, step, resource,
 
 /** Without its object, the other rules have nothing to compare. */
 function checkObject({ cluster, objects, workloads, plan }: PlanEffect): Objection[] {
-  const unread = plan.steps
-    .map(unwrapGitStep)
-    .filter((step) => step.type === 'kubernetes.patch')
+  const unread = listPatches(plan)
     .filter(({ ref }) => findObject(cluster, ref).length === 0 && cluster.get(ref).is === 'unknown')
     .map(({ ref }) => `${formatResource(ref)} could not be read`);
   const invalid = objects

@@ -1,5 +1,5 @@
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
-import type { PatchStep } from '../../../../contracts/remediation/step.ts';
+import { listPatches, type PatchStep } from '../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../actions/patch.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
@@ -48,25 +48,22 @@ function isRetired(plan: Plan, object: Target): boolean {
 
 /** Whether the plan gives a workload a new revision. Other executors are assumed to do so for the target. */
 export const createsRevision = (plan: Plan, object: Target): boolean =>
-  listPatches(plan, object).some(changesPodTemplate) ||
+  listPatchesOf(plan, object).some(changesPodTemplate) ||
   (isSameObject(plan.target, object) &&
     plan.steps.some(({ type }) => !type.startsWith('kubernetes.') && type !== 'git.change'));
 
 /** Returns the value that the plan sets at a JSON Pointer of an object, if any. */
 export const findPlannedValue = (plan: Plan, object: Target, pointer: string): unknown =>
-  listPatches(plan, object)
+  listPatchesOf(plan, object)
     .flatMap(({ changes }) => changes)
     .findLast(({ path }) => path === pointer)?.after;
 
 /** Whether the plan changes which pods a Service selects. */
 export const changesSelector = (plan: Plan, service: Target): boolean =>
-  listPatches(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector')));
+  listPatchesOf(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector')));
 
-const listPatches = (plan: Plan, object: Target): PatchStep[] =>
-  plan.steps
-    .map((step) => (step.type === 'git.change' ? step.equivalent : step))
-    .filter((step) => step.type === 'kubernetes.patch')
-    .filter(({ ref }) => isSameObject(ref, object));
+const listPatchesOf = (plan: Plan, object: Target): PatchStep[] =>
+  listPatches(plan).filter(({ ref }) => isSameObject(ref, object));
 
 /**
  * Whether the plan suspends a Job, or scales a workload to zero for the sake of another. Its pods then end, so only other

@@ -4,6 +4,7 @@ import { type Instant, secondsBetween } from '../../../../contracts/common/time.
 import { isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
+import { listPatches } from '../../../../contracts/remediation/step.ts';
 import type { Symptom, SymptomRecord } from '../../../../contracts/remediation/symptom.ts';
 import { podsStuck } from '../../../diagnosis/causes/dependency/stuck-pods.ts';
 import { isLlmFixOfHealthyPods } from '../../../diagnosis/llm-precondition.ts';
@@ -211,10 +212,9 @@ const findFullVolume = (cluster: ClusterState, object: Resource): Symptom[] =>
 const isRestart = ({ action, pattern }: Plan): boolean => action.id === 'workload.restart' || pattern === podsStuck.id;
 
 /** Returns the factor by which a plan enlarges a volume, if it does. */
-function getAddedCapacity({ steps }: Plan): number | undefined {
-  const factors = steps
-    .map((step) => (step.type === 'git.change' ? step.equivalent : step))
-    .flatMap((step) => (step.type === 'kubernetes.patch' ? step.changes : []))
+function getAddedCapacity(plan: Plan): number | undefined {
+  const factors = listPatches(plan)
+    .flatMap(({ changes }) => changes)
     .filter(({ path }) => /\/(?:sizeLimit|storage|ephemeral-storage)$/.test(path))
     .flatMap((change) => {
       const [before, after] = [parseQuantity(change.before), parseQuantity(change.after)];
