@@ -25,8 +25,7 @@ import {
   listWorkloadPods,
   type Workload,
 } from '../workloads/workload.ts';
-import type { Effect, EffectivePlan } from './effects/effects.ts';
-import { listEffects } from './effects/effects.ts';
+import { type Effect, type EffectivePlan, listEffects, listRemovedPods } from './effects/effects.ts';
 import { diffSettings, readConfigMapSettings, readSettings, type Setting, type SettingChange } from './settings.ts';
 
 /** Something that is wrong in the incident. */
@@ -133,7 +132,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
     isRevert,
     revertedChangeAt: revert && parseInstant(revert.params.at),
     isFromOwnHistory: isRevert && effects.every(({ field, source }) => field === undefined || isRestored(source)),
-    removed: listRemovedPods(cluster, effects),
+    removed: findActivePods(cluster, listRemovedPods(plan)),
     getAfter,
   };
 }
@@ -149,10 +148,7 @@ export function findObject(cluster: ClusterState, target: Target): KubeObject[] 
 export const listActivePods = (cluster: ClusterState, namespace: string | undefined): Pod[] =>
   parsePods(listKnown(cluster, 'Pod', namespace)).valid.filter(isActivePod);
 
-function listRemovedPods(cluster: ClusterState, effects: readonly Effect[]): Pod[] {
-  const refs = effects
-    .filter(({ type, resource }) => resource.kind === 'Pod' && (type === 'evict' || type === 'delete'))
-    .map(({ resource }) => resource);
+function findActivePods(cluster: ClusterState, refs: readonly Resource[]): Pod[] {
   return [...Map.groupBy(refs, ({ namespace }) => namespace)].flatMap(([namespace, group]) =>
     listActivePods(cluster, namespace).filter(({ metadata }) => group.some(({ name }) => name === metadata.name)),
   );

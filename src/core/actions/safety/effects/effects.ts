@@ -31,6 +31,12 @@ export type EffectivePlan = Pick<Plan, 'steps'> & Partial<Pick<Plan, 'finalSteps
 export const listEffects = (plan: EffectivePlan): Effect[] =>
   [...plan.steps, ...(plan.finalSteps ?? [])].flatMap(listStepEffects);
 
+/** Lists the pods that a plan evicts or deletes. */
+export const listRemovedPods = (plan: EffectivePlan): Resource[] =>
+  listEffects(plan)
+    .filter(({ type, resource }) => resource.kind === 'Pod' && (type === 'evict' || type === 'delete'))
+    .map(({ resource }) => resource);
+
 /** Policy reads the effects of a plan several times for each decision. */
 const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
   const direct = unwrapGitStep(step);

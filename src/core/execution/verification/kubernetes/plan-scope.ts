@@ -1,13 +1,14 @@
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import { getRuleCause, isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
+import { listRemovedPods } from '../../../actions/safety/effects/effects.ts';
 import { listRuleQueries } from '../../../diagnosis/causes/user-rules/evaluate.ts';
 import type { ReadScope } from '../../../diagnosis/collect/state-reader.ts';
 import { findSubject, listPreconditionQueries } from '../../../diagnosis/revalidate.ts';
 import { requireCluster } from '../../../platform/access/tenancy/clusters.ts';
 import { isVisibleToProject } from '../../../platform/access/tenancy/projects.ts';
 import type { CheckContext } from '../verifier.ts';
-import { listAffected, listPlanObjects, listRemovedPods } from './subjects.ts';
+import { listAffected, listPlanObjects } from './subjects.ts';
 
 /** Returns the plan's namespace, or undefined if it concerns several or its finding is cluster-scoped. */
 export function getPlanNamespace(plan: Plan): string | undefined {

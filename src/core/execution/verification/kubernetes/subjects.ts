@@ -1,6 +1,7 @@
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { listPatches, type PatchStep } from '../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../actions/patch.ts';
+import { listRemovedPods } from '../../../actions/safety/effects/effects.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -80,14 +81,6 @@ const isCordoned = (plan: Plan, object: Target): boolean =>
   object.kind === 'Node' &&
   (findPlannedValue(plan, object, '/spec/unschedulable') === true ||
     plan.steps.some(({ type, ref }) => type === 'kubernetes.evict' && isSameObject(ref, object)));
-
-/** Lists the pods that the plan evicts or deletes. */
-export const listRemovedPods = (plan: Plan): Target[] =>
-  plan.steps.flatMap((step): Target[] => {
-    if (step.type === 'kubernetes.evict')
-      return step.pods.map(({ namespace, name }) => ({ kind: 'Pod', namespace, name }));
-    return step.type === 'kubernetes.delete' && step.ref.kind === 'Pod' ? [step.ref] : [];
-  });
 
 function findWorkload(clusterState: ClusterState, { namespace, name }: Target): Target | undefined {
   const findOwner = (kind: 'Pod' | 'ReplicaSet', objectName: string) => {

@@ -8,6 +8,7 @@ import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
+import { listRemovedPods } from '../../../actions/safety/effects/effects.ts';
 import { hasOutage } from '../../../alerts/incoming.ts';
 import { analyzeCandidate } from '../../../diagnosis/analyze-candidate.ts';
 import { getCause, needsSymptom } from '../../../diagnosis/causes/registry.ts';
@@ -33,14 +34,7 @@ import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseli
 import { describeDegradedNeighbors, getNamespaceHealth, wasDeployedSince } from './namespace-health.ts';
 import { checkObject } from './objects.ts';
 import { loadPlanScope } from './plan-scope.ts';
-import {
-  changesSelector,
-  createsRevision,
-  findPlannedValue,
-  listPlanObjects,
-  listRemovedPods,
-  listSubjects,
-} from './subjects.ts';
+import { changesSelector, createsRevision, findPlannedValue, listPlanObjects, listSubjects } from './subjects.ts';
 import { checkWorkload, describeUnresolved } from './workload.ts';
 
 const Subject = z.strictObject({ object: Target, baseline: Baseline.optional() });
