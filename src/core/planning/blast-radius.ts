@@ -1,9 +1,9 @@
-import { applyPatch } from 'rfc6902';
 import { type KubeObject, LabelSelector, type Pod } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius } from '../../contracts/remediation/plan.ts';
 import type { Write } from '../actions/action.ts';
 import { listKnown } from '../actions/edit.ts';
-import { splitEviction, toPatchOp } from '../actions/objects/define.ts';
+import { splitEviction } from '../actions/objects/define.ts';
+import { getWrittenObject } from '../actions/sequence.ts';
 import { getServicesByName } from '../evidence/cluster/network/resolve.ts';
 import { getRouteBackends } from '../evidence/cluster/network/routes.ts';
 import { matchesServiceSelector } from '../evidence/cluster/network/services.ts';
@@ -38,12 +38,8 @@ export function computeBlastRadius(writes: readonly Write[], cluster: ClusterSta
 }
 
 /** Returns the object before and after a write. */
-function listVersions(write: Write): KubeObject[] {
-  if (write.verb !== 'patch') return [write.object];
-  const after = structuredClone(write.object);
-  applyPatch(after, write.changes.map(toPatchOp));
-  return [write.object, after];
-}
+const listVersions = (write: Write): KubeObject[] =>
+  write.verb === 'patch' ? [write.object, getWrittenObject(write)] : [write.object];
 
 /** One pod, or all pods of a workload. */
 interface PodGroup {

@@ -12,7 +12,6 @@ import type { SourcedCall } from '../../contracts/remediation/plan.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { isRestored } from '../../contracts/remediation/value-source.ts';
 import type { ActionDraft, Write } from '../actions/action.ts';
-import { applyChanges } from '../actions/edit.ts';
 import { getWrittenObject } from '../actions/sequence.ts';
 import { findSuspect } from '../diagnosis/causes/changes/suspect-change.ts';
 import { needsSymptom } from '../diagnosis/causes/registry.ts';
@@ -31,7 +30,7 @@ const overwrites = (writes: readonly Write[], { object, fields = [] }: ReleasePa
   writes.some((write) => {
     if (toObjectKey(write.object) !== toTargetKey(object)) return false;
     if (write.verb !== 'patch') return true;
-    const after = applyChanges(write.object, write.changes);
+    const after = getWrittenObject(write);
     return fields.some(({ path }) => !isJsonEqual(getField(write.object, path), getField(after, path)));
   });
 

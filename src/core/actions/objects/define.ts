@@ -164,7 +164,7 @@ export function formatWrite(write: Write): string {
 }
 
 /** Converts a change to an unguarded JSON Patch operation. */
-export function toPatchOp({ path, before, after }: FieldChange): PatchOp {
+function toPatchOp({ path, before, after }: FieldChange): PatchOp {
   if (after === undefined) return { op: 'remove', path };
   return { op: before === undefined ? 'add' : 'replace', path, value: after };
 }
