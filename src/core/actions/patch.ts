@@ -70,7 +70,7 @@ export function isPatchApplied(object: KubeObject, step: PatchStep, direction: '
 }
 
 /** Whether a patch changes the pod template of a workload or CronJob. */
-export const changesPodTemplate = ({ changes }: PatchStep): boolean =>
+export const changesPodTemplate = ({ changes }: Pick<PatchStep, 'changes'>): boolean =>
   changes.some(({ path }) => /^\/spec\/(?:jobTemplate\/spec\/)?template(?:\/|$)/.test(path));
 
 /** Whether the patched fields are unchanged since execution, so that a rollback would not overwrite another edit. */

@@ -16,6 +16,7 @@ import type { Action, ActionDraft, Write } from './action.ts';
 import { draftAction } from './draft.ts';
 import { applyChanges, diffFields } from './edit.ts';
 import { toDraft } from './objects/define.ts';
+import { changesPodTemplate } from './patch.ts';
 
 /** The other parameters are the values that an approver entered for a patch. */
 const Sequence = z.object({ steps: z.array(SequenceStep).min(1).max(maxSequenceLength) }).catchall(Json);
@@ -127,9 +128,6 @@ function addWrite(writes: readonly Write[], write: Write): Write[] {
   return [...others, { ...earlier, ...sources, changes: diffFields([], earlier.object, object) }];
 }
 
-const changesTemplate = (write: Write): boolean =>
-  write.verb === 'patch' && write.changes.some(({ path }) => path.includes('/template/'));
-
 /**
  * Pods read their configuration when they start. A workload that gets a new template anyway does so in the place of
  * its restart.
@@ -137,7 +135,8 @@ const changesTemplate = (write: Write): boolean =>
 function joinRestarts(writes: readonly Write[]): Write[] {
   return writes.flatMap((write): Write | [] => {
     const rollouts = writes.filter(
-      (other) => toObjectKey(other.object) === toObjectKey(write.object) && changesTemplate(other),
+      (other) =>
+        toObjectKey(other.object) === toObjectKey(write.object) && other.verb === 'patch' && changesPodTemplate(other),
     );
     const [edit, restart] = [rollouts.find(isEdit), rollouts.find(({ isRestart }) => isRestart)];
     if (edit?.verb !== 'patch' || restart === undefined || !rollouts.includes(write)) return write;

@@ -10,6 +10,7 @@ import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../action.ts';
 import { draftRestore } from '../aws/restore.ts';
 import { toDraft } from '../objects/define.ts';
+import { changesPodTemplate } from '../patch.ts';
 import { templateKinds } from '../workloads/workload.ts';
 import { askForHiddenValue } from './hidden-values.ts';
 import { draftRecreation, recreationRules } from './recreate.ts';
@@ -119,7 +120,7 @@ function orderWrites(writes: readonly Write[]): Write[] {
     if (write.verb !== 'patch')
       return templateKinds.some((kind) => kind === write.object.kind) ? 'workloads' : 'settings';
     if (write.isRestart) return 'restarts';
-    return write.changes.some(({ path }) => path.includes('/template/')) ? 'workloads' : 'settings';
+    return changesPodTemplate(write) ? 'workloads' : 'settings';
   });
   const rollouts = Map.groupBy([...workloads, ...restarts, ...pods], ({ object }) => toObjectKey(object));
   return [
