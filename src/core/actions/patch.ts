@@ -61,12 +61,16 @@ export function isPatchApplied(object: KubeObject, step: PatchStep, direction: '
       object,
       step.patch.filter((op) => isElementNameTest(op, step.changes)),
     ) &&
-    step.changes.every((change) => {
-      const expected = direction === 'forward' ? change.after : change.before;
-      const current = getValueAt(object, parsePointer(change.path) ?? []);
-      return expected === undefined ? !current.found : current.found && isJsonEqual(current.value, expected);
-    })
+    step.changes.every(({ path, before, after }) =>
+      hasFieldValue(object, path, direction === 'forward' ? after : before),
+    )
   );
+}
+
+/** Whether the field at a JSON Pointer has this value. Undefined stands for a missing field. */
+export function hasFieldValue(object: KubeObject, path: string, value: unknown): boolean {
+  const field = getValueAt(object, parsePointer(path) ?? []);
+  return field.found ? isJsonEqual(field.value, value) : value === undefined;
 }
 
 /** Whether a patch changes the pod template of a workload or CronJob. */
@@ -90,11 +94,7 @@ export function guardRollback({ metadata: { resourceVersion } }: KubeObject, { i
 
 /** Whether the object passes every `test` operation of a JSON Patch. */
 export function passesPatchTests(object: KubeObject, ops: readonly PatchOp[]): boolean {
-  return ops.every((op) => {
-    if (op.op !== 'test') return true;
-    const current = getValueAt(object, parsePointer(op.path) ?? []);
-    return current.found && isJsonEqual(current.value, op.value);
-  });
+  return ops.every((op) => op.op !== 'test' || hasFieldValue(object, op.path, op.value));
 }
 
 /** Whether a test identifies a list element by name, as opposed to guarding a changed field. */

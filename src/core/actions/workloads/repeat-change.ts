@@ -1,18 +1,11 @@
 import * as z from 'zod';
 import { formatResource } from '../../../contracts/common/resource.ts';
-import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { FieldChange } from '../../../contracts/remediation/step.ts';
-import { getValueAt, isJsonEqual, parsePointer } from '../../platform/common/json.ts';
 import type { Action } from '../action.ts';
 import { findTarget } from '../edit.ts';
+import { hasFieldValue } from '../patch.ts';
 import { formatPatchCommand } from './template-action.ts';
 import { templateKinds } from './workload.ts';
-
-/** Whether the field at a JSON Pointer has this value. Undefined stands for a missing field. */
-export function hasFieldValue(object: KubeObject, path: string, value: unknown): boolean {
-  const field = getValueAt(object, parsePointer(path) ?? []);
-  return field.found ? isJsonEqual(field.value, value) : value === undefined;
-}
 
 /** Repeats a change that a human made to a workload. Only learning proposes it, so it is not in the catalog. */
 export const repeatChange: Action<{ changes: FieldChange[] }> = {
