@@ -40,7 +40,7 @@ export const PodLabels = z
 /** A Kubernetes quantity above zero. */
 export const PositiveQuantity = z
   .string()
-  .refine((text) => (parseQuantity(text) ?? 0n) > 0n, 'must be a quantity, such as 20Gi');
+  .refine((text) => (parseQuantity(text) ?? 0n) > 0n, 'must be a quantity, such as 256Mi or 500m');
 
 /** The text that approvers see for a change. */
 export type ChangeSummary = Pick<ActionDraft, 'title' | 'solution'>;

@@ -3,7 +3,7 @@ import { Json } from '../../../contracts/common/json.ts';
 import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
-import { Amount } from './resources.ts';
+import { PositiveQuantity } from '../objects/define.ts';
 import { defineTemplateAction, ObjectName } from './template-action.ts';
 import { listAllContainers, listItems } from './workload.ts';
 
@@ -48,7 +48,7 @@ export const setVolumes = defineTemplateAction({
   id: 'workload.set-volumes',
   params: z.union([
     z.strictObject({ volume: ObjectName, claim: ObjectName }),
-    z.strictObject({ volume: ObjectName, sizeLimit: Amount }),
+    z.strictObject({ volume: ObjectName, sizeLimit: PositiveQuantity }),
     z.strictObject({ volume: ObjectName, container: ObjectName, mountPath: AbsolutePath }),
   ]),
   edit(params, { target, template }) {

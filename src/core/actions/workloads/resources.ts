@@ -3,6 +3,7 @@ import type { Container, PodTemplate } from '../../../contracts/kubernetes/core.
 import { parseQuantity, type Quantity } from '../../../contracts/kubernetes/quantity.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import type { ActionRefusal } from '../action.ts';
+import { PositiveQuantity } from '../objects/define.ts';
 import { formatAmount } from '../quantities.ts';
 import { defineContainerAction, ObjectName } from './template-action.ts';
 
@@ -18,19 +19,14 @@ export const resourceFields = [
 /** A request or limit of one resource. */
 export type ResourceField = (typeof resourceFields)[number];
 
-/** A positive Kubernetes quantity. */
-export const Amount = z
-  .string()
-  .refine((text) => (parseQuantity(text) ?? 0n) > 0n, 'must be a quantity, such as 256Mi or 500m');
-
 const ContainerResources = z.strictObject({
   container: ObjectName,
-  memoryLimit: Amount.optional(),
-  memoryRequest: Amount.optional(),
-  cpuLimit: Amount.optional(),
-  cpuRequest: Amount.optional(),
-  storageLimit: Amount.optional(),
-  storageRequest: Amount.optional(),
+  memoryLimit: PositiveQuantity.optional(),
+  memoryRequest: PositiveQuantity.optional(),
+  cpuLimit: PositiveQuantity.optional(),
+  cpuRequest: PositiveQuantity.optional(),
+  storageLimit: PositiveQuantity.optional(),
+  storageRequest: PositiveQuantity.optional(),
 });
 type ContainerResources = z.infer<typeof ContainerResources>;
 
