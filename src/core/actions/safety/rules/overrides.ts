@@ -1,7 +1,7 @@
 // Changes that something else in the cluster would undo or override.
 
 import { formatResource } from '../../../../contracts/common/resource.ts';
-import type { KubeObject, Pod } from '../../../../contracts/kubernetes/core.ts';
+import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
 import { findContainer } from '../../../evidence/cluster/configuration/environment.ts';
 import {
@@ -9,13 +9,12 @@ import {
   verticalAutoscalerAdvice,
 } from '../../../evidence/cluster/pods/vertical-autoscaler.ts';
 import { findProbableManager, findResourceManager } from '../../../evidence/cluster/resource-manager.ts';
+import { toTarget } from '../../../evidence/finding.ts';
 import { findAutoscaler } from '../../workloads/rollouts.ts';
 import { isPodOf } from '../../workloads/workload.ts';
 import { findObject, type ObjectChange, type WorkloadChange } from '../effect.ts';
 import { flattenValues, listValueChanges } from '../fields.ts';
 import { adviseAgainst, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
-
-const toRef = ({ kind, metadata: { namespace, name } }: KubeObject) => ({ kind, namespace, name });
 
 /** Controllers do not set a restart's annotation, a pause, a Job's suspension or a node's cordon, so they leave them alone. */
 const changesDesiredState = ({ before, after }: ObjectChange): boolean =>
@@ -38,10 +37,12 @@ const operator: SafetyRule = {
       const manager = findResourceManager(object);
       const probable = manager === undefined ? findProbableManager(object) : undefined;
       if (probable !== undefined)
-        return warn(`${formatResource(toRef(object))} is marked as managed by ${probable}, which may undo the change`);
+        return warn(
+          `${formatResource(toTarget(object))} is marked as managed by ${probable}, which may undo the change`,
+        );
       if (!manager?.reverts || manager.isGitOps) return [];
       return refuse(
-        `${formatResource(toRef(object))} is managed by ${manager.name}, which would revert the change: make it at the source`,
+        `${formatResource(toTarget(object))} is managed by ${manager.name}, which would revert the change: make it at the source`,
       );
     });
   },
@@ -52,7 +53,7 @@ const autoscaler: SafetyRule = {
   check: ({ cluster, workloads }) =>
     workloads.flatMap(({ workload, before, after }) => {
       if (before.spec.replicas === after.spec.replicas) return [];
-      const { metadata } = findAutoscaler(cluster, toRef(workload.object)) ?? {};
+      const { metadata } = findAutoscaler(cluster, toTarget(workload.object)) ?? {};
       const keda = metadata?.ownerReferences?.find(({ kind }) => kind === 'ScaledObject');
       if (keda) return refuse(`KEDA's ScaledObject ${keda.name} would undo the change: change its limits instead`);
       // Unlike KEDA, a HorizontalPodAutoscaler is inactive while its target has no replicas.
