@@ -3,7 +3,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/learning/episode.ts';
-import { getOrigin, listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
+import { listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { createsObject, type FieldChange, isIrreversible, listPatches } from '../../contracts/remediation/step.ts';
 import { redactConfigMap } from '../actions/credentials.ts';
@@ -13,7 +13,7 @@ import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { hashJson } from '../platform/store/hash.ts';
-import { isFromUserRule } from '../policy/facts.ts';
+import { isFromLlm, isFromUserRule } from '../policy/facts.ts';
 
 /** Returns the history that an incident may draw on. AWS resources are real, whichever webhook reported them. */
 export const getDataset = ({ cluster, resource }: Pick<Incident, 'cluster' | 'resource'>): Dataset =>
@@ -44,10 +44,6 @@ export function getProblem(proposal: Proposal): Problem {
   // Policy treats every runbook as real, but an outage of the demo cluster must not count as one.
   return toProblem({ ...proposal, demo: proposal.cluster === 'demo' }, String(cause), target);
 }
-
-/** Whether a model chose the plan or found its cause. */
-export const isFromLlm = (plan: Plan): boolean =>
-  plan.origin === 'llm' || plan.preconditions.some((item) => getOrigin(item) === 'llm');
 
 /** Returns the name of the strategy that a plan uses. A new version of a runbook inherits neither record nor autonomy. */
 export function getStrategyName(plan: Plan): string {

@@ -66,6 +66,10 @@ export const defaultSeverity: Severity = 'high';
 /** Whether a user's rule selected the plan. Such a plan always needs approval. */
 export const isFromUserRule = (plan: Plan): boolean => plan.preconditions.some(({ cause }) => isRuleCause(cause));
 
+/** Whether a model chose the plan or found its cause. The plan hash covers the preconditions but not `origin`. */
+export const isFromLlm = (plan: Plan): boolean =>
+  plan.origin === 'llm' || plan.preconditions.some((item) => getOrigin(item) === 'llm');
+
 /** Builds the input for policy evaluation. */
 export function buildPolicyFacts(input: {
   plan: Plan;
@@ -79,8 +83,7 @@ export function buildPolicyFacts(input: {
   dryRun: (Pick<DryRunResult, 'ok'> & { rollback: Pick<DryRunResult['rollback'], 'ok'> }) | undefined;
 }): PolicyFacts {
   const { plan, demo, severity, dryRun } = input;
-  // The plan hash covers the preconditions but not `origin`.
-  const isLlmPlan = plan.origin === 'llm' || plan.preconditions.some((item) => getOrigin(item) === 'llm');
+  const isLlmPlan = isFromLlm(plan);
   const effects = listEffects(plan);
   const namespaces = effects.flatMap(({ resource }) => resource.namespace ?? []);
   const irreversibleActions = effects

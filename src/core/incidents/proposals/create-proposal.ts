@@ -1,9 +1,9 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import { isFromLlm } from '../../learning/fixes.ts';
 import { computePlanHash } from '../../planning/plan-hash.ts';
 import { deriveId } from '../../platform/store/hash.ts';
+import { isFromLlm } from '../../policy/facts.ts';
 
 /** Where a new proposal belongs. Its ID is derived from this, so a retried step creates the same proposal. */
 export interface ProposalOptions {
