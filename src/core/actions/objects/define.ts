@@ -40,7 +40,7 @@ export const PodLabels = z
 /** A Kubernetes quantity above zero. */
 export const PositiveQuantity = z
   .string()
-  .refine((text) => (parseQuantity(text) ?? 0n) > 0n, 'must be a quantity, such as 20Gi');
+  .refine((text) => (parseQuantity(text) ?? 0n) > 0n, 'must be a quantity, such as 256Mi or 500m');
 
 /** The text that approvers see for a change. */
 export type ChangeSummary = Pick<ActionDraft, 'title' | 'solution'>;
@@ -164,7 +164,7 @@ export function formatWrite(write: Write): string {
 }
 
 /** Converts a change to an unguarded JSON Patch operation. */
-export function toPatchOp({ path, before, after }: FieldChange): PatchOp {
+function toPatchOp({ path, before, after }: FieldChange): PatchOp {
   if (after === undefined) return { op: 'remove', path };
   return { op: before === undefined ? 'add' : 'replace', path, value: after };
 }

@@ -4,8 +4,7 @@ import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Container, Deployment, KubeObject, Pod, PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import type { Plan, Target } from '../../../contracts/remediation/plan.ts';
 import { listCalls } from '../../../contracts/remediation/sequence.ts';
-import type { FieldChange } from '../../../contracts/remediation/step.ts';
-import { unwrapGitStep } from '../../../contracts/remediation/step.ts';
+import { type FieldChange, listPatches, unwrapGitStep } from '../../../contracts/remediation/step.ts';
 import { isRestored } from '../../../contracts/remediation/value-source.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { getPodOwner } from '../../evidence/cluster/nodes/node-pods.ts';
@@ -26,8 +25,7 @@ import {
   listWorkloadPods,
   type Workload,
 } from '../workloads/workload.ts';
-import type { Effect, EffectivePlan } from './effects/effects.ts';
-import { listEffects } from './effects/effects.ts';
+import { type Effect, type EffectivePlan, listEffects, listRemovedPods } from './effects/effects.ts';
 import { diffSettings, readConfigMapSettings, readSettings, type Setting, type SettingChange } from './settings.ts';
 
 /** Something that is wrong in the incident. */
@@ -104,7 +102,7 @@ export interface PlanEffect extends PlanInIncident {
 /** Applies a plan's steps to copies of the objects. Steps whose object is gone are left to the executor. */
 export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident): PlanEffect {
   const steps = plan.steps.map(unwrapGitStep);
-  const patches = steps.filter((step) => step.type === 'kubernetes.patch');
+  const patches = listPatches(plan);
   const objects = [...Map.groupBy(patches, ({ ref }) => toTargetKey(ref)).values()].flatMap((group) => {
     const [before] = group.slice(0, 1).flatMap(({ ref }) => findObject(cluster, ref));
     const changes = group.flatMap((step) => step.changes);
@@ -134,7 +132,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
     isRevert,
     revertedChangeAt: revert && parseInstant(revert.params.at),
     isFromOwnHistory: isRevert && effects.every(({ field, source }) => field === undefined || isRestored(source)),
-    removed: listRemovedPods(cluster, effects),
+    removed: findActivePods(cluster, listRemovedPods(plan)),
     getAfter,
   };
 }
@@ -150,10 +148,7 @@ export function findObject(cluster: ClusterState, target: Target): KubeObject[] 
 export const listActivePods = (cluster: ClusterState, namespace: string | undefined): Pod[] =>
   parsePods(listKnown(cluster, 'Pod', namespace)).valid.filter(isActivePod);
 
-function listRemovedPods(cluster: ClusterState, effects: readonly Effect[]): Pod[] {
-  const refs = effects
-    .filter(({ type, resource }) => resource.kind === 'Pod' && (type === 'evict' || type === 'delete'))
-    .map(({ resource }) => resource);
+function findActivePods(cluster: ClusterState, refs: readonly Resource[]): Pod[] {
   return [...Map.groupBy(refs, ({ namespace }) => namespace)].flatMap(([namespace, group]) =>
     listActivePods(cluster, namespace).filter(({ metadata }) => group.some(({ name }) => name === metadata.name)),
   );

@@ -1,6 +1,7 @@
 import type { Plan, Target } from '../../../../contracts/remediation/plan.ts';
-import type { PatchStep } from '../../../../contracts/remediation/step.ts';
+import { listPatches, type PatchStep } from '../../../../contracts/remediation/step.ts';
 import { changesPodTemplate } from '../../../actions/patch.ts';
+import { listRemovedPods } from '../../../actions/safety/effects/effects.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -48,25 +49,22 @@ function isRetired(plan: Plan, object: Target): boolean {
 
 /** Whether the plan gives a workload a new revision. Other executors are assumed to do so for the target. */
 export const createsRevision = (plan: Plan, object: Target): boolean =>
-  listPatches(plan, object).some(changesPodTemplate) ||
+  listPatchesOf(plan, object).some(changesPodTemplate) ||
   (isSameObject(plan.target, object) &&
     plan.steps.some(({ type }) => !type.startsWith('kubernetes.') && type !== 'git.change'));
 
 /** Returns the value that the plan sets at a JSON Pointer of an object, if any. */
 export const findPlannedValue = (plan: Plan, object: Target, pointer: string): unknown =>
-  listPatches(plan, object)
+  listPatchesOf(plan, object)
     .flatMap(({ changes }) => changes)
     .findLast(({ path }) => path === pointer)?.after;
 
 /** Whether the plan changes which pods a Service selects. */
 export const changesSelector = (plan: Plan, service: Target): boolean =>
-  listPatches(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector')));
+  listPatchesOf(plan, service).some(({ changes }) => changes.some(({ path }) => path.startsWith('/spec/selector')));
 
-const listPatches = (plan: Plan, object: Target): PatchStep[] =>
-  plan.steps
-    .map((step) => (step.type === 'git.change' ? step.equivalent : step))
-    .filter((step) => step.type === 'kubernetes.patch')
-    .filter(({ ref }) => isSameObject(ref, object));
+const listPatchesOf = (plan: Plan, object: Target): PatchStep[] =>
+  listPatches(plan).filter(({ ref }) => isSameObject(ref, object));
 
 /**
  * Whether the plan suspends a Job, or scales a workload to zero for the sake of another. Its pods then end, so only other
@@ -83,14 +81,6 @@ const isCordoned = (plan: Plan, object: Target): boolean =>
   object.kind === 'Node' &&
   (findPlannedValue(plan, object, '/spec/unschedulable') === true ||
     plan.steps.some(({ type, ref }) => type === 'kubernetes.evict' && isSameObject(ref, object)));
-
-/** Lists the pods that the plan evicts or deletes. */
-export const listRemovedPods = (plan: Plan): Target[] =>
-  plan.steps.flatMap((step): Target[] => {
-    if (step.type === 'kubernetes.evict')
-      return step.pods.map(({ namespace, name }) => ({ kind: 'Pod', namespace, name }));
-    return step.type === 'kubernetes.delete' && step.ref.kind === 'Pod' ? [step.ref] : [];
-  });
 
 function findWorkload(clusterState: ClusterState, { namespace, name }: Target): Target | undefined {
   const findOwner = (kind: 'Pod' | 'ReplicaSet', objectName: string) => {
