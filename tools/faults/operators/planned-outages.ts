@@ -1,37 +1,9 @@
 // Changes that a team makes on purpose, although it knows that requests will fail.
-import type { Application } from '../applications/application.ts';
 import type { Change } from '../change.ts';
-import { getField, getId, type Manifest } from '../manifests.ts';
-import type { Random } from '../random.ts';
+import { getField, type Manifest } from '../manifests.ts';
 import { getContainerPath, setTo } from './fields.ts';
+import { editFile, planOutage, stateCause } from './intended-outage.ts';
 import type { CaseOperator } from './operator.ts';
-
-type GetManifest = (id: string) => Manifest;
-type ListChanges = (get: GetManifest, random: Random, application: Application) => Change[];
-
-/** Builds an operator that fits the applications with these names. */
-const planOutage =
-  (names: readonly string[], listChanges: ListChanges): CaseOperator =>
-  (application, random) => {
-    if (!names.includes(application.name)) return undefined;
-    const get: GetManifest = (id) => {
-      const manifest = application.manifests.find((item) => getId(item) === id);
-      if (manifest === undefined) throw new Error(`${application.name} has no ${id}.`);
-      return manifest;
-    };
-    return { during: listChanges(get, random, application), isOutageIntended: true };
-  };
-
-const stateCause = (manifest: Manifest, cause: string): Change =>
-  setTo(manifest, ['metadata', 'annotations', 'kubernetes.io/change-cause'], cause);
-
-/** Replaces the first occurrence of a text in a file of a ConfigMap. */
-function editFile(manifest: Manifest, file: string, text: string, replacement: string): Change {
-  const source = String(getField(manifest, ['data', file]));
-  if (!source.includes(text)) throw new Error(`${file} of ${getId(manifest)} has no "${text}".`);
-  const change = setTo(manifest, ['data', file], source.replace(text, replacement));
-  return { ...change, summary: `${JSON.stringify(text)} becomes ${JSON.stringify(replacement)}` };
-}
 
 function addArguments(manifest: Manifest, ...added: string[]): Change {
   const path = [...getContainerPath(manifest), 'args'];

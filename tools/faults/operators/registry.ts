@@ -13,6 +13,7 @@ import {
 import { deliberateChanges } from './deliberate-changes.ts';
 import { changeField, deleteObject, editConfiguration, removeField, rotateSecret } from './fields.ts';
 import { disruptBriefly, logNoisily, rollOutSlowly, scaleDown, startSlowly, takeOffline } from './leave-alone.ts';
+import { operationalHolds } from './operational-holds.ts';
 import type { CaseOperator, Operator } from './operator.ts';
 import { plannedOutages } from './planned-outages.ts';
 import { releaseBug, releaseLeak } from './releases.ts';
@@ -79,6 +80,6 @@ export const caseOperators: Record<Family, readonly (readonly [name: string, dra
   'leave-alone': [
     ...harmlessAlerts,
     ...harmlessAlerts.slice(0, 3),
-    ...Object.entries({ ...deliberateChanges, ...plannedOutages }),
+    ...Object.entries({ ...deliberateChanges, ...plannedOutages, ...operationalHolds }),
   ],
 };
