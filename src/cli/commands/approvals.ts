@@ -60,7 +60,7 @@ export const approvalsCommand = defineCommand({
       ],
       examples: ['approvals list', 'approvals list --project FINANCE --format json'],
       run: ({ client }, options: ListOptions<'list-approvals'>) => fetchMatches(client, 'list-approvals', options),
-      print(page) {
+      print(page, { commandPrefix }) {
         if (page.items.length === 0) return printLine('No pending approval requests.');
         const now = Date.now();
         printTable(
@@ -76,6 +76,7 @@ export const approvalsCommand = defineCommand({
             summarizeRequest(request),
           ]),
         );
+        if (page.items.some(needsConfirmation)) printLine(`\n${describeConfirmOption(commandPrefix)}`);
         if (page.items.some(({ singleApprover }) => singleApprover)) printLine('\nSingle-approver mode is on.');
         for (const { code, blocker } of page.items) if (blocker) printLine(`\n${code}: ${sanitizeLine(blocker)}`);
         if (page.cursor !== null) printLine(`\nFor more requests, add --cursor ${page.cursor}`);
@@ -184,8 +185,15 @@ function parsePair(pair: string): [name: string, value: string] {
 function summarizeRequest({ kind, plan }: ApprovalDetails): string {
   if (kind === 'confirmation') return `[started, needs a decision] ${plan.title}`;
   if (plan.inputs !== undefined) return `[needs a value] ${plan.title}`;
-  return plan.steps.some(isIrreversible) ? `[irreversible] ${plan.title}` : plan.title;
+  const title = plan.steps.some(isIrreversible) ? `[irreversible] ${plan.title}` : plan.title;
+  return needsConfirmation({ kind, plan }) ? `[needs --confirm] ${title}` : title;
 }
+
+const needsConfirmation = (request: Pick<ApprovalDetails, 'kind' | 'plan'>): boolean =>
+  listUnconfirmed(request).length > 0;
+
+const describeConfirmOption = (commandPrefix: string, code = 'CODE'): string =>
+  `Read what to confirm with \`${commandPrefix} approvals show ${code}\`, then run \`${commandPrefix} approve ${code} --confirm\`.`;
 
 /** Shows each plan and its decision as it goes, so the result is returned only for `--format json`. */
 async function decide(
@@ -198,7 +206,7 @@ async function decide(
   const runAt = at === undefined ? undefined : parseRunTime(at, new Date());
   const runBefore = before === undefined ? undefined : parseRunTime(before, runAt ?? new Date());
   const items: DecisionResponse[] = [];
-  const requests = await selectRequests(client, ids, all);
+  const requests = await selectRequests(client, verdict, ids, all);
   if (session.yes && verdict !== 'need_more_info')
     for (const [index, request] of requests.entries()) assertConfirmationIsNamed(request, ids[index]);
   for (const request of requests) {
@@ -236,7 +244,12 @@ async function decide(
   return format === 'json' ? { items, cursor: null } : undefined;
 }
 
-async function selectRequests(client: ApiClient, ids: readonly string[], all: boolean): Promise<ApprovalDetails[]> {
+async function selectRequests(
+  client: ApiClient,
+  verdict: Verdict,
+  ids: readonly string[],
+  all: boolean,
+): Promise<ApprovalDetails[]> {
   if (all && ids.length > 0)
     throw new MendgateError('InvalidInput', '--all cannot be combined with IDs', 'Specify either IDs or --all.');
   if (ids.length > 0) return Promise.all(ids.map((id) => findApprovalRequest(client, id)));
@@ -244,6 +257,9 @@ async function selectRequests(client: ApiClient, ids: readonly string[], all: bo
   if (all) {
     const skipped = items.filter((request) => !isDecidableInBulk(request)).map(({ code }) => code);
     if (skipped.length > 0) printStderr(`--all leaves out ${skipped.join(', ')}. Decide on each by its code.`);
+    if (verdict === 'approved')
+      for (const { code } of items.filter(needsConfirmation))
+        printStderr(describeConfirmOption(client.commandPrefix, code));
     return items.filter(isDecidableInBulk);
   }
   const [only] = items;

@@ -48,6 +48,7 @@ export function formatChoices(
   return [
     ...(inputError === undefined ? [] : [`   ${colorize('red', 'Not accepted')}: ${sanitizeLine(inputError)}`]),
     ...(values === undefined ? [] : [`   To complete the plan: ${commandPrefix} approvals supply ${code} ${values}`]),
+    ...(plan.toConfirm ? [`   To confirm the effects and approve: ${commandPrefix} approve ${code} --confirm`] : []),
     ...[...describeEdit(request, commandPrefix), ...describeTiming(request)].map((line) => `   ${sanitizeLine(line)}`),
     formatAlternatives(request, commandPrefix),
   ].join('\n');

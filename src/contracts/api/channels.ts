@@ -75,7 +75,7 @@ export const slackLinkRoutes = defineRoutes('slack-link', ['clock', 'store'], {
 });
 
 /** The route for deciding and asking from Slack. */
-export const slackRoutes = defineRoutes('slack', ['clock', 'ids', 'store', 'site', 'channels'], {
+export const slackRoutes = defineRoutes('slack', ['clock', 'ids', 'store', 'settings', 'site', 'channels'], {
   'receive-slack-interaction': {
     endpoint: 'POST /slack/:tenant/:credential',
     summary: 'Receive a button click or an event from Slack',

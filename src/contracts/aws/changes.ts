@@ -4,7 +4,7 @@ import { FieldDiff } from '../changes/change.ts';
 const GroupSize = z.strictObject({ desired: z.int().min(0), max: z.int().min(0) });
 
 /** The opt-in actions that only give settings their earlier values. */
-const restoreActions = [
+export const restoreActions = [
   'dynamodb.restore-capacity',
   'ecs.roll-back',
   'lambda.restore-concurrency',

@@ -15,6 +15,7 @@ import { sanitizeText } from '../../contracts/common/text.ts';
 import type { AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import { type ApprovalRequest, listAuthors, type Proposal } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
+import { checkGuardrails } from '../planning/guardrails.ts';
 import { assertCoversPlan } from '../platform/access/tenancy/plans.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -32,9 +33,11 @@ import { linkSecretName, parseApprovalLink, validateApprovalLink } from './link.
 import { buildNotificationUpdate, getNotificationKey } from './notification-records.ts';
 import { queueFollowUpEmails } from './outbox.ts';
 import { isSingleApprover, waiveQuorum } from './quorum.ts';
-import { deriveCallbackId, formatApprovalName, getApprovalRequest, requireProposal } from './requests.ts';
+import { deriveCallbackId, formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
 import { countVotes } from './validity.ts';
-import { verifyVote } from './voters.ts';
+import { verifyIndependence, verifyVote } from './voters.ts';
+
+type DecisionPorts = Pick<Ports, 'store' | 'clock' | 'secrets' | 'settings'>;
 
 /**
  * Submits a user's decision on an approval request.
@@ -45,7 +48,7 @@ import { verifyVote } from './voters.ts';
  * @param options - `key` is an optional idempotency key.
  */
 export async function submitDecision(
-  { store, clock, secrets }: Pick<Ports, 'store' | 'clock' | 'secrets'>,
+  { store, clock, secrets, settings }: DecisionPorts,
   options: { user: Principal; name: string; request: DecisionRequest; key: string | undefined },
 ): Promise<DecisionResponse> {
   const { user, name, request, key } = options;
@@ -83,6 +86,18 @@ export async function submitDecision(
     const isOwnApproval = request.verdict === 'approved' && listCredentialHolders(user).length === 1;
     const isAlone = isOwnApproval && (await isSingleApprover(store, approvalRequest.value, user.id));
     const approvers = isAlone ? [] : (await countVotes(store, approvalRequest.value)).voters;
+    const vote = {
+      approvalRequest: approvalRequest.value,
+      submission: proposal.value.submission,
+      askedBy: proposal.value.askedBy,
+      voter: { ...user, ...storedUser.value },
+      verdict: request.verdict,
+      approvers: approvers.map(({ value }) => value),
+      isAlone,
+    };
+    // A user who may not vote learns that first, and is not asked to correct anything else.
+    const proof = await verifyVote(store, vote);
+    if (request.verdict === 'approved') await assertWithinGuardrails(settings, approvalRequest.value, proposal.value);
     const decided = applyDecision({
       approvalRequest: isAlone
         ? prepareSingleApproval(approvalRequest.value, proposal.value, request)
@@ -94,15 +109,7 @@ export async function submitDecision(
       now,
       stopped,
     });
-    const proof = await verifyVote(store, {
-      approvalRequest: approvalRequest.value,
-      submission: proposal.value.submission,
-      askedBy: proposal.value.askedBy,
-      voter: { ...user, ...storedUser.value },
-      verdict: request.verdict,
-      approvers: approvers.map(({ value }) => value),
-      isAlone,
-    });
+    await verifyIndependence(store, vote);
     const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
     const callback: OutboxRow = {
       kind: 'callback',
@@ -175,6 +182,22 @@ export async function submitDecision(
   });
 }
 
+/** The guardrails can change while a request is open, and the check before the plan runs would then refuse it. */
+async function assertWithinGuardrails(
+  settings: Ports['settings'],
+  request: ApprovalRequest,
+  { plan }: Proposal,
+): Promise<void> {
+  if (request.kind !== 'plan_approval' || !isOpen(request)) return;
+  const check = checkGuardrails(plan, (await settings.read(request.tenant, 'guardrails')).value);
+  if (!check.ok)
+    throw new MendgateError(
+      'Conflict',
+      `this plan can no longer run: ${check.message}`,
+      'The request is still pending. Reject it, or approve it after the guardrail has changed.',
+    );
+}
+
 /** An approval that would count without single-approver mode does not lapse with it. */
 function prepareSingleApproval(
   open: ApprovalRequest,
@@ -200,7 +223,7 @@ const describeSignIn = ({ credential, revocations = 0 }: Principal) => ({
  * @throws MendgateError `NotFound` if the incident does not exist.
  */
 export async function submitBatchDecision(
-  ports: Pick<Ports, 'store' | 'clock' | 'secrets'>,
+  ports: DecisionPorts,
   { user, incident, request }: { user: Principal; incident: string; request: BatchDecisionRequest },
 ): Promise<BatchDecisionResponse> {
   const { store, clock } = ports;

@@ -27,12 +27,12 @@ interface Vote {
 }
 
 /**
- * Checks that a vote comes from a user, and that nobody could have cast both this approval and an earlier one.
+ * Checks that a vote comes from a user who may cast it.
  *
- * @throws MendgateError `Forbidden` for a service token or an author of the plan, or `Conflict` if two approvals are not independent.
+ * @throws MendgateError `Forbidden` for a service token or an author of the plan.
  */
 export async function verifyVote(store: Store, vote: Vote): Promise<VoteProof> {
-  const { approvalRequest, voter, verdict, approvers } = vote;
+  const { voter, verdict } = vote;
   const { credential } = voter;
   if (credential?.method === 'service-token')
     throw new MendgateError(
@@ -46,14 +46,23 @@ export async function verifyVote(store: Store, vote: Vote): Promise<VoteProof> {
     assertNotAsker(vote, possibleVoters);
   }
   const countsAs = possibleVoters.filter((id) => id !== voter.id);
-  if (verdict === 'approved' && approvers.length > 0) {
-    const approvals = (await loadDecisions(store, approvalRequest)).filter((item) => item.verdict === 'approved');
-    for (const approver of approvers) assertIndependent(vote, possibleVoters, approver, approvals);
-  }
   return {
     ...(credential && { credential: describeCredential(credential) }),
     ...(countsAs.length > 0 && { countsAs }),
   };
+}
+
+/**
+ * Checks that nobody could have cast both this approval and an earlier one.
+ *
+ * @throws MendgateError `Conflict` if two approvals are not independent.
+ */
+export async function verifyIndependence(store: Store, vote: Vote): Promise<void> {
+  const { approvalRequest, verdict, approvers } = vote;
+  if (verdict !== 'approved' || approvers.length === 0) return;
+  const possibleVoters = await listPossibleVoters(store, vote);
+  const approvals = (await loadDecisions(store, approvalRequest)).filter((item) => item.verdict === 'approved');
+  for (const approver of approvers) assertIndependent(vote, possibleVoters, approver, approvals);
 }
 
 /** The voter, whoever issued their credential, and whoever gave any of them access after the request was opened. */

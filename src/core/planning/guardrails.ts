@@ -71,15 +71,14 @@ interface Violation {
 }
 
 /** Success, or the first violation. */
-export type GuardrailResult = { ok: true } | ({ ok: false; message: string } & Violation);
+export type GuardrailResult = { ok: true } | { ok: false; field: string; found: string; message: string };
 
 /** Checks the effects of any plan against an owner's limits: protected namespaces, disabled actions and the largest values. */
 export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailResult {
   const namespace = findProtectedNamespace(plan, guardrails);
   if (namespace !== undefined) return toResult(toViolation('namespace', namespace, 'only unprotected namespaces'));
   const disabled = listPlanActions(plan).find((id) => guardrails.disabledActions.includes(id));
-  if (disabled !== undefined)
-    return toResult(toViolation('action', disabled, 'only changes whose actions are not in disabledActions'));
+  if (disabled !== undefined) return refuseDisabledAction(disabled, plan);
   const effects = listEffects(plan);
   const evictions = effects.filter(({ type }) => type === 'evict').length;
   if (evictions > guardrails.maxEvictions)
@@ -91,11 +90,17 @@ export function checkGuardrails(plan: Plan, guardrails: Guardrails): GuardrailRe
 export const checkDraftedSteps = (plan: Plan, guardrails: Guardrails): GuardrailResult =>
   toResult(findDraftViolation(plan, guardrails));
 
+function refuseDisabledAction(id: string, { action }: Plan): GuardrailResult {
+  const subject = id === action.id ? `the action ${id}` : `the plan has the effect of the action ${id}, which`;
+  const message = `${subject} is disabled by disabledActions in the guardrails setting. Choose another fix, or ask an owner to enable the action.`;
+  return { ok: false, field: 'action', found: id, message };
+}
+
 function toResult(violation: Violation | undefined): GuardrailResult {
   if (violation === undefined) return { ok: true };
   const { field, found, allowed } = violation;
   const message = `${field} is ${found}; the guardrail allows ${allowed}. Change the plan, or ask an owner to change the guardrail.`;
-  return { ok: false, ...violation, message };
+  return { ok: false, field, found, message };
 }
 
 /** Finds a protected namespace in which a plan has an effect that no exception covers. */

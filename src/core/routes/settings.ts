@@ -8,7 +8,11 @@ import { RunbookName } from '../../contracts/runbooks/definition.ts';
 import type { SettingVersion } from '../../contracts/store/items.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
 import { replayPolicy, simulatePolicy } from '../approvals/policy-review/preview.ts';
-import { assertReachableQuorum, assertValidPolicy } from '../approvals/policy-review/validate.ts';
+import {
+  assertReachableQuorum,
+  assertValidGuardrails,
+  assertValidPolicy,
+} from '../approvals/policy-review/validate.ts';
 import { assertValidRules } from '../diagnosis/causes/user-rules/validate.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { listRunbooks } from '../planning/runbooks/store.ts';
@@ -76,6 +80,7 @@ export const settingHandlers = defineHandlers('settings', {
         'Nothing was changed. Correct the listed fields and retry.',
       );
     if (name === 'policy') assertValidPolicy(settingSchemas.policy.parse(document));
+    if (name === 'guardrails') assertValidGuardrails(settingSchemas.guardrails.parse(document));
     if (name === 'rules') assertValidRules(settingSchemas.rules.parse(document));
     if (name === 'masking') assertValidPatterns(settingSchemas.masking.parse(document));
     if (name === 'workflow') {

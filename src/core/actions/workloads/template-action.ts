@@ -19,7 +19,14 @@ import {
   type Write,
 } from '../action.ts';
 import { diffFields, listKnown } from '../edit.ts';
-import { findWorkload, getTemplatePath, listWorkloadPods, templateKinds, type Workload } from './workload.ts';
+import {
+  findWorkload,
+  getTemplatePath,
+  listAllContainers,
+  listWorkloadPods,
+  templateKinds,
+  type Workload,
+} from './workload.ts';
 
 /** The name of a Kubernetes object, container, volume or key. */
 export const ObjectName = z.string().regex(/^[\w.-]{1,253}$/, 'must be a Kubernetes name');
@@ -70,8 +77,9 @@ export function defineContainerAction<P extends { container: string }>(
     edit(params, context) {
       const container = findContainer(context.template, params.container);
       if (container !== undefined) return action.edit(params, { ...context, container });
+      const names = listAllContainers(context.template).map(({ name }) => name);
       return {
-        refused: `the pod template of ${context.target.name} has no container ${params.container}: if it is injected, change the injector's configuration; otherwise diagnose again`,
+        refused: `the pod template of ${context.target.name} has no container ${params.container}: if it is injected, change the injector's configuration; otherwise name one of its containers (${names.join(', ')})`,
       };
     },
   });

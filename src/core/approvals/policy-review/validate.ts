@@ -1,11 +1,13 @@
 import editDistance from 'damerau-levenshtein';
 import { Severity } from '../../../contracts/alerts/alert.ts';
+import { restoreActions } from '../../../contracts/aws/changes.ts';
 import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { WorkflowSettings } from '../../../contracts/config/settings.ts';
+import type { Guardrails, WorkflowSettings } from '../../../contracts/config/settings.ts';
 import { ServiceFix } from '../../../contracts/probes/report.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
 import type { Policy } from '../../../contracts/remediation/policy.ts';
+import { sequenceActionId } from '../../../contracts/remediation/sequence.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
@@ -16,15 +18,22 @@ import type { Store } from '../../platform/ports/storage.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
 import { listApprovers } from '../approvers.ts';
 
+/** Every action that a plan can call or amount to, apart from runbooks. */
+const actionIds = [
+  ...actions.map(({ id }) => id),
+  repeatChange.id,
+  sequenceActionId,
+  undoActionId,
+  ...restoreActions,
+  ...ServiceFix.shape.action.options,
+];
+
 /** The values of fields that have a fixed set. `open` matches those that are only known at run time. */
 const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: RegExp }>> = {
   'incident.severity': { values: Severity.options },
   'plan.risk': { values: Risk.options },
   'plan.origin': { values: [...Origin.options, 'requested'] },
-  'plan.action': {
-    values: [...actions.map(({ id }) => id), repeatChange.id, undoActionId, ...ServiceFix.shape.action.options],
-    open: /^runbook\./,
-  },
+  'plan.action': { values: actionIds, open: /^runbook\./ },
   'plan.cause': {
     values: [...listKnownCauses().map(({ id }) => id), ...Object.keys(probeCauses), 'llm.other', 'external'],
     open: /^runbook\./,
@@ -38,9 +47,30 @@ export function findUnknownValue(field: string, value: string): string | undefin
   const { values, open } = vocabularies[field] ?? {};
   if (values === undefined || values.includes(value) || open?.test(value)) return undefined;
   if (values.length <= 5) return `${field} is never "${shown}" (use ${values.join(', ')})`;
-  const ranked = values.map((known) => ({ known, steps: editDistance(shown, known).steps }));
-  const [closest] = ranked.sort((a, b) => a.steps - b.steps);
-  return `${field} is never "${shown}" (the closest is "${closest?.known}")`;
+  return `${field} is never "${shown}" (the closest is "${sortByDistance(values, shown)[0]}")`;
+}
+
+function sortByDistance(values: readonly string[], text: string): string[] {
+  const ranked = values.map((known) => ({ known, steps: editDistance(text, known).steps }));
+  return ranked.sort((a, b) => a.steps - b.steps).map(({ known }) => known);
+}
+
+/**
+ * Checks that each disabled action exists, because a misspelled one would disable nothing. The schema does not check
+ * this, so that a stored setting still loads after an action is removed.
+ *
+ * @throws MendgateError `InvalidInput` for the first unknown action.
+ */
+export function assertValidGuardrails({ disabledActions }: Guardrails): void {
+  const index = disabledActions.findIndex((id) => findUnknownValue('plan.action', id) !== undefined);
+  const shown = disabledActions[index]?.slice(0, 60);
+  if (shown === undefined) return;
+  const closest = sortByDistance(actionIds, shown).slice(0, 3);
+  throw new MendgateError(
+    'InvalidInput',
+    `disabledActions.${index}: there is no action "${shown}" (the closest are ${closest.join(', ')})`,
+    'Nothing was changed. Write each ID in full, as `mendgate catalog actions` lists it.',
+  );
 }
 
 function* checkCondition(source: string, countPatterns: (patterns: string[]) => void): Generator<string | undefined> {

@@ -1,6 +1,8 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import { escapeHiddenInLines } from '../../actions/safety/effects/quoting.ts';
 import { isFromLlm } from '../../learning/fixes.ts';
 import { computePlanHash } from '../../planning/plan-hash.ts';
 import { deriveId } from '../../platform/store/hash.ts';
@@ -25,7 +27,8 @@ type Content = Pick<Proposal, 'plan' | 'demo'> &
 /** Creates the proposal for a plan from any source. It has no dry run, policy decision or approval yet. */
 export function createProposal(options: ProposalOptions, content: Content): Proposal {
   const { incident, remediation, attempt = 1, alternative = 0, now } = options;
-  const { plan, demo, alternatives, submission, edit, hasSuppliedInputs, inputError } = content;
+  const { demo, alternatives, submission, edit, hasSuppliedInputs, inputError } = content;
+  const plan = escapeDescriptions(content.plan);
   return {
     id: deriveId(remediation, attempt, alternative),
     remediation,
@@ -49,3 +52,13 @@ export function createProposal(options: ProposalOptions, content: Content): Prop
     createdAt: now,
   };
 }
+
+/** Channels drop or obey hidden characters, so the text that an approver reads would differ from what the plan writes. */
+const escapeDescriptions = (plan: Plan): Plan => ({
+  ...plan,
+  title: escapeHiddenInLines(plan.title),
+  solution: escapeHiddenInLines(plan.solution),
+  steps: plan.steps.map((step) => ({ ...step, title: escapeHiddenInLines(step.title) })),
+  diff: escapeHiddenInLines(plan.diff),
+  preview: escapeHiddenInLines(plan.preview),
+});

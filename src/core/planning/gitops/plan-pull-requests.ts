@@ -7,6 +7,7 @@ import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
 import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
 import { isDerived } from '../../../contracts/remediation/value-source.ts';
+import { escapeHiddenInLines } from '../../actions/safety/effects/quoting.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
@@ -206,7 +207,7 @@ function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pul
   const step = plan.steps[index] as GitStep;
   const needsConfirmation = !isDerived(step.equivalent.source ?? 'unknown');
   plan.steps[index] = { ...step, ...update, ...(effects.length > 0 && { effects }) };
-  plan.diff = diff + plan.diff;
+  plan.diff = escapeHiddenInLines(diff) + plan.diff;
   const addWarning = (text: string) => {
     const message = toLine(`The edit to ${paths} ${text}.`);
     plan.warnings = [

@@ -6,6 +6,7 @@ import { SubmissionStatus } from '../../../../src/contracts/api/submissions.ts';
 import { IncidentState, StateStep } from '../../../../src/contracts/incidents/state.ts';
 import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
+import { mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, type HttpTestServer, startTestServer, type TestRequest } from '../../../support/server/http.ts';
 import { editUser, signInByLink } from '../../../support/server/sign-in.ts';
 import {
@@ -21,6 +22,7 @@ import { propose, runSubmittedPlansJourney } from '../../../support/submitted-pl
 const location = { cluster: 'demo', namespace: 'shop' };
 const scale = (replicas: number) => propose('workload.scale', 'web', { replicas });
 const setMemory = (memoryLimit: string) => propose('workload.set-resources', 'cart', { container: 'app', memoryLimit });
+const setCommand = (value: string) => propose('workload.set-command', 'web', { container: 'app', value });
 const submit = (server: HttpTestServer, body: object, init: TestRequest = {}) =>
   server.send('POST', '/api/v1/proposals', { as: 'bob', body: { ...location, ...body }, ...init });
 const listPending = async (server: HttpTestServer, query = '', as: TestUserName = 'ada') =>
@@ -85,6 +87,7 @@ test('refuses the whole submission for one bad proposal, and says which and why'
     [propose('workload.restart', 'missing'), 422, /missing/],
     [propose('workload.set-env', 'web', secret), 422, /secret/],
     [propose('configuration.set-value', 'web', { key: secret.name, value: secret.value }), 422, /secret/],
+    [propose('workload.set-image', 'web', { container: 'ap', image: 'web:2' }), 422, /its containers \(app\)/],
     [scale(-1), 422, /replicas/],
     [scale(1000), 422, /guardrail/],
     [scale(3), 422, /repeats/],
@@ -96,6 +99,54 @@ test('refuses the whole submission for one bad proposal, and says which and why'
     expect(body.detail).toMatch(/proposals\W1/);
   }
   expect(server.rowCounts()).toEqual(before);
+});
+
+test('the titles and the diff of a plan show its hidden characters', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  const params = { container: 'app', name: 'MODE', value: 'on\u202eoff\u200b' };
+  await submit(server, { proposals: [propose('workload.set-env', 'web', params)] });
+  const { plan } = await server.until('the request', async () => (await listPending(server)).items[0]);
+  const texts = [plan.title, plan.solution, plan.preview, plan.diff, ...plan.steps.map(({ title }) => title)];
+  expect(texts.join()).not.toMatch(/[\u202e\u200b]/);
+  expect(plan.diff).toContain('on\\u{202e}off\\u{200b}\n');
+});
+
+test('the submitter is told that they cannot approve before they are asked to confirm', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  await submit(server, { proposals: [setCommand('serve --debug')] });
+  expect(expectProblem(await approveNext(server, 'bob'), 403, 'Forbidden').detail).toContain('you submitted');
+  expect(expectProblem(await approveNext(server), 409, 'Conflict').detail).toContain('separate confirmation');
+});
+
+test('the CLI points to --confirm wherever it lists, shows or skips a plan that needs it', async () => {
+  const server = await startTestServer({ scenario: 'demo-healthy' });
+  await submit(server, { proposals: [setCommand('serve --debug')] });
+  const { code } = await server.until('an approval request', () => findPendingApproval(server));
+  const run = (...args: string[]) => mendgate('--server', server.address, '--token', tokenFor('ada'), ...args);
+  expect((await run('approvals', 'list')).stdout).toMatch(/\[needs --confirm\].*approve CODE --confirm/s);
+  expect((await run('approvals', 'show', code)).stdout).toContain(`approve ${code} --confirm`);
+  expect((await run('approve', '--all', '--yes')).stderr).toContain(`approve ${code} --confirm`);
+});
+
+describe('disabledActions', () => {
+  async function disable(server: HttpTestServer, ...disabledActions: string[]) {
+    const body = { ...(await server.ports.settings.read(tenant, 'guardrails')).value, disabledActions };
+    return server.send('PUT', '/api/v1/settings/guardrails', { as: 'owner', body, headers: { 'if-match': '"0"' } });
+  }
+
+  test('cannot be saved with an unknown action', async () => {
+    const response = await disable(await startTestServer(), 'plan.sequence', 'runbook.clean-up', 'workload.scael');
+    expect(expectProblem(response, 400, 'InvalidInput').detail).toMatch(/scael" \(the closest are workload\.scale, /);
+  });
+
+  test('refuses the approval of a plan that was already waiting', async () => {
+    const server = await startTestServer({ scenario: 'demo-healthy' });
+    await submit(server, { proposals: [scale(3)] });
+    await server.until('an approval request', () => findPendingApproval(server));
+    await disable(server, 'workload.scale');
+    const { detail } = expectProblem(await approveNext(server), 409, 'Conflict');
+    expect(detail).toContain('the action workload.scale is disabled by disabledActions');
+  });
 });
 
 test('needs another user under a policy that auto-approves everything, and ignores a retry', async () => {

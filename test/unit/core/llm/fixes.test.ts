@@ -328,7 +328,7 @@ describe('several steps', () => {
     [setField('containers[app].resources.limits.memory', '0.5Gi'), setField('spec.replicas', 3)],
   ])('cannot have the effect of an action that is disabled (%#)', (...steps) => {
     const subject = { ...store, guardrails: { ...guardrails, disabledActions: ['workload.scale'] } };
-    expect(plan(steps, subject)).toEqual(refusal('action is workload.scale'));
+    expect(plan(steps, subject)).toEqual(refusal('workload.scale, which is disabled'));
   });
 
   test('cannot include an action that is disabled', () => {

@@ -113,6 +113,22 @@ test.each<[Fields, Fields]>([
   expect(text).not.toContain('sunflower');
 });
 
+test.each<[Fields, Fields, string]>([
+  [
+    { command: ['serve', '--port', '80'] },
+    { path: 'containers[app].command', value: ['sh', '-c', 'serve --debug'] },
+    `change "serve --port 80" to "sh -c 'serve --debug'"`,
+  ],
+  [
+    { command: ['serve', '--password'], args: ['sunflower', 'slow'] },
+    { path: 'containers[app].command', value: ['debug', '--password'] },
+    'to "debug --password secret:redacted slow"',
+  ],
+  [{ args: ['a'] }, { path: 'containers[app].args', value: ['b', 'c'] }, 'to "<entrypoint> b c"'],
+])('a changed command is confirmed once, as a whole line (%#)', (container, edit, text) => {
+  expect(check(web(container), [edit], 'submitter').split('\n')).toEqual([expect.stringContaining(text)]);
+});
+
 test('a restart counts as one beside another edit', () => {
   const { plan } = draft(web({}), [
     { path: restartedAt, value: 'ab' },

@@ -1,8 +1,10 @@
 // Quotes an edit for its approver, without the secrets that the resource holds.
+import { join } from 'shlex';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
-import { listFields } from '../../../evidence/changes/fields.ts';
+import { type Field, listFields } from '../../../evidence/changes/fields.ts';
 import { memoizeByObject } from '../../../evidence/state/list-cache.ts';
 import { createPseudonymizer } from '../../../platform/common/evidence-redactor.ts';
+import { isJsonEqual } from '../../../platform/common/json.ts';
 import { createMasker } from '../../../platform/common/masking.ts';
 import { dropPseudonyms } from '../../credentials.ts';
 import { compareLines, type FieldEdit, type ObjectVersions } from './field-edits.ts';
@@ -10,6 +12,10 @@ import { compareLines, type FieldEdit, type ObjectVersions } from './field-edits
 /** Shows the characters that a terminal or browser would hide, or that would reorder the text. */
 export const escapeHidden = (text: string): string =>
   text.replace(/(?! )[\p{C}\p{Z}]/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
+
+/** Like `escapeHidden`, but keeps the tabs and line breaks of a text such as a diff. */
+export const escapeHiddenInLines = (text: string): string =>
+  text.replace(/\r?\n|([^\t\r\n]+|\r)/g, (match, part?: string) => (part ? escapeHidden(part) : match));
 
 /** Masks whole objects, because a secret can span several lines or follow its flag in a list. */
 const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
@@ -49,8 +55,66 @@ export function quoteEdit({ id, before, after, versions }: FieldEdit, isRestore:
     before: before && (masked.before.get(id)?.text ?? masked.maskAuthored(before)),
     after: after && (restored ?? masked.maskAuthored(after)),
   };
+  return quoteLines(shown, masked.hidesNewValue);
+}
+
+/**
+ * Quotes the whole command line that an edited word belongs to, because the meaning of a word depends on the others.
+ *
+ * @param objects - The whole object before and after the plan. A patch has only the list that it changes.
+ * @returns Undefined if the word is not in a command line, or in the same cases as {@link quoteEdit}.
+ */
+export function quoteCommand(
+  edit: FieldEdit,
+  objects: ObjectVersions,
+  isRestore: boolean,
+): { owner: string; change: string } | undefined {
+  if (!isCommandWord(edit)) return undefined;
+  const [old, updated] = [listFields(objects.before), listFields(objects.after)];
+  if (old.get(edit.id)?.text !== edit.before || updated.get(edit.id)?.text !== edit.after) return undefined;
+  const owner = edit.path.slice(0, -2);
+  const [before, after] = [listCommandWords(old, owner), listCommandWords(updated, owner)];
+  // One list is masked, because a secret in `args` can follow its flag in `command`.
+  const toObject = (args: string[]): KubeObject => ({ apiVersion: '', kind: '', metadata: { name: '' }, args });
+  const masked = maskVersions({ before: toObject(before.words), after: toObject(after.words) });
+  const listTexts = (fields: Map<string, Field>) => [...fields.values()].map(({ text }) => text);
+  const shown = {
+    before: formatCommand(before, listTexts(masked.before)),
+    after: formatCommand(after, isRestore ? listTexts(masked.after) : after.words.map(masked.maskAuthored)),
+  };
+  const change = quoteLines(shown, masked.hidesNewValue);
+  return change === undefined ? undefined : { owner: owner.join('.'), change };
+}
+
+/** Whether a field is an element of the `command` or `args` of a container, a probe or a lifecycle hook. */
+export const isCommandWord = ({ schema }: Pick<Field, 'schema'>): boolean =>
+  /ontainers\.\*\.(?:args|(?:[\w.]+\.exec\.)?command)\.\*$/.test(schema);
+
+interface CommandLine {
+  words: string[];
+  /** Without a `command`, a container passes its `args` to the entrypoint of its image. */
+  usesEntrypoint: boolean;
+}
+
+function listCommandWords(fields: Map<string, Field>, owner: readonly string[]): CommandLine {
+  const own = [...fields.values()].filter(
+    (field) => isCommandWord(field) && isJsonEqual(field.path.slice(0, -2), owner),
+  );
+  const listWords = (key: string) => own.filter(({ path }) => path.at(-2) === key).map(({ text }) => text);
+  return { words: [...listWords('command'), ...listWords('args')], usesEntrypoint: listWords('command').length === 0 };
+}
+
+function formatCommand({ words, usesEntrypoint }: CommandLine, maskedWords: string[]): string | undefined {
+  if (words.length === 0) return undefined;
+  return `${usesEntrypoint ? '<entrypoint> ' : ''}${join(maskedWords)}`;
+}
+
+function quoteLines(
+  shown: Pick<FieldEdit, 'before' | 'after'>,
+  hidesNewValue: (text: string) => boolean,
+): string | undefined {
   const replacements = compareLines(shown);
-  if (replacements.some(({ added }) => added.some(masked.hidesNewValue))) return undefined;
+  if (replacements.some(({ added }) => added.some(hidesNewValue))) return undefined;
   const quote = (lines: string[]) => lines.map((line) => escapeHidden(JSON.stringify(dropPseudonyms(line)))).join(', ');
   const clauses = replacements.map(({ removed, added }) => {
     if (added.length === 0) return `remove ${quote(removed)}`;

@@ -12,7 +12,7 @@ import type { PlanEffect, WorkloadChange } from '../effect.ts';
 import { isBoundedIncrease, isIncrease, listResizes } from '../effects/amounts.ts';
 import type { Effect } from '../effects/effects.ts';
 import type { FieldEdit } from '../effects/field-edits.ts';
-import { escapeHidden, quoteEdit } from '../effects/quoting.ts';
+import { escapeHidden, isCommandWord, quoteCommand, quoteEdit } from '../effects/quoting.ts';
 import type { ReservedKind, Surroundings } from '../effects/reserved.ts';
 import { describeSurroundings, findReservedKind, keepsReservedValue } from '../effects/reserved.ts';
 import { confirm, type Objection, refuse, type SafetyRule } from '../rule.ts';
@@ -41,14 +41,16 @@ function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundi
       `the edit of ${place} sets ${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}, which an LLM cannot write. Restore an earlier value with change.revert, or give this edit \`ask: true\` so that the approver chooses the value`,
     );
   if (isCovered(plan, effect, field, kind)) return [];
-  const change = quoteEdit(field, isRestored(source));
+  // All words of one command line get the same message, so they are confirmed once.
+  const command = describeCommand(plan, effect, field);
+  const change = command?.change ?? quoteEdit(field, isRestored(source));
   if (change === undefined)
     return refuse(
       `the new value of ${place} looks like a secret or personal data, so an approver could not read it: make the change manually`,
     );
   const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind);
   return confirm(
-    `in ${place}, ${change} (${describeSource(source)}). ${consequence}`,
+    `in ${command?.place ?? place}, ${change} (${describeSource(source)}). ${consequence}`,
     canLoseData(field, kind) ? resource : undefined,
   );
 }
@@ -60,6 +62,18 @@ function isCovered({ effects }: PlanEffect, { step, source }: Effect, field: Fie
   // A creation is confirmed as a whole, so only the values that decide what the object can do are listed too.
   const isDetail = createsObject(step) && (kind === undefined || /\.(?:labels|selector)\b/.test(field.schema));
   return isRestored(source) && (isDetail || isReleaseMetadata(field));
+}
+
+function describeCommand({ objects, effects }: PlanEffect, { resource }: Effect, field: FieldEdit) {
+  const versions = objects.find(({ before }) => toObjectKey(before) === toTargetKey(resource)) ?? field.versions;
+  // The line also shows what other steps write, and a restored word needs the stricter masking.
+  const hasRestoredWord = effects.some(
+    (other) => other.field && isCommandWord(other.field) && isRestored(other.source),
+  );
+  const quoted = versions && quoteCommand(field, versions, hasRestoredWord);
+  if (quoted === undefined) return undefined;
+  const owner = nameField({ id: quoted.owner, settings: [] });
+  return { place: `the command line of ${owner} of ${formatResource(resource)}`, change: quoted.change };
 }
 
 function canLoseData(field: FieldEdit, kind: ReservedKind | undefined): boolean {
@@ -98,7 +112,7 @@ const isImplied = (edit: FieldEdit, effects: readonly Effect[]): boolean =>
     ({ field }) => field && field !== edit && edit.path.slice(0, -1).every((key, index) => key === field.path[index]),
   );
 
-const nameField = ({ id, settings: [setting] }: FieldEdit): string =>
+const nameField = ({ id, settings: [setting] }: Pick<FieldEdit, 'id' | 'settings'>): string =>
   escapeHidden(setting ?? id.replace(/^spec\.(?:(?:jobTemplate\.spec\.)?template\.spec\.)?/, ''));
 
 /** Says what an operation could lose, unless it is known to be safe. Other rules check the pods that go. */
