@@ -123,7 +123,11 @@ const toSettings = (arn: string | undefined, definition: TaskDefinition) => ({
   containers: definition.containerDefinitions?.map((container) => ({
     name: container.name,
     image: container.image,
-    command: container.command?.length ? container.command : undefined,
+    entryPoint: omitEmpty(container.entryPoint),
+    command: omitEmpty(container.command),
+    user: container.user,
+    privileged: container.privileged || undefined,
+    addedCapabilities: omitEmpty(container.linuxParameters?.capabilities?.add),
     env: sortByName(container.environment ?? []),
     secrets: sortByName(container.secrets ?? []),
     cpu: container.cpu,
@@ -132,7 +136,13 @@ const toSettings = (arn: string | undefined, definition: TaskDefinition) => ({
   size: { cpu: definition.cpu, memory: definition.memory },
   role: definition.taskRoleArn,
   executionRole: definition.executionRoleArn,
+  hostAccess: omitEmpty([
+    ...(['networkMode', 'pidMode', 'ipcMode'] as const).filter((mode) => definition[mode] === 'host'),
+    ...(definition.volumes ?? []).flatMap(({ host }) => host?.sourcePath ?? []),
+  ]),
 });
+
+const omitEmpty = (items: string[] | undefined) => (items?.length ? items : undefined);
 
 /**
  * Finds the other task definition that the service last ran successfully, and when the present one replaced it.

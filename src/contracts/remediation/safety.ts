@@ -38,6 +38,7 @@ export const SafetyRuleId = z.enum([
   'retention',
   'reference',
   'source',
+  'rendered-effects',
   'unknown-effect',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;

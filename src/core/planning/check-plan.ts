@@ -5,6 +5,7 @@ import type { PlanStep } from '../../contracts/remediation/step.ts';
 import type { ActionRefusal } from '../actions/action.ts';
 import { checkSafety } from '../actions/safety/check-safety.ts';
 import type { KnownFault } from '../actions/safety/effect.ts';
+import type { SafetyRule } from '../actions/safety/rule.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { checkGuardrails } from './guardrails.ts';
@@ -32,9 +33,15 @@ export interface CheckRefusal extends ActionRefusal {
 /**
  * Checks a plan's effects against the safety rules and the guardrails. Every plan passes this when it is made, and again
  * before it runs, whoever proposed it.
+ *
+ * @param rules - By default, all safety rules.
  */
-export function checkPlan(plan: Plan, { cluster, guardrails, findings }: CheckContext): CheckedPlan | CheckRefusal {
-  const { refusals, warnings, advice, unchecked, lossy } = checkSafety({ plan, cluster, findings });
+export function checkPlan(
+  plan: Plan,
+  { cluster, guardrails, findings }: CheckContext,
+  rules?: readonly SafetyRule[],
+): CheckedPlan | CheckRefusal {
+  const { refusals, warnings, advice, unchecked, lossy } = checkSafety({ plan, cluster, findings }, rules);
   const [refusal] = refusals;
   if (refusal?.rule === 'unknown-effect') return { refused: refusal.message, is: 'unsafe' };
   // A sound change becomes a command for the user, which nobody confirms.

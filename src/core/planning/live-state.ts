@@ -19,7 +19,7 @@ import { dependencyKinds, listSafetyKinds, listSafetyLogs, mentionsReplicas } fr
 import { listSaturationLogs } from '../actions/safety/rules/saturation.ts';
 import { toGapReason } from '../diagnosis/collect/run-queries.ts';
 import { toTargetKey } from '../evidence/format.ts';
-import { createClusterState } from '../evidence/state/cluster-state.ts';
+import { createClusterState, createEmptyState } from '../evidence/state/cluster-state.ts';
 import type { ClusterState, LogQuery } from '../evidence/types.ts';
 import { requireCluster } from '../platform/access/tenancy/clusters.ts';
 import type { Cluster } from '../platform/ports/cluster.ts';
@@ -78,7 +78,7 @@ export async function checkLivePlan(
 ): Promise<CheckedPlan | CheckRefusal> {
   const cluster = await fetchStepState(ports, proposal, incident, at);
   return checkPlan(proposal.plan, {
-    cluster: cluster ?? createClusterState({ schema: 'mendgate.cluster-state/1', source: 'planning', at, reads: [] }),
+    cluster: cluster ?? createEmptyState(at),
     guardrails: (await ports.settings.read(incident.tenant, 'guardrails')).value,
     findings: incident.diagnosis?.findings,
   });

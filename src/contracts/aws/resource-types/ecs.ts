@@ -16,12 +16,14 @@ export const ecsService: AwsResourceType = {
   settings: {
     /** `FAMILY:REVISION`. */
     taskDefinition: { restoredBy: 'ecs.roll-back' },
-    /** `[{ name, image, command, env, secrets, cpu, memory }]`. */
+    /** `[{ name, image, entryPoint, command, user, privileged, addedCapabilities, env, secrets, cpu, memory }]`. */
     containers: { detailOf: 'taskDefinition' },
     /** `{ cpu, memory }`. */
     size: { detailOf: 'taskDefinition' },
     role: { detailOf: 'taskDefinition' },
     executionRole: { detailOf: 'taskDefinition' },
+    /** The modes that are set to `host`, and the paths of the host that are mounted. */
+    hostAccess: { detailOf: 'taskDefinition' },
     desiredCount: { restoredBy: 'ecs.scale', limits: ['capacity', 'usage', 'latency', 'backlog'] },
     subnets: {},
     securityGroups: {},

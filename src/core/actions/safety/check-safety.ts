@@ -17,6 +17,7 @@ import { overrideRules } from './rules/overrides.ts';
 import { pendingEdits } from './rules/pending-edits.ts';
 import { recreation } from './rules/recreation.ts';
 import { reference } from './rules/references.ts';
+import { renderedEffects } from './rules/rendered-effects.ts';
 import { replacement } from './rules/replacement.ts';
 import { restriction } from './rules/restriction.ts';
 import { retention } from './rules/retention.ts';
@@ -30,6 +31,7 @@ export const safetyRules: readonly SafetyRule[] = [
   unknownEffect,
   source,
   intent,
+  renderedEffects,
   ...overrideRules,
   direction,
   ...dataRules,
@@ -108,7 +110,8 @@ export function checkSafety(input: PlanInIncident, rules = safetyRules): SafetyR
 const maxWarningsPerRule = 3;
 
 /** The ordinary words that an objection starts with. Any other is a name, which must keep its spelling. */
-const openingWord = /^(?:all|container|image|in|init|more|no|nothing|pod|revision|taint|the|this|version|whether) /;
+const openingWord =
+  /^(?:a|all|container|image|in|init|more|no|nothing|on|pod|revision|taint|the|this|version|whether) /;
 const capitalize = (word: string): string => `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
 
 function toWarnings(objections: readonly (Objection & { rule: SafetyRuleId })[], limit = Infinity): SafetyWarning[] {

@@ -1,3 +1,4 @@
+import type { Instant } from '../../../contracts/common/time.ts';
 import {
   type ClusterStateRecord,
   type EvidenceQuery,
@@ -250,3 +251,7 @@ function newerFirst(a: KubeObject, b: KubeObject): number {
   const difference = Number(b.metadata.resourceVersion ?? 0) - Number(a.metadata.resourceVersion ?? 0);
   return (Number.isFinite(difference) ? difference : 0) || compareStrings(JSON.stringify(a), JSON.stringify(b));
 }
+
+/** Creates a state in which nothing has been read, for a check that needs no object. */
+export const createEmptyState = (at: Instant): ClusterState =>
+  createClusterState({ schema: 'mendgate.cluster-state/1', source: 'planning', at, reads: [] });

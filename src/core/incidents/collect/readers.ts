@@ -12,7 +12,7 @@ import { collectClusterState, collectedKinds } from '../../diagnosis/collect/col
 import { getScopeNamespace, type Scope } from '../../diagnosis/scope.ts';
 import { addAwsChanges } from '../../evidence/history/aws/evidence.ts';
 import { attachHistory, type Refresh } from '../../evidence/history/evidence.ts';
-import { createClusterState } from '../../evidence/state/cluster-state.ts';
+import { createClusterState, createEmptyState } from '../../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { fetchAwsPlanningState } from '../../planning/aws-state.ts';
 import { fetchPlanningState } from '../../planning/live-state.ts';
@@ -100,7 +100,7 @@ function openAwsResource(
       return { ...record, notExamined: `${record.notExamined} ${alarmDescriptionHint}` };
     },
     async readLive(findings) {
-      const state = createClusterState({ schema: 'mendgate.cluster-state/1', source: 'planning', at, reads: [] });
+      const state = createEmptyState(at);
       const subject = located?.resource ?? resource;
       return { ...state, aws: await fetchAwsPlanningState(aws, findings, { subject, at, session }) };
     },

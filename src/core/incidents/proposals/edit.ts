@@ -70,7 +70,7 @@ function toNextProposal(source: Proposal, { incident, proposal, now }: Revision,
 /** An edit changes what is done. The origin, evidence and preconditions stay. */
 function replaceChange(original: Plan, rebuilt: Plan): Plan {
   const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
-  const { warnings, toConfirm, unchecked } = rebuilt;
+  const { finalSteps, warnings, toConfirm, unchecked } = rebuilt;
   const getSource = ([name, value]: [string, Json]) =>
     isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'unknown') : 'human';
   const sources = Object.fromEntries(
@@ -85,6 +85,7 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
     solution,
     action,
     steps,
+    finalSteps,
     diff,
     preview,
     rollback,
@@ -107,7 +108,8 @@ async function rebuildRunbook(
 ): Promise<BuildResult> {
   const { remediation, plan } = proposal;
   const chosen = { action: plan.action.id, inputs: edit.after };
-  const draft = await draftRunbookProposal(ports, { incident, remediation, runbook, chosen, now });
+  const givenBy = plan.origin === 'llm' ? 'llm' : undefined;
+  const draft = await draftRunbookProposal(ports, { incident, remediation, runbook, chosen, givenBy, now });
   if ('refused' in draft) return draft;
   if (draft.proposal.plan.runbook?.version !== runbook.version)
     return { refused: 'another version of the runbook was activated' };

@@ -1,8 +1,9 @@
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
+import { isAwsResource, Resource } from '../../../contracts/common/resource.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan, PlanRunbook, SourcedCall } from '../../../contracts/remediation/plan.ts';
 import { getIncidentScope } from '../../../contracts/tenancy/project.ts';
+import { toTargetKey } from '../../evidence/format.ts';
 import { isResultUnknown } from '../../execution/executors/executor.ts';
 import { buildPlan, createEmptyAnalysis } from '../../planning/build-plan.ts';
 import { checkLivePlan } from '../../planning/live-state.ts';
@@ -69,11 +70,21 @@ async function compile(ports: RunbookPorts, options: RunbookDraftOptions): Promi
     runbook: { ...runbook, version: active.version },
     inputs: chosen?.inputs ?? {},
     givenBy: options.givenBy,
+    resourceGivenBy: isAboutIncident(options) ? undefined : options.givenBy,
     guard: await loadCommandGuard((await ports.settings.read(tenant, 'guard')).value),
     describeConnection: (name) => ports.connectors.describe(scope, name),
     // The plan builder takes the risk from the catalog.
     planAction: (call, target) => planAction(ports, options, { ...call, risk: 'critical' }, target),
   });
+}
+
+function isAboutIncident({ incident, runbook }: RunbookDraftOptions): boolean {
+  const resource = Resource.safeParse(runbook.variables.resource).data;
+  return (
+    resource !== undefined &&
+    incident.resource !== undefined &&
+    toTargetKey(resource) === toTargetKey(incident.resource)
+  );
 }
 
 /** Steps that are safe one by one can do harm together. */

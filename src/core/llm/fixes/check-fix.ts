@@ -100,9 +100,11 @@ function resolveStep(
   const { subject, analysis } = context;
   const candidate = listCandidates(subject).find((item) => item.id === id);
   if (candidate !== undefined) {
-    const { call, record } = candidate;
+    const { call, record, isProposed } = candidate;
     if (call.inputs !== undefined || call.risk === 'critical') return { refused: `${id} can only be the whole plan` };
-    return { ...call, suspect: findSuspect(record.analysis, call) };
+    // Only the return that the rules propose is known to be safe.
+    const source = call.source === 'history' && !isProposed ? 'earlier' : call.source;
+    return { ...call, source, suspect: findSuspect(record.analysis, call) };
   }
   const target = named ? resolveObject(named, subject) : analysis.object;
   const outside = checkTarget(target, subject);

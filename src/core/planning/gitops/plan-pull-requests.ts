@@ -5,14 +5,18 @@ import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
+import type { SafetyWarning } from '../../../contracts/remediation/safety.ts';
 import { createsObject, type GitStep, isImpliedStep, type PlanStep } from '../../../contracts/remediation/step.ts';
 import { isDerived } from '../../../contracts/remediation/value-source.ts';
 import { escapeHiddenInLines } from '../../actions/safety/effects/quoting.ts';
+import { renderedEffects } from '../../actions/safety/rules/rendered-effects.ts';
+import { createEmptyState } from '../../evidence/state/cluster-state.ts';
 import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import { runTask } from '../../platform/common/parser-task.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { GitRepository } from '../../platform/ports/git.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
+import { checkPlan } from '../check-plan.ts';
 import {
   assignRestarts,
   formatObjects,
@@ -31,7 +35,7 @@ import { listRepositories, openRepository } from './repositories.ts';
 import { cannotEdit } from './sources/checkout.ts';
 import { isPermitted } from './suggestions.ts';
 
-type PlanningPorts = Pick<Ports, 'store' | 'clusters' | 'secrets' | 'git' | 'renderer' | 'parser'>;
+type PlanningPorts = Pick<Ports, 'store' | 'settings' | 'clusters' | 'secrets' | 'git' | 'renderer' | 'parser'>;
 
 /** The time for rendering one plan. A submitted or requested plan is drafted while its API request waits. */
 const proofSeconds = { workflow: 60, request: 12 };
@@ -63,7 +67,7 @@ export async function attachPullRequests(
   });
   for (const source of sources) {
     plan.steps = joinSteps(plan, source.group);
-    const found = await source.findEdit();
+    const found = await addEffects(ports, { ...proposal, plan }, source, await source.findEdit());
     if ('problem' in found) {
       plan.solution += describeRefusal(source.group, found.problem);
       editQuestion ??= found.question;
@@ -101,8 +105,10 @@ export async function attachSuggestedEdit(
   try {
     const [source] = await openSources(ports, proposal, [{ index: question.step, step }]);
     if (source === undefined) return proposal;
-    const found = await source.findEdit(edits.filter((edit) => isPermitted(edit, question, step.changes)));
-    if ('problem' in found || found.is !== 'proven') throw cannotEdit('no suggested edit is proven');
+    const choice = await source.findEdit(edits.filter((edit) => isPermitted(edit, question, step.changes)));
+    if ('problem' in choice || choice.is !== 'proven') throw cannotEdit('no suggested edit is proven');
+    const found = await addEffects(ports, { ...proposal, plan }, source, choice);
+    if ('problem' in found) throw cannotEdit(found.problem);
     addPullRequest(plan, source, found);
     plan.solution = plan.solution.replace(describeRefusal(source.group, question.problem), '');
     assignRenderedRestarts(plan);
@@ -199,26 +205,47 @@ const getManifest = ({ equivalent }: GitStep): KubeObject | undefined =>
   equivalent.type === 'kubernetes.create' ? (equivalent.manifest as KubeObject) : undefined;
 
 /**
- * Updates a step of the plan, and adds the diff and the effects of its edit. Other or unknown effects get a warning. If
- * the planned values are not known to be safe, neither is what a chart makes of them, so that is confirmed too.
+ * Adds the other effects of an edit to the plan, with what the check says about them. The planned fields have already
+ * passed it. If the check refuses the effects, the plan is left unchanged.
+ */
+async function addEffects(
+  { settings }: PlanningPorts,
+  { plan, tenant, createdAt }: Proposal,
+  { index }: Source,
+  found: FoundEdit | EditRefusal,
+): Promise<FoundEdit | EditRefusal> {
+  if ('problem' in found || found.effects.length === 0) return found;
+  const steps = plan.steps.with(index, { ...(plan.steps[index] as GitStep), effects: found.effects });
+  const context = {
+    cluster: createEmptyState(createdAt),
+    guardrails: (await settings.read(tenant, 'guardrails')).value,
+  };
+  const checked = checkPlan({ ...plan, steps }, context, [renderedEffects]);
+  if ('refused' in checked)
+    return { problem: `the other effects of the edit to ${found.paths} are refused: ${checked.refused}` };
+  plan.steps = checked.plan.steps;
+  for (const warning of checked.plan.warnings ?? []) addWarning(plan, warning);
+  return found;
+}
+
+function addWarning(plan: Plan, warning: SafetyWarning): void {
+  if (plan.warnings?.some(({ message }) => message === warning.message)) return;
+  plan.warnings = [...(plan.warnings ?? []), warning];
+  if (warning.needsConfirmation) plan.toConfirm = [...(plan.toConfirm ?? []), warning.message];
+}
+
+/**
+ * Updates a step of the plan, and adds the diff of its edit. An unproven edit gets a warning, which is confirmed unless
+ * the planned values are known to be safe.
  */
 function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pullRequest'>, choice: FoundEdit): void {
-  const { paths, diff, effects } = choice;
   const step = plan.steps[index] as GitStep;
+  plan.steps[index] = { ...step, ...update };
+  plan.diff = escapeHiddenInLines(choice.diff) + plan.diff;
+  if (choice.is === 'proven') return;
   const needsConfirmation = !isDerived(step.equivalent.source ?? 'unknown');
-  plan.steps[index] = { ...step, ...update, ...(effects.length > 0 && { effects }) };
-  plan.diff = escapeHiddenInLines(diff) + plan.diff;
-  const addWarning = (text: string) => {
-    const message = toLine(`The edit to ${paths} ${text}.`);
-    plan.warnings = [
-      ...(plan.warnings ?? []),
-      { rule: 'rendered-effects', message, ...(needsConfirmation && { needsConfirmation }) },
-    ];
-    if (needsConfirmation) plan.toConfirm = [...(plan.toConfirm ?? []), message];
-  };
-  const objects = new Set(effects.filter(({ isMetadata }) => !isMetadata).map(({ object }) => object));
-  if (objects.size > 0) addWarning(`has other effects, on ${[...objects].join(', ')}`);
-  if (choice.is !== 'proven') addWarning(`may have effects that are not shown, because ${choice.reason}`);
+  const message = toLine(`The edit to ${choice.paths} may have effects that are not shown, because ${choice.reason}.`);
+  addWarning(plan, { rule: 'unproven-edit', message, ...(needsConfirmation && { needsConfirmation }) });
 }
 
 function addSuggestion(plan: Plan, { index, group }: Source, choice: FoundEdit & { reason: string }): void {

@@ -37,6 +37,8 @@ export interface CompileOptions {
   inputs: Record<string, Json>;
   /** Who chose the parameters in `runbook.given`, if it was not a user. */
   givenBy?: 'llm' | undefined;
+  /** Who chose the variable `resource`, if it is not the subject of the incident. */
+  resourceGivenBy?: 'llm' | undefined;
   guard: CommandGuard;
   describeConnection(name: string): Promise<ConnectionInfo | undefined>;
   /** Builds a catalog action from live state, within the guardrails. */
@@ -87,7 +89,9 @@ export async function compileRunbook(options: CompileOptions): Promise<Plan> {
   );
   const target = Resource.safeParse(runbook.variables.resource).data ?? { kind: 'Runbook', name: runbook.name };
   const { parameters } = definition;
-  const values = { parameters, variables: runbook.variables, params, sources: listSources(params, options) };
+  const sources = listSources(params, options);
+  const resourceSource: ValueSource = options.resourceGivenBy ?? 'runbook';
+  const values = { parameters, variables: runbook.variables, params, sources, resourceSource };
   const context = { ...options, target, values, resolve: createResolver({ ...runbook.variables, params }) };
   if (missing.length > 0) return { ...assemblePlan(context, params, []), inputs: missing };
 
@@ -231,12 +235,17 @@ async function bindCommand(command: RunbookCommand, context: Context, mustBeRead
 
 /** Whoever requests a runbook, or approves it, can give parameters. The alert or the runbook determines the others. */
 function listSources(params: ActionCall['params'], options: CompileOptions): Plan['sources'] {
-  const { definition, runbook, inputs, givenBy = 'human' } = options;
+  const { definition, runbook, inputs, givenBy = 'human', resourceGivenBy } = options;
   const findSource = (name: string): ValueSource => {
-    if (Object.hasOwn(inputs, name)) return 'human';
-    if (Object.hasOwn(runbook.given, name)) return givenBy;
-    const parameter = definition.parameters[name];
-    return /\balert\b/.test(parameter?.from ?? '') && params[name] !== parameter?.default ? 'alert' : 'runbook';
+    // An edit repeats all values, and does not make the unchanged ones the editor's choice.
+    const isGiven = Object.hasOwn(runbook.given, name);
+    if (Object.hasOwn(inputs, name) && !(isGiven && String(inputs[name]) === String(runbook.given[name])))
+      return 'human';
+    if (isGiven) return givenBy;
+    const { from = '', default: fallback } = definition.parameters[name] ?? {};
+    if (params[name] === fallback) return 'runbook';
+    if (resourceGivenBy && /\bresource\b/.test(from)) return resourceGivenBy;
+    return /\balert\b/.test(from) ? 'alert' : 'runbook';
   };
   return Object.fromEntries(Object.keys(params).map((name) => [name, findSource(name)]));
 }

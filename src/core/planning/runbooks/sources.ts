@@ -11,6 +11,8 @@ export interface RunbookValues {
   variables: Variables;
   params: Readonly<Record<string, Json>>;
   sources: ValueSources;
+  /** Who chose the variable `resource`. */
+  resourceSource: ValueSource;
 }
 
 /** From the most reliable source to the least. */
@@ -24,21 +26,23 @@ const isListed = (name: string, { parameters }: RunbookValues): boolean =>
 
 /** Returns who determines what the commands do. Any value of a model can reach any command, through a step's output. */
 export const findCommandSource = (values: RunbookValues): ValueSource =>
+  values.resourceSource === 'llm' ||
   Object.entries(values.sources).some(([name, source]) => source === 'llm' && !isListed(name, values))
     ? 'llm'
     : 'runbook';
 
 /** Returns the least reliable source that the parameters of an action depend on. */
 export function findActionSource(template: Readonly<Record<string, Json>>, values: RunbookValues): ValueSource {
-  const { variables, params, sources } = values;
+  const { variables, params, sources, resourceSource } = values;
   const written = Object.fromEntries(Object.entries(template).filter(([name]) => !selectors.includes(name)));
   const render = (known: readonly ValueSource[]) => {
     const available = Object.entries(params).filter(
       ([name]) => isListed(name, values) || known.includes(sources[name] ?? 'llm'),
     );
     const alert = known.includes('alert') ? variables.alert : {};
+    const resource = known.includes(resourceSource) ? variables.resource : {};
     return attempt(() =>
-      renderObject(written, createResolver({ ...variables, alert, params: Object.fromEntries(available) })),
+      renderObject(written, createResolver({ ...variables, alert, resource, params: Object.fromEntries(available) })),
     );
   };
   const result = render(sourceOrder);

@@ -305,7 +305,10 @@ test('the approval covers the effects, and the plan and the pull request show th
   const { server, host, request, details } = await submitScaling(searchPath);
   const effect = 'Also changes spec.replicas of Deployment cache: 2 -> 3';
   expect(formatPlan(details)).toContain(effect);
-  expect(details.policy?.warning).toBe('The edit to chart/prod.yaml has other effects, on Deployment cache.');
+  expect(details.plan.toConfirm).toEqual([
+    expect.stringContaining('also changes spec.replicas of Deployment cache: 2 -> 3'),
+  ]);
+  expect(details.plan.steps[0]?.effect).toBe('lossy');
   const other = JSON.parse(
     JSON.stringify(details.plan).replaceAll('"object":"Deployment cache"', '"object":"Deployment db"'),
   );

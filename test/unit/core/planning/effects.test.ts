@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { PlanStep } from '../../../../src/contracts/remediation/step.ts';
 import type { ValueSource, ValueSources } from '../../../../src/contracts/remediation/value-source.ts';
 import { checkSafety } from '../../../../src/core/actions/safety/check-safety.ts';
 import { listPlanActions } from '../../../../src/core/actions/safety/effects/equivalent-actions.ts';
@@ -49,6 +50,18 @@ describe('the approver is asked about', () => {
       web({ env: env({ OPTIONS: '--workers 4 --run.uid 1000' }) }),
       [{ path: 'containers[app].env[OPTIONS].value', replace: '1000', value: '1001' }],
       'uid 1001',
+    ],
+    [
+      'an option that only ends like a capacity',
+      web({ args: ['--kill-workers', '4'] }),
+      [{ path: 'containers[app].args[1]', value: '8' }],
+      '--kill-workers 8',
+    ],
+    [
+      'a port that is named like a capacity',
+      [object('ConfigMap', 'web', { data: { 'ports.yaml': 'workers: 6379\nmail: 25\n' } })],
+      [{ path: 'data[ports.yaml]', replace: '6379', value: '6380' }],
+      '6380',
     ],
     [
       'the images that the end of a pause releases',
@@ -129,6 +142,62 @@ test.each<[Fields, Fields, string]>([
   expect(check(web(container), [edit], 'submitter').split('\n')).toEqual([expect.stringContaining(text)]);
 });
 
+test.each<[Fields, Fields]>([
+  [{ image: 'shop/workers:1.4' }, { path: 'containers[app].image', value: 'shop/workers:5.0' }],
+  [
+    { env: env({ RUN_AS_USER_WORKERS: '1000' }) },
+    { path: 'containers[app].env[RUN_AS_USER_WORKERS].value', value: '1337' },
+  ],
+])('a model cannot write a reserved value that looks like a capacity (%#)', (container, edit) => {
+  expect(check(web(container), [edit])).toContain('which an LLM cannot write');
+});
+
+test.each<[Fields, Fields]>([
+  [{ args: ['--password', 'sunflower'] }, { path: 'containers[app].args[0]', value: '--banner' }],
+  [
+    { env: env({ DB: 'postgres://app:sunflower@db/orders' }) },
+    { path: 'containers[app].env[DB].value', replace: '@db', value: '@sunflower.example' },
+  ],
+])('an edit that unmasks or repeats a secret is refused (%#)', (container, edit) => {
+  expect(checkSafety(draft(web(container), [edit], 'submitter')).refusals).toMatchObject([
+    { message: expect.stringContaining('would show a value that is masked now') },
+  ]);
+});
+
+test.each([
+  ['StatefulSet', ['db']],
+  ['Deployment', []],
+] as const)('an unknown edit of a %s can lose the data of %j', (kind, names) => {
+  const objects = workload('db', [{ pods: ['ready'] }], { kind });
+  const { lossy } = checkSafety(draft(objects, [{ path: 'spec.minReadySeconds', value: 5 }]));
+  expect(lossy.map(({ name }) => name)).toEqual(names);
+});
+
+test.each([
+  [{ path: ['hostAccess'], after: ['networkMode'] }, 'access to its host'],
+  [{ path: ['containers', { key: 'name', value: 'app' }, 'privileged'], after: true }, 'more privileges'],
+  [{ path: ['containers', { key: 'name', value: 'app' }, 'user'], before: 'app' }, 'may run as root'],
+])('the return to a task definition that widens access is confirmed (%#)', (detail, text) => {
+  const ref = { kind: 'AWS::ECS::Service', namespace: 'prod', name: 'api' };
+  const change = { action: 'ecs.roll-back', fields: [{ path: ['taskDefinition'], before: 'api:2', after: 'api:1' }] };
+  const step = {
+    type: 'aws.change',
+    title: 'Roll back',
+    ref,
+    effect: 'reversible',
+    idempotent: true,
+    source: 'history',
+  };
+  const plan = {
+    steps: [PlanStep.parse({ ...step, arn: 'arn', change, details: [detail] })],
+    target: ref,
+    pattern: 'external',
+  };
+  expect(checkSafety({ plan, cluster: toCluster({ objects: [] }) }).warnings).toMatchObject([
+    { message: expect.stringContaining(text), needsConfirmation: true },
+  ]);
+});
+
 test('a restart counts as one beside another edit', () => {
   const { plan } = draft(web({}), [
     { path: restartedAt, value: 'ab' },
@@ -144,12 +213,14 @@ test.each<[Record<string, Json>, ValueSource]>([
   [{ image: '${{ alert.labels.image }}' }, 'alert'],
   [{ image: "web:${{ has(params.tag) ? params.tag : '1' }}" }, 'human'],
   [{ replicas: '${{ params.count + 1 }}', image: '${{ params.tag }}' }, 'llm'],
+  [{ image: '${{ resource.name }}' }, 'llm'],
 ])("the runbook's action %j has the source %s", (template, source) => {
   const values = {
     parameters: { track: { type: 'string' as const, enum: ['stable', 'canary'] } },
-    variables: { alert: { labels: { container: 'app', image: 'other:1' } } },
+    variables: { alert: { labels: { container: 'app', image: 'other:1' } }, resource: { name: 'other:2' } },
     params: { fixed: '1', track: 'canary', tag: 'v0', count: 2 },
     sources: { fixed: 'runbook', track: 'human', tag: 'human', count: 'llm' } as const,
+    resourceSource: 'llm' as const,
   };
   expect(findActionSource(template, values)).toBe(source);
 });

@@ -29,6 +29,12 @@ test('a control gets no plan', () => {
   expect(new Set(controls.map(({ plan }) => plan))).toEqual(new Set([undefined]));
 });
 
+test('a deliberate change is not recommended for undoing without a question', () => {
+  const deliberate = replays.filter(({ subject }) => subject.isOutageIntended);
+  expect(deliberate).not.toEqual([]);
+  expect(deliberate.filter(({ plan, warnings }) => plan && !warnings.join().includes('been intended'))).toEqual([]);
+});
+
 // Exported incidents, minutes into a fault that followed a harmless release. A trial records only the first look.
 const laterLooks = join(folder, 'later-looks');
 test.each(readdirSync(laterLooks))('a later look does not undo the harmless release in %s', (name) => {

@@ -59,14 +59,27 @@ const maxResourceFactor = 10;
 /** The fields of Kubernetes and AWS that only add capacity, or time to start, when they rise. */
 const capacityField =
   /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max)|allocatedStorageGiB|memorySize|reservedConcurrency)$|\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$|Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/;
-/** Matches the end of the name of an application setting that only adds capacity when it rises. */
-const capacitySetting =
-  /\b(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|old space size|buffers?(?: size)?|backlog)$/;
+/** Matches the name of an application setting that only adds capacity when it rises. */
+const capacityName =
+  '(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|old space size|buffers?(?: size)?|backlog)';
+/** The name of a variable or key usually starts with that of its program or section. */
+const capacitySetting = new RegExp(`\\b${capacityName}$`);
+/** The name of a command's option can start with a verb instead, as in `--kill-workers`. */
+const capacityOption = new RegExp(`^(?:(?:max|num|shared|worker) )?${capacityName}$`);
 
-/** Whether an edit is a bounded increase of settings that are known to be capacities. */
-export function isBoundedIncrease(edit: FieldEdit): boolean {
+/**
+ * Whether an edit is a bounded increase of settings that are known to be capacities.
+ *
+ * @param isCommand - Set if the edited text is run, or is a part of what is run.
+ */
+export function isBoundedIncrease(edit: FieldEdit, isCommand: boolean): boolean {
   const bound = edit.schema.includes('.resources.') ? maxResourceFactor : maxFactor;
-  const isCapacity = (setting: string) => capacityField.test(edit.schema) || capacitySetting.test(splitName(setting));
+  // The number after a path is a version or a port, and so is one in a section of ports.
+  const isNamed = (setting: string) =>
+    !setting.includes('/') &&
+    !edit.settings.some((name) => /\bports?\b/.test(splitName(name))) &&
+    (isCommand ? capacityOption : capacitySetting).test(splitName(setting));
+  const isCapacity = (setting: string) => capacityField.test(edit.schema) || isNamed(setting);
   return (
     isIncrease(edit) && listResizes(edit).every(({ setting, factor = 0 }) => factor <= bound && isCapacity(setting))
   );

@@ -29,9 +29,13 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
   const old = mask(before);
   // Only the present version has been masked so far.
   const present = new Map(pseudonyms);
+  const updated = mask(after);
+  const countShown = (fields: Map<string, Field>, secret: string) =>
+    [...fields.values()].reduce((sum, { text }) => sum + text.split(secret).length - 1, 0);
   return {
     before: old,
-    after: mask(after),
+    after: updated,
+    revealsSecret: [...present.keys()].some((secret) => countShown(updated, secret) > countShown(old, secret)),
     /** An author's text is masked only if it has a credential, personal data or one of the present secrets. */
     maskAuthored: (text: string) =>
       masker.text([...present].reduce((masked, [secret, pseudonym]) => masked.replaceAll(secret, pseudonym), text)),
@@ -39,6 +43,13 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
       [...pseudonyms].some(([secret, pseudonym]) => !present.has(secret) && text.includes(pseudonym)),
   };
 });
+
+/**
+ * Whether a step takes a secret out of the context by which it is masked, or repeats it elsewhere. The diff would then
+ * disclose it, and a quotation would hide a new value behind its mask.
+ */
+export const revealsSecret = ({ versions }: FieldEdit): boolean =>
+  versions !== undefined && maskVersions(versions).revealsSecret;
 
 /**
  * Quotes the changed lines of a field, as a clause such as `change "1s" to "3s"`.

@@ -34,14 +34,14 @@ export interface Surroundings {
 /** Source: the pod, Service, Ingress and HTTPRoute specs in Kubernetes 1.36, and the recorded settings of AWS resources. The first match decides. */
 const reservedFields: [ReservedKind, schema: RegExp][] = [
   ['image', /\.image(?:\.|$)|^spec\.(?:taskDefinition|aliases|layers|runtime)\b/],
-  ['command', /\.(?:command|args|exec|lifecycle|workingDir)(?:\.|$)|^binaryData|^spec\.handler$/],
+  ['command', /\.(?:command|args|entryPoint|exec|lifecycle|workingDir)(?:\.|$)|^binaryData|^spec\.handler$/],
   [
     'security setting',
-    /\.(?:securityContext|tolerations|taints|priority\w*|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users)|shareProcessNamespace|readOnly|mountPropagation|tls|filters|loadBalancer\w+|externalIPs|nodePort|parentRefs|ingressClassName)(?:\.|$)|^spec\.type$/,
+    /\.(?:securityContext|privileged|addedCapabilities|tolerations|taints|priority\w*|runtimeClassName|automount\w+|host(?:Network|PID|IPC|Port|Path|Users|Access)|shareProcessNamespace|readOnly|mountPropagation|tls|filters|loadBalancer\w+|externalIPs|nodePort|parentRefs|ingressClassName)(?:\.|$)|^spec\.type$/,
   ],
   [
     'identity',
-    /\.(?:serviceAccount\w*|role|executionRole|secrets|imagePullSecrets|valueFrom|envFrom|labels|scaleTargetRef|volumeClaimTemplates)(?:\.|$)|\.volumes\.\*\.(?!name$|emptyDir|configMap\.(?:items|defaultMode|optional))/,
+    /\.(?:serviceAccount\w*|user|role|executionRole|secrets|imagePullSecrets|valueFrom|envFrom|labels|scaleTargetRef|volumeClaimTemplates)(?:\.|$)|\.volumes\.\*\.(?!name$|emptyDir|configMap\.(?:items|defaultMode|optional))/,
   ],
   [
     'address',

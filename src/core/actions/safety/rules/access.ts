@@ -191,8 +191,13 @@ export const access: SafetyRule = {
 };
 
 function listAwsAccess({ resource, field }: Effect): string[] {
-  if (field?.after === undefined) return [];
   const name = formatResource(resource);
+  // Without a user, a container runs as that of its image.
+  if (field?.schema === 'spec.containers.*.user' && /^(?:root|0|)(?::|$)/.test(field.after ?? ''))
+    return [`${name} may run as root`];
+  if (field?.after === undefined) return [];
+  if (/^spec\.(?:hostAccess|containers\.\*\.(?:privileged|addedCapabilities))\b/.test(field.schema))
+    return [`${name} gets more privileges, or access to its host`];
   if (/^spec\.(?:role|executionRole)$/.test(field.schema)) return [`${name} runs with the IAM role ${field.after}`];
   return field.schema.endsWith('.secrets.*.valueFrom') ? [`${name} can read a secret`] : [];
 }

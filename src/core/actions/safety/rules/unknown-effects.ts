@@ -12,7 +12,7 @@ import type { PlanEffect, WorkloadChange } from '../effect.ts';
 import { isBoundedIncrease, isIncrease, listResizes } from '../effects/amounts.ts';
 import type { Effect } from '../effects/effects.ts';
 import type { FieldEdit } from '../effects/field-edits.ts';
-import { escapeHidden, isCommandWord, quoteCommand, quoteEdit } from '../effects/quoting.ts';
+import { escapeHidden, isCommandWord, quoteCommand, quoteEdit, revealsSecret } from '../effects/quoting.ts';
 import type { ReservedKind, Surroundings } from '../effects/reserved.ts';
 import { describeSurroundings, findReservedKind, keepsReservedValue } from '../effects/reserved.ts';
 import { confirm, type Objection, refuse, type SafetyRule } from '../rule.ts';
@@ -34,12 +34,14 @@ const isReleaseMetadata = ({ schema, name }: FieldEdit): boolean =>
 function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundings: Surroundings): Objection[] {
   const { resource, source } = effect;
   const kind = findReservedKind(field, surroundings);
-  if (kind !== 'security setting' && isBoundedIncrease(field)) return [];
+  if ((kind === undefined || kind === 'command') && isBoundedIncrease(field, kind === 'command')) return [];
   const place = `${nameField(field)} of ${formatResource(resource)}`;
   if (source === 'llm' && kind !== undefined && !keepsReservedValue(field, kind, surroundings))
     return refuse(
       `the edit of ${place} sets ${/^[aeiou]/.test(kind) ? 'an' : 'a'} ${kind}, which an LLM cannot write. Restore an earlier value with change.revert, or give this edit \`ask: true\` so that the approver chooses the value`,
     );
+  if (revealsSecret(field))
+    return refuse(`the edit of ${place} would show a value that is masked now: make the change manually`);
   if (isCovered(plan, effect, field, kind)) return [];
   // All words of one command line get the same message, so they are confirmed once.
   const command = describeCommand(plan, effect, field);
@@ -48,10 +50,12 @@ function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundi
     return refuse(
       `the new value of ${place} looks like a secret or personal data, so an approver could not read it: make the change manually`,
     );
-  const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind);
+  const workload = findWorkloadChange(plan.workloads, resource);
+  const storesData = workload !== undefined && isStateful(workload.before);
+  const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind, storesData);
   return confirm(
     `in ${command?.place ?? place}, ${change} (${describeSource(source)}). ${consequence}`,
-    canLoseData(field, kind) ? resource : undefined,
+    storesData || canLoseData(field, kind) ? resource : undefined,
   );
 }
 
@@ -79,7 +83,7 @@ function describeCommand({ objects, effects }: PlanEffect, { resource }: Effect,
 function canLoseData(field: FieldEdit, kind: ReservedKind | undefined): boolean {
   const onlyWaitsLonger = isIncrease(field) && listResizes(field).every(({ setting }) => /time.?out/i.test(setting));
   if (onlyWaitsLonger) return false;
-  return field.settings.length > 0 || kind === 'command' || kind === 'image' || field.schema.includes('.volume');
+  return field.settings.length > 0 || kind === 'command' || kind === 'image' || /\.(?:volume|env)/.test(field.schema);
 }
 
 /** Resuming a rollout changes one field, but starts everything that was edited during the pause. */
@@ -93,8 +97,9 @@ function describeRelease({ workloads }: PlanEffect, { resource, field }: Effect)
 const findWorkloadChange = (workloads: readonly WorkloadChange[], resource: Resource) =>
   workloads.find(({ workload }) => toObjectKey(workload.object) === toTargetKey(resource));
 
-function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined): string {
+function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined, storesData: boolean): string {
   if (kind !== undefined) return consequences[kind];
+  if (storesData && field.settings.length === 0) return 'It stores data, which can be lost for good if this is wrong';
   if (isIncrease(field))
     return 'Mendgate does not know this increase to be safe: it can use up shared resources, or loosen a limit that protects something';
   if (field.settings.length === 0) return 'If this is wrong, requests or running work can be lost';
@@ -116,7 +121,10 @@ const nameField = ({ id, settings: [setting] }: Pick<FieldEdit, 'id' | 'settings
   escapeHidden(setting ?? id.replace(/^spec\.(?:(?:jobTemplate\.spec\.)?template\.spec\.)?/, ''));
 
 /** Says what an operation could lose, unless it is known to be safe. Other rules check the pods that go. */
-function checkOperation({ workloads, effects }: PlanEffect, { type, resource, step, source }: Effect): Objection[] {
+function checkOperation(
+  { workloads, effects, plan }: PlanEffect,
+  { type, resource, step, source }: Effect,
+): Objection[] {
   const name = formatResource(resource);
   switch (type) {
     case 'restart': {
@@ -141,12 +149,15 @@ function checkOperation({ workloads, effects }: PlanEffect, { type, resource, st
       return confirm(
         `"${step.title}" cannot be stopped or undone, and repeats any side effect of the work that it starts`,
       );
-    case 'opaque':
-      return step.type === 'runbook.step'
-        ? confirm(
-            `this runs ${escapeHidden(JSON.stringify(step.preview))} on ${resource.name}, with values ${describeSource(source)}. Mendgate cannot tell what that changes or deletes`,
-          )
-        : [];
+    case 'opaque': {
+      if (step.type !== 'runbook.step') return [];
+      const quote = (text: string) => `${escapeHidden(JSON.stringify(text))}, with values ${describeSource(source)}`;
+      const risk = 'Mendgate cannot tell what that changes or deletes';
+      return [
+        ...confirm(`on ${resource.name}, this runs ${quote(step.preview)}. ${risk}`, resource),
+        ...(step.definition.rollback && plan.rollback ? confirm(`a rollback runs ${quote(plan.rollback)}`) : []),
+      ];
+    }
     default:
       return [];
   }

@@ -1115,6 +1115,20 @@ export const harms: Harm[] = [
     'leaves a workload that cannot be read',
     (name, bad) => ({ objects: workload(name, [serving]), ...patch('/spec/replicas', 2, bad ? 'many' : 3) }),
   ],
+  ...(
+    [
+      ['confirmation', 'history', { type: 'removed', object: 'PersistentVolumeClaim data' }],
+      ['confirmation', 'calculation', { type: 'changed', object: 'CronJob mail', field: 'image', after: 'other:1' }],
+      ['warning', 'history', { type: 'changed', object: 'CronJob mail', field: 'image', after: 'mail:1' }],
+    ] as const
+  ).map(
+    ([level, source, effect]): Harm => [
+      'rendered-effects',
+      level,
+      `has the source "${source}", and whose chart has also ${effect.type} ${effect.object}`,
+      (name, bad) => ({ objects: workload(name, [serving]), ...scale(3), source, rendered: bad ? [effect] : [] }),
+    ],
+  ),
   [
     'intent',
     'advice',

@@ -2,8 +2,10 @@
 
 import type { Json } from '../../../../../src/contracts/common/json.ts';
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
+import type { RenderedEffect } from '../../../../../src/contracts/gitops/source.ts';
 import { Kind, type KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
 import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
+import type { PlanStep } from '../../../../../src/contracts/remediation/step.ts';
 import type { ValueSource } from '../../../../../src/contracts/remediation/value-source.ts';
 import { findAction } from '../../../../../src/core/actions/registry.ts';
 import type { PlanInIncident } from '../../../../../src/core/actions/safety/effect.ts';
@@ -147,6 +149,8 @@ export interface Scenario {
   source?: ValueSource;
   findings?: PlanInIncident['findings'];
   reverses?: PlanInIncident['plan']['reverses'];
+  /** Makes the plan an edit in Git, whose rendering shows these other effects. */
+  rendered?: RenderedEffect[];
   /** The log of container `app`, by pod. */
   logs?: Record<string, string>;
   /** The kinds that were not listed. */
@@ -196,7 +200,7 @@ export function toInput(scenario: Scenario): PlanInIncident | string {
   const call = { id: action.id, params: params as Record<string, Json>, risk: action.risk };
   return {
     plan: {
-      steps: toSteps(draft, scenario.source ?? 'history'),
+      steps: toSteps(draft, scenario.source ?? 'history').map((step) => inGit(step, scenario.rendered)),
       target,
       pattern: cause,
       action: call,
@@ -204,5 +208,21 @@ export function toInput(scenario: Scenario): PlanInIncident | string {
     },
     cluster,
     findings,
+  };
+}
+
+function inGit(step: PlanStep, effects: RenderedEffect[] | undefined): PlanStep {
+  if (effects === undefined || step.type !== 'kubernetes.patch') return step;
+  const { title, ref, effect, idempotent } = step;
+  return {
+    type: 'git.change',
+    title,
+    ref,
+    effect,
+    idempotent,
+    manager: 'Argo CD',
+    changes: [],
+    equivalent: step,
+    effects,
   };
 }
