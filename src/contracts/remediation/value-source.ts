@@ -16,6 +16,7 @@ export const ValueSource = z.enum([
   'alert',
   'submitter',
   'llm',
+  'llm-target',
   // Stored before sources were recorded.
   'unknown',
 ]);
@@ -40,6 +41,7 @@ const descriptions: Record<ValueSource, string> = {
   alert: 'from the text of the alert',
   submitter: 'chosen by the submitter',
   llm: 'chosen by the LLM',
+  'llm-target': 'from the runbook, for a resource that the LLM chose',
   unknown: 'of unknown origin',
 };
 

@@ -8,8 +8,8 @@ import {
   SequenceStep,
   sequenceActionId,
 } from '../../contracts/remediation/sequence.ts';
-import type { ValueSource, ValueSources } from '../../contracts/remediation/value-source.ts';
-import { listChangedFields, overwritesEdit } from '../evidence/changes/fields.ts';
+import { isDerived, type ValueSource, type ValueSources } from '../../contracts/remediation/value-source.ts';
+import { listChangedFields, listFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Action, ActionDraft, Write } from './action.ts';
@@ -77,13 +77,18 @@ function attributeWrite(write: Write, source: ValueSource): Write {
   return { ...write, source, fieldSources: { ...fieldSources, ...write.fieldSources } };
 }
 
-/** A later edit can move the elements of a list, so positions are not attributed if both writes have some. */
-function joinSources(earlier: ValueSources = {}, later: ValueSources = {}): ValueSources {
+/**
+ * Joins the sources of two writes that result in `object`. A later edit can move the elements of a list, so if both
+ * have edited some, every element counts as coming from the least reliable of their sources.
+ */
+function joinSources(object: KubeObject, earlier: ValueSources = {}, later: ValueSources = {}): ValueSources {
+  const joined = { ...earlier, ...later };
   const isPosition = (id: string) => id.includes('.#');
-  const mayHaveMoved = [earlier, later].every((sources) => Object.keys(sources).some(isPosition));
-  return Object.fromEntries(
-    Object.entries({ ...earlier, ...later }).filter(([id]) => !(mayHaveMoved && isPosition(id))),
-  );
+  if (![earlier, later].every((sources) => Object.keys(sources).some(isPosition))) return joined;
+  const sources = [earlier, later].flatMap(Object.entries).flatMap(([id, source]) => (isPosition(id) ? source : []));
+  const source = sources.find((item) => item === 'llm') ?? sources.find((item) => !isDerived(item)) ?? sources[0];
+  const positions = [...Object.keys(joined), ...listFields(object).keys()].filter(isPosition);
+  return { ...joined, ...Object.fromEntries(positions.map((id) => [id, source])) };
 }
 
 function withWrites(cluster: ClusterState, writes: readonly Write[]): ClusterState {
@@ -118,10 +123,10 @@ function addWrite(writes: readonly Write[], write: Write): Write[] {
   if (write.verb === 'evict') return [...writes, write];
   if (earlier === undefined || !isEdit(write)) return [...others, write];
   const object = getWrittenObject(write);
-  // A field whose source is not recorded then has that of the whole sequence, which is its least reliable one.
+  // A field without a recorded source is part of the creation, or else has the least reliable source of the sequence.
   const sources = {
     source: earlier.verb === 'patch' ? undefined : earlier.source,
-    fieldSources: joinSources(earlier.fieldSources, write.fieldSources),
+    fieldSources: joinSources(object, earlier.fieldSources, write.fieldSources),
   };
   if (earlier.verb !== 'patch')
     return writes.map((other) => (other === earlier ? { ...earlier, ...sources, object } : other));

@@ -14,6 +14,7 @@ export const sourceReliability: Readonly<Record<ValueSource, number>> = {
   estimate: 0.75,
   alert: 0.75,
   llm: 0.75,
+  'llm-target': 0.75,
   submitter: 0.65,
   unknown: 0.65,
 };

@@ -22,7 +22,7 @@ import { findLastGoodRevision } from '../evidence/cluster/workloads/revisions.ts
 import { getClusterState } from '../evidence/state/cluster-state.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { buildPlan, toSteps } from './build-plan.ts';
-import { addIntents } from './intent.ts';
+import { addIntents } from './intent/intent.ts';
 import { appendManualCommand } from './manual-commands.ts';
 import { addOtherFaults } from './other-faults.ts';
 

@@ -3,8 +3,6 @@
 
 import { type FieldDiff, formatFieldPath } from '../../../contracts/changes/change.ts';
 import { parseQuantity } from '../../../contracts/kubernetes/quantity.ts';
-import { listKnown } from '../../actions/edit.ts';
-import { memoizeByState } from '../../evidence/state/list-cache.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { runningStages as running, type Stage } from './failures.ts';
 
@@ -89,16 +87,6 @@ export function hasEffect(field: FieldDiff, kind: string, selectedLabels: Readon
   if (kind !== 'Service' && !field.path.includes('metadata')) return true;
   return weighField(field, { kind, selectedLabels, stages: new Set(running), containers: new Set() }) > unlikely;
 }
-
-/** Lists the label keys that the Services and NetworkPolicies of a namespace select by. */
-export const listSelectedLabels = memoizeByState((cluster, namespace: string | undefined): ReadonlySet<string> => {
-  const listKeys = (value: unknown): string[] =>
-    Object.entries(value !== null && typeof value === 'object' ? value : {}).flatMap(([name, inner]) =>
-      name === 'selector' || name === 'matchLabels' ? Object.keys(asRecord(inner)) : listKeys(inner),
-    );
-  const objects = (['Service', 'NetworkPolicy'] as const).flatMap((kind) => listKnown(cluster, kind, namespace));
-  return new Set(objects.flatMap(({ spec }) => listKeys(spec)));
-});
 
 const isAt = ({ stages }: FieldContext, wanted: readonly Stage[]): boolean => wanted.some((stage) => stages.has(stage));
 

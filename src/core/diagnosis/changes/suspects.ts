@@ -7,6 +7,7 @@ import { changeCause } from '../../../contracts/changes/revert.ts';
 import { likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { revertFields } from '../../evidence/changes/revert.ts';
+import { listSelectedLabels } from '../../evidence/cluster/network/selected-labels.ts';
 import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTargetKey } from '../../evidence/format.ts';
@@ -15,7 +16,7 @@ import { addCoupledFields } from './coupled-fields.ts';
 import type { Difference } from './differences.ts';
 import { listDifferences } from './differences.ts';
 import { describeFailure } from './failures.ts';
-import { hasEffect, listSelectedLabels } from './field-weight.ts';
+import { hasEffect } from './field-weight.ts';
 import type { RankedRelease } from './rank-releases.ts';
 import { maxGapSeconds, refersTo } from './releases.ts';
 

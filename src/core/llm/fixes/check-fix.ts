@@ -24,7 +24,7 @@ import { toTarget } from '../../evidence/finding.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { parsePods } from '../../evidence/state/parse.ts';
 import { buildPlan, toSteps } from '../../planning/build-plan.ts';
-import { addIntent } from '../../planning/intent.ts';
+import { addIntent } from '../../planning/intent/intent.ts';
 import { toRunbookActionId } from '../../planning/runbooks/compile.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import type { InvestigationSubject } from '../investigation/subject.ts';

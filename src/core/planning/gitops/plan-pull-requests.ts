@@ -206,7 +206,7 @@ const getManifest = ({ equivalent }: GitStep): KubeObject | undefined =>
 
 /**
  * Adds the other effects of an edit to the plan, with what the check says about them. The planned fields have already
- * passed it. If the check refuses the effects, the plan is left unchanged.
+ * passed it. If the check refuses the effects, there is no pull request.
  */
 async function addEffects(
   { settings }: PlanningPorts,
@@ -221,8 +221,16 @@ async function addEffects(
     guardrails: (await settings.read(tenant, 'guardrails')).value,
   };
   const checked = checkPlan({ ...plan, steps }, context, [renderedEffects]);
-  if ('refused' in checked)
-    return { problem: `the other effects of the edit to ${found.paths} are refused: ${checked.refused}` };
+  if ('refused' in checked) {
+    const problem = `the other effects of the edit to ${found.paths} are refused: ${checked.refused.replace(/\.$/, '')}`;
+    // The user can still commit the change, and must know what else it does.
+    addWarning(plan, {
+      rule: 'refused-edit',
+      message: toLine(`Take care, because ${problem}.`),
+      needsConfirmation: true,
+    });
+    return { problem };
+  }
   plan.steps = checked.plan.steps;
   for (const warning of checked.plan.warnings ?? []) addWarning(plan, warning);
   return found;

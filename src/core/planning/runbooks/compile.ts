@@ -18,7 +18,7 @@ import { redactText } from '../../platform/common/redaction.ts';
 import type { CommandGuard } from '../../policy/command-guard/guard.ts';
 import { assertPermitted, renderCommand } from './commands/render.ts';
 import { resolveParameters } from './parameters.ts';
-import { findActionSource, findCommandSource, type RunbookValues } from './sources.ts';
+import { findCommandSource, findStepSource, type RunbookValues } from './sources.ts';
 import {
   createResolver,
   createRunbookError,
@@ -157,7 +157,7 @@ async function compileAction(id: string, step: RunbookStep, context: Context): P
   const location = { region: resource.region, account: resource.account };
   const target = step.target ? Resource.parse({ ...location, ...Object.fromEntries(fields) }) : resource;
   const params = renderObject(step.with ?? {}, resolve);
-  const source = findActionSource(step.with ?? {}, context.values);
+  const source = findStepSource(step, context.values);
   const action = await context.planAction({ id, params, source }, target);
   const pause = step.checkpoint ? [buildPause(`Checkpoint: ${step.name}`, step, action.preview, context)] : [];
   return {

@@ -1,7 +1,7 @@
 // Who chose the values of a runbook's plan. Activating a runbook approves its own text, but not what is filled in later.
 import type { Json } from '../../../contracts/common/json.ts';
 import type { ValueSource, ValueSources } from '../../../contracts/remediation/value-source.ts';
-import type { RunbookDefinition } from '../../../contracts/runbooks/definition.ts';
+import type { RunbookDefinition, RunbookStep } from '../../../contracts/runbooks/definition.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { attempt, createResolver, renderObject, type Variables } from './template.ts';
 
@@ -32,7 +32,7 @@ export const findCommandSource = (values: RunbookValues): ValueSource =>
     : 'runbook';
 
 /** Returns the least reliable source that the parameters of an action depend on. */
-export function findActionSource(template: Readonly<Record<string, Json>>, values: RunbookValues): ValueSource {
+function findActionSource(template: Readonly<Record<string, Json>>, values: RunbookValues): ValueSource {
   const { variables, params, sources, resourceSource } = values;
   const written = Object.fromEntries(Object.entries(template).filter(([name]) => !selectors.includes(name)));
   const render = (known: readonly ValueSource[]) => {
@@ -47,4 +47,13 @@ export function findActionSource(template: Readonly<Record<string, Json>>, value
   };
   const result = render(sourceOrder);
   return sourceOrder.find((_, index) => isJsonEqual(render(sourceOrder.slice(0, index + 1)), result)) ?? 'llm';
+}
+
+/** Returns the source of a step's action. A runbook's values are known to be safe only where its author aimed them. */
+export function findStepSource({ with: params = {}, target }: RunbookStep, values: RunbookValues): ValueSource {
+  const source = findActionSource(params, values);
+  const targetSource = target
+    ? findActionSource({ target: Object.values(target).map(String) }, values)
+    : values.resourceSource;
+  return source === 'runbook' && targetSource === 'llm' ? 'llm-target' : source;
 }

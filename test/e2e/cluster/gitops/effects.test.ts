@@ -313,15 +313,15 @@ test('the approval covers the effects, and the plan and the pull request show th
     JSON.stringify(details.plan).replaceAll('"object":"Deployment cache"', '"object":"Deployment db"'),
   );
   expect(computePlanHash(other)).not.toBe(computePlanHash(details.plan));
-  await server.approve(request, 'ada');
+  await server.approve(request, 'ada', { confirm: true });
   expect((await server.until('a pull request', async () => host.pulls[0])).body).toContain(effect);
 });
 
-test('a revert that cannot be rendered has a warning', async () => {
+test('a revert that cannot be rendered is confirmed', async () => {
   const commits = [3, 2].map((count) => ({ 'chart/prod.yaml': `web:\n  replicas: ${count}\n` }));
-  const { plan, policy } = (await submitScaling('', ...commits)).details;
+  const { plan } = (await submitScaling('', ...commits)).details;
   expect(plan.steps[0]).toHaveProperty('pullRequest.unprovenReason');
-  expect(policy?.warning ?? '').toMatch(/effects that are not shown.*helm is not installed/);
+  expect(plan.toConfirm).toEqual([expect.stringMatching(/effects that are not shown.*helm is not installed/)]);
 });
 
 test('a suggested diff shows the effects that were rendered', async () => {

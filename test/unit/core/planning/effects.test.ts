@@ -7,7 +7,7 @@ import type { ValueSource, ValueSources } from '../../../../src/contracts/remedi
 import { checkSafety } from '../../../../src/core/actions/safety/check-safety.ts';
 import { listPlanActions } from '../../../../src/core/actions/safety/effects/equivalent-actions.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
-import { findActionSource } from '../../../../src/core/planning/runbooks/sources.ts';
+import { findStepSource } from '../../../../src/core/planning/runbooks/sources.ts';
 import { guardrails } from '../../../support/llm/store-world.ts';
 import { type Fields, object, toCluster, toInput, toTarget, workload } from '../actions/safety/world.ts';
 
@@ -56,6 +56,12 @@ describe('the approver is asked about', () => {
       web({ args: ['--kill-workers', '4'] }),
       [{ path: 'containers[app].args[1]', value: '8' }],
       '--kill-workers 8',
+    ],
+    [
+      'a word of a script that is no option',
+      web({ args: ['dump | nc workers 9000'] }),
+      [{ path: 'containers[app].args[0]', replace: '9000', value: '9001' }],
+      'nc workers 9001',
     ],
     [
       'a port that is named like a capacity',
@@ -198,6 +204,13 @@ test.each([
   ]);
 });
 
+test('an earlier version label is confirmed only if a Service selects by it', () => {
+  const service = object('Service', 'public', { spec: { selector: { version: 'admin' } } });
+  const edits = [{ path: 'spec.template.metadata.labels[version]', value: 'admin' }];
+  expect(check([...web({}), service], edits, 'earlier')).toContain('"admin"');
+  expect(check(web({}), edits, 'earlier')).toBe('');
+});
+
 test('a restart counts as one beside another edit', () => {
   const { plan } = draft(web({}), [
     { path: restartedAt, value: 'ab' },
@@ -222,5 +235,8 @@ test.each<[Record<string, Json>, ValueSource]>([
     sources: { fixed: 'runbook', track: 'human', tag: 'human', count: 'llm' } as const,
     resourceSource: 'llm' as const,
   };
-  expect(findActionSource(template, values)).toBe(source);
+  const step = { name: 'Fix', with: template, target: { kind: 'Deployment', name: 'web' } };
+  expect(findStepSource(step, values)).toBe(source);
+  for (const target of [undefined, { kind: 'Deployment', name: '${{ params.count }}' }])
+    expect(findStepSource({ ...step, target }, values)).toBe(source === 'runbook' ? 'llm-target' : source);
 });

@@ -59,9 +59,13 @@ const maxResourceFactor = 10;
 /** The fields of Kubernetes and AWS that only add capacity, or time to start, when they rise. */
 const capacityField =
   /^spec\.(?:replicas|m(?:in|ax)Replicas|desiredCount|size\.(?:desired|max)|allocatedStorageGiB|memorySize|reservedConcurrency)$|\.resources\.(?:limits|requests)\.(?:cpu|memory|storage|\*)$|\.emptyDir\.sizeLimit$|Probe\.(?:timeoutSeconds|initialDelaySeconds|periodSeconds|failureThreshold)$/;
+
+/** Whether an edit raises a capacity of Kubernetes or AWS, however far. */
+export const isCapacityIncrease = (edit: FieldEdit): boolean => capacityField.test(edit.schema) && isIncrease(edit);
+
 /** Matches the name of an application setting that only adds capacity when it rises. */
 const capacityName =
-  '(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|old space size|buffers?(?: size)?|backlog)';
+  '(?:pool size|(?:db|connection|thread) pool|max ?conn(?:ection)?s|worker connections|workers|threads|concurrency|processes|max children|xmx|heap(?: size)?|max ?memory|memory limit|gomemlimit|old space size|buffers?(?: size)?|backlog)';
 /** The name of a variable or key usually starts with that of its program or section. */
 const capacitySetting = new RegExp(`\\b${capacityName}$`);
 /** The name of a command's option can start with a verb instead, as in `--kill-workers`. */
@@ -77,6 +81,7 @@ export function isBoundedIncrease(edit: FieldEdit, isCommand: boolean): boolean 
   // The number after a path is a version or a port, and so is one in a section of ports.
   const isNamed = (setting: string) =>
     !setting.includes('/') &&
+    (!isCommand || setting.startsWith('-')) &&
     !edit.settings.some((name) => /\bports?\b/.test(splitName(name))) &&
     (isCommand ? capacityOption : capacitySetting).test(splitName(setting));
   const isCapacity = (setting: string) => capacityField.test(edit.schema) || isNamed(setting);

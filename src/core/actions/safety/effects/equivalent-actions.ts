@@ -10,9 +10,10 @@ import { listEffects } from './effects.ts';
 const actionsByField: [field: RegExp, action: string][] = [
   [/ spec\.replicas$/, 'workload.scale'],
   [/ spec\.paused$/, 'rollout.resume'],
-  [/ spec\.strategy\b/, 'workload.set-strategy'],
-  [/ontainers\.\*\.resources\b/, 'workload.set-resources'],
-  [/ontainers\.\*\.image/, 'workload.set-image'],
+  [/ spec\.(?:strategy|updateStrategy)\b/, 'workload.set-strategy'],
+  [/(?:ontainers\.\*|template\.spec)\.resources\b/, 'workload.set-resources'],
+  // Rendering reports a new container as one field.
+  [/ontainers\.\*(?:\.image|$)/, 'workload.set-image'],
   [/ontainers\.\*\.\w+Probe\b/, 'workload.set-probe'],
   [/ontainers\.\*\.env/, 'workload.set-env'],
   [/ontainers\.\*\.(?:command|args|lifecycle)\b/, 'workload.set-command'],

@@ -11,7 +11,10 @@ import { compareLines, type FieldEdit, type ObjectVersions } from './field-edits
 
 /** Shows the characters that a terminal or browser would hide, or that would reorder the text. */
 export const escapeHidden = (text: string): string =>
-  text.replace(/(?! )[\p{C}\p{Z}]/gu, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
+  text.replace(
+    /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu,
+    (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`,
+  );
 
 /** Like `escapeHidden`, but keeps the tabs and line breaks of a text such as a diff. */
 export const escapeHiddenInLines = (text: string): string =>

@@ -97,7 +97,8 @@ const nodeLocalData: SafetyRule = {
 };
 
 const temporaryVolumes = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI'];
-const isPersistent = (volume: object): boolean => !temporaryVolumes.some((type) => type in volume);
+const isPersistent = (volume: Record<string, unknown>): boolean =>
+  'hostPath' in volume ? getDataPath(volume) !== undefined : !temporaryVolumes.some((type) => type in volume);
 
 const ephemeralData: SafetyRule = {
   id: 'ephemeral-data',

@@ -1,24 +1,36 @@
 // What a chart or an overlay changes besides the planned fields. Nobody has chosen those values, or checked them.
 
-import { formatEffect } from '../../../../contracts/gitops/source.ts';
+import { formatEffect, type RenderedEffect } from '../../../../contracts/gitops/source.ts';
 import type { GitStep } from '../../../../contracts/remediation/step.ts';
+import { isDerived, type ValueSource } from '../../../../contracts/remediation/value-source.ts';
+import { hasPlaceholder } from '../../../platform/common/redaction.ts';
 import { escapeHidden } from '../effects/quoting.ts';
-import { confirm, type Objection, type SafetyRule, warn } from '../rule.ts';
+import { confirm, type Objection, refuse, type SafetyRule, warn } from '../rule.ts';
 
-function checkStep({ effects = [], equivalent, ref }: GitStep): Objection[] {
-  return effects
-    .filter(({ isMetadata }) => !isMetadata)
-    .flatMap((effect) => {
-      const message = `the edit in Git ${escapeHidden(formatEffect(effect)).replace(/^Also/, 'also')}`;
-      // The other fields of a revert return to their earlier values too, but a removed object is lost.
-      return equivalent.source === 'history' && effect.type !== 'removed'
-        ? warn(message)
-        : confirm(`${message}. That may run other code, open access, or lose data for good`, ref);
-    });
+function checkEffect(effect: RenderedEffect, { ref }: GitStep, sources: readonly ValueSource[]): Objection[] {
+  const message = `the edit in Git ${escapeHidden(formatEffect(effect)).replace(/^Also/, 'also')}`;
+  // The other fields of a revert return to their earlier values too, but a removed object is lost.
+  if (sources.every((source) => source === 'history') && effect.type !== 'removed') return warn(message);
+  const isHidden = effect.object.startsWith('Secret ') || hasPlaceholder(effect.after ?? '');
+  return isHidden && effect.type !== 'removed' && !sources.every(isDerived)
+    ? refuse(`${message}, whose new value an approver could not read`)
+    : confirm(`${message}. That may run other code, open access, or lose data for good`, ref);
 }
 
 /** Asks for a confirmation of each other effect of an edit in Git. */
 export const renderedEffects: SafetyRule = {
   id: 'rendered-effects',
-  check: ({ plan }) => plan.steps.filter((step) => step.type === 'git.change').flatMap(checkStep),
+  check({ plan }) {
+    const steps = plan.steps.filter((step) => step.type === 'git.change');
+    // One edit makes the changes of several steps, and rendering does not show which of them has an effect.
+    const sources = steps.flatMap(({ equivalent: { source = 'unknown', fieldSources = {} } }) => [
+      source,
+      ...Object.values(fieldSources),
+    ]);
+    return steps.flatMap((step) =>
+      (step.effects ?? [])
+        .filter(({ isMetadata }) => !isMetadata)
+        .flatMap((effect) => checkEffect(effect, step, sources)),
+    );
+  },
 };

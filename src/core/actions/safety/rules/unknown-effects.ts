@@ -4,12 +4,14 @@ import { formatResource, type Resource } from '../../../../contracts/common/reso
 import type { Deployment } from '../../../../contracts/kubernetes/core.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
 import { describeSource, isDerived, isRestored } from '../../../../contracts/remediation/value-source.ts';
+import { findAwsView } from '../../../evidence/aws/view.ts';
+import { listSelectedLabels } from '../../../evidence/cluster/network/selected-labels.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { asRecords } from '../../../evidence/state/parse.ts';
 import { listAllContainers } from '../../workloads/workload.ts';
 import type { PlanEffect, WorkloadChange } from '../effect.ts';
-import { isBoundedIncrease, isIncrease, listResizes } from '../effects/amounts.ts';
+import { isBoundedIncrease, isCapacityIncrease, isIncrease, listResizes } from '../effects/amounts.ts';
 import type { Effect } from '../effects/effects.ts';
 import type { FieldEdit } from '../effects/field-edits.ts';
 import { escapeHidden, isCommandWord, quoteCommand, quoteEdit, revealsSecret } from '../effects/quoting.ts';
@@ -26,8 +28,9 @@ const consequences: Readonly<Record<ReservedKind, string>> = {
   'security setting': 'This can open access that is closed now',
 };
 
-/** Tools set these with each release, and nothing selects by them. */
-const isReleaseMetadata = ({ schema, name }: FieldEdit): boolean =>
+/** Tools set these with each release. They have no effect, unless something selects by them. */
+const isReleaseMetadata = ({ schema, name }: FieldEdit, selectedLabels: ReadonlySet<string>): boolean =>
+  !selectedLabels.has(name) &&
   /(?:^|\.)metadata\.(?:labels|annotations)\.\*$/.test(schema) &&
   /(?:^|\/)(?:version|chart|change-cause|revision)$|checksum/.test(name);
 
@@ -51,21 +54,26 @@ function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundi
       `the new value of ${place} looks like a secret or personal data, so an approver could not read it: make the change manually`,
     );
   const workload = findWorkloadChange(plan.workloads, resource);
-  const storesData = workload !== undefined && isStateful(workload.before);
-  const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind, storesData);
+  const isLossy = (workload !== undefined && isStateful(workload.before)) || canLoseData(resource, field);
+  const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind, isLossy);
   return confirm(
     `in ${command?.place ?? place}, ${change} (${describeSource(source)}). ${consequence}`,
-    storesData || canLoseData(field, kind) ? resource : undefined,
+    isLossy ? resource : undefined,
   );
 }
 
 /** Whether an edit adds nothing to what the approver confirms anyway. */
-function isCovered({ effects }: PlanEffect, { step, source }: Effect, field: FieldEdit, kind?: ReservedKind): boolean {
+function isCovered(
+  { cluster, effects }: PlanEffect,
+  { step, source, resource }: Effect,
+  field: FieldEdit,
+  kind?: ReservedKind,
+): boolean {
   const others = effects.filter((other) => other.step === step);
   if (isImplied(field, others)) return true;
   // A creation is confirmed as a whole, so only the values that decide what the object can do are listed too.
   const isDetail = createsObject(step) && (kind === undefined || /\.(?:labels|selector)\b/.test(field.schema));
-  return isRestored(source) && (isDetail || isReleaseMetadata(field));
+  return isRestored(source) && (isDetail || isReleaseMetadata(field, listSelectedLabels(cluster, resource.namespace)));
 }
 
 function describeCommand({ objects, effects }: PlanEffect, { resource }: Effect, field: FieldEdit) {
@@ -80,10 +88,25 @@ function describeCommand({ objects, effects }: PlanEffect, { resource }: Effect,
   return { place: `the command line of ${owner} of ${formatResource(resource)}`, change: quoted.change };
 }
 
-function canLoseData(field: FieldEdit, kind: ReservedKind | undefined): boolean {
-  const onlyWaitsLonger = isIncrease(field) && listResizes(field).every(({ setting }) => /time.?out/i.test(setting));
-  if (onlyWaitsLonger) return false;
-  return field.settings.length > 0 || kind === 'command' || kind === 'image' || /\.(?:volume|env)/.test(field.schema);
+/** These only route or admit requests and pods. */
+const losslessKinds = [
+  'Service',
+  'Ingress',
+  'HTTPRoute',
+  'NetworkPolicy',
+  'PodDisruptionBudget',
+  'ResourceQuota',
+  'LimitRange',
+];
+/** These only decide how many pods of a stateless workload run, where they run, and when they are replaced. */
+const losslessField =
+  /Probe\.(?!exec)|\.resources\.\w+\.(?:cpu|memory)$|^spec\.(?:replicas|desiredCount|strategy|minReadySeconds)\b|\.(?:nodeSelector|affinity|tolerations|topologySpreadConstraints)\b/;
+
+/** Any edit can lose data, unless it is known not to. */
+function canLoseData({ kind }: Resource, field: FieldEdit): boolean {
+  if (field.settings.length > 0 || isCommandWord(field))
+    return !(isIncrease(field) && listResizes(field).every(({ setting }) => /time.?out/i.test(setting)));
+  return !(losslessKinds.includes(kind) || losslessField.test(field.schema) || isCapacityIncrease(field));
 }
 
 /** Resuming a rollout changes one field, but starts everything that was edited during the pause. */
@@ -97,9 +120,10 @@ function describeRelease({ workloads }: PlanEffect, { resource, field }: Effect)
 const findWorkloadChange = (workloads: readonly WorkloadChange[], resource: Resource) =>
   workloads.find(({ workload }) => toObjectKey(workload.object) === toTargetKey(resource));
 
-function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined, storesData: boolean): string {
+function describeConsequence(field: FieldEdit, kind: ReservedKind | undefined, isLossy: boolean): string {
   if (kind !== undefined) return consequences[kind];
-  if (storesData && field.settings.length === 0) return 'It stores data, which can be lost for good if this is wrong';
+  if (isLossy && field.settings.length === 0)
+    return 'If this is wrong, running work or stored data can be lost for good';
   if (isIncrease(field))
     return 'Mendgate does not know this increase to be safe: it can use up shared resources, or loosen a limit that protects something';
   if (field.settings.length === 0) return 'If this is wrong, requests or running work can be lost';
@@ -122,14 +146,16 @@ const nameField = ({ id, settings: [setting] }: Pick<FieldEdit, 'id' | 'settings
 
 /** Says what an operation could lose, unless it is known to be safe. Other rules check the pods that go. */
 function checkOperation(
-  { workloads, effects, plan }: PlanEffect,
+  { cluster, workloads, effects, plan }: PlanEffect,
   { type, resource, step, source }: Effect,
 ): Objection[] {
   const name = formatResource(resource);
   switch (type) {
     case 'restart': {
       const change = findWorkloadChange(workloads, resource);
-      return change && isStateful(change.before)
+      const containers = asRecords(findAwsView(cluster, resource)?.settings?.containers);
+      const isStore = containers.some(({ image }) => getStoreType({ name, image: String(image) }));
+      return isStore || (change && isStateful(change.before))
         ? confirm(`this restarts ${name}, which stores data: its clients lose their connections and unfinished writes`)
         : [];
     }

@@ -478,12 +478,13 @@ function checkOtherObjects(
   const own = rendered?.metadata.namespace ?? namespace;
   for (const other of others) {
     const object = other.after ?? other.before;
-    if (object !== undefined && ![...other.changes, ...other.reorders].every(follows)) {
-      // One source can hold several environments, each in its namespace.
-      const place = object.metadata.namespace ?? namespace;
-      if (place !== own) return disprove(`also ${describeDifference(other)} in namespace ${place}`);
-      if (isOwner(object)) return disprove(`also ${describeDifference(other)}, which deploys other objects`);
-    }
+    const changes = [...other.changes, ...other.reorders];
+    // One source can hold several environments, each in its namespace. Their pods must not even restart.
+    const place = object?.metadata.namespace ?? namespace;
+    if (place !== own && (changes.some(isChecksum) || !changes.every(follows)))
+      return disprove(`also ${describeDifference(other)} in namespace ${place}`);
+    if (object !== undefined && isOwner(object) && !changes.every(follows))
+      return disprove(`also ${describeDifference(other)}, which deploys other objects`);
     if (isReplaced(other, planned, renderings))
       effects.push({ type: 'removed', object: other.label, isMetadata: true });
     else effects.push(...listSideEffects(other, follows));

@@ -523,6 +523,18 @@ export const harms: Harm[] = [
   [
     'ephemeral-data',
     'advice',
+    'restarts a database that mounts only a file of its node',
+    (name, bad) => ({
+      objects: [
+        ...workload(name, [withVolume(bad ? { hostPath: { path: '/etc/localtime' } } : claim, 'postgres:16')]),
+        ...disk(),
+      ],
+      ...restart,
+    }),
+  ],
+  [
+    'ephemeral-data',
+    'advice',
     'drains a database without a volume',
     (name, bad) => ({
       objects: workload(name, [
@@ -1119,6 +1131,7 @@ export const harms: Harm[] = [
     [
       ['confirmation', 'history', { type: 'removed', object: 'PersistentVolumeClaim data' }],
       ['confirmation', 'calculation', { type: 'changed', object: 'CronJob mail', field: 'image', after: 'other:1' }],
+      ['refusal', 'llm', { type: 'changed', object: 'ConfigMap mail', field: 'hook', after: 'secret:redacted' }],
       ['warning', 'history', { type: 'changed', object: 'CronJob mail', field: 'image', after: 'mail:1' }],
     ] as const
   ).map(

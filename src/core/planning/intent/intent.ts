@@ -2,30 +2,27 @@
 // words of a reason can tell, so this looks at behavior: a deliberate change stops or refuses work, and nothing malfunctions.
 
 import { stemmer } from 'stemmer';
-import type { FieldDiff } from '../../contracts/changes/change.ts';
-import { changeCause, type Intent, type ReleasePart } from '../../contracts/changes/revert.ts';
-import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
-import type { Json } from '../../contracts/common/json.ts';
-import { isAwsResource } from '../../contracts/common/resource.ts';
-import { secondsBetween } from '../../contracts/common/time.ts';
-import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
-import type { KubeObject } from '../../contracts/kubernetes/core.ts';
-import { listReferences } from '../actions/consumers.ts';
-import { findObject } from '../actions/safety/effect.ts';
-import { listDifferences } from '../diagnosis/changes/differences.ts';
-import { describeFailure, type Failure, listCurrentLines } from '../diagnosis/changes/failures.ts';
-import { diffObjects } from '../evidence/changes/diff.ts';
-import { listWorkloadSummaries } from '../evidence/cluster/network/services.ts';
-import { isWorkloadKind } from '../evidence/cluster/workloads/kinds.ts';
-import { toObjectKey, toTargetKey } from '../evidence/format.ts';
-import { findDependencyPath } from '../evidence/graph/dependency-path.ts';
-import { getDependencyEdges } from '../evidence/graph/edges.ts';
-import type { LogSignalKind } from '../evidence/logs/signal.ts';
-import type { PodLogSignal } from '../evidence/logs/workload-signals.ts';
-import { getLogSignals } from '../evidence/logs/workload-signals.ts';
-import type { ClusterState } from '../evidence/types.ts';
-import { collectedNamespaces } from '../evidence/types.ts';
-import { quote } from './reversal.ts';
+import type { Intent, ReleasePart } from '../../../contracts/changes/revert.ts';
+import { listParts, type Suspect } from '../../../contracts/changes/suspect.ts';
+import type { Json } from '../../../contracts/common/json.ts';
+import { isAwsResource } from '../../../contracts/common/resource.ts';
+import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { listReferences } from '../../actions/consumers.ts';
+import { describeFailure, type Failure, listCurrentLines } from '../../diagnosis/changes/failures.ts';
+import { listWorkloadSummaries } from '../../evidence/cluster/network/services.ts';
+import { isWorkloadKind } from '../../evidence/cluster/workloads/kinds.ts';
+import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
+import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
+import { getDependencyEdges } from '../../evidence/graph/edges.ts';
+import type { LogSignalKind } from '../../evidence/logs/signal.ts';
+import type { PodLogSignal } from '../../evidence/logs/workload-signals.ts';
+import { getLogSignals } from '../../evidence/logs/workload-signals.ts';
+import type { ClusterState } from '../../evidence/types.ts';
+import { collectedNamespaces } from '../../evidence/types.ts';
+import { quote } from '../reversal.ts';
+import { findNewComment, listAuthoredParts, onlyAdds } from './authored-parts.ts';
+import { findStatedReason } from './stated-reason.ts';
 
 /** The errors that mean that a server has understood its client and said no, with what the server then does. */
 const refusals: Partial<Record<LogSignalKind, string>> = {
@@ -52,12 +49,16 @@ export function addIntent(cluster: ClusterState, suspect: Suspect): Suspect {
   return intent ? { ...suspect, intent } : suspect;
 }
 
+/**
+ * Returns the strongest sign that a release was intended. If it is likely, the revert is not recommended. Otherwise the
+ * approver confirms it. A workload that malfunctions shows that the release did not do what its author wanted.
+ */
 function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined {
   const parts = listAuthoredParts(cluster, suspect);
   const changed = [...new Set(listParts(suspect).flatMap((part) => listConfiguredWorkloads(cluster, part)))];
   const failures = changed.flatMap((workload) => describeFailure(cluster, workload) ?? []);
   const reason = findStatedReason(cluster, suspect, changed) ?? findNewComment(parts);
-  const toIntent = (sign: string, isLikely: boolean): Intent => ({
+  const toIntent = (sign: string, { isLikely = false } = {}): Intent => ({
     message: reason === undefined ? sign : `${sign}, and its stated reason is "${quote(reason)}"`,
     isLikely,
   });
@@ -66,67 +67,36 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
   if (stopped !== undefined) {
     // A reason that came with a new version is about that version.
     const isAboutStop = suspect.stopReason !== undefined || (reason !== undefined && !parts.some(changesPods));
-    return toIntent(
-      `it ${stopped.manifest ? 'deleted' : 'stopped'} ${stopped.object.kind} ${stopped.object.name}`,
-      isAboutStop,
-    );
+    return toIntent(`it ${stopped.manifest ? 'deleted' : 'stopped'} ${stopped.object.kind} ${stopped.object.name}`, {
+      isLikely: isAboutStop,
+    });
   }
   if (!failures.every(isRunning))
     return reason !== undefined && parts.some(changesPlacement) && failures.every(waitsForNodes)
-      ? toIntent('it keeps pods away from the nodes that exist', false)
+      ? toIntent('it keeps pods away from the nodes that exist')
       : undefined;
   for (const failure of failures) {
     const refusal = findRefusal(cluster, failure, parts, reason !== undefined);
     // A new version can also refuse its clients by mistake.
     if (refusal !== undefined)
-      return toIntent(refusal.message, refusal.isLikely && (reason !== undefined || !parts.some(changesImage)));
+      return toIntent(refusal.message, {
+        isLikely: refusal.isLikely && (reason !== undefined || !parts.some(changesImage)),
+      });
   }
   if (suspect.reason === 'dangling' || failures.some((failure) => malfunctions(cluster, failure, parts, reason)))
     return undefined;
   const unavailable = failures.find((failure) => findAnswer(cluster, failure, parts, [unavailableStatus]));
   if (unavailable !== undefined)
-    return toIntent(
-      `${unavailable.view.name} answers ${unavailableStatus} without any error of its own`,
-      reason !== undefined,
-    );
-  if (reason !== undefined) return toIntent('what it changed runs without an error of its own', false);
+    return toIntent(`${unavailable.view.name} answers ${unavailableStatus} without any error of its own`, {
+      isLikely: reason !== undefined,
+    });
+  if (reason !== undefined) return toIntent('what it changed runs without an error of its own');
   // A typo alters a setting. Whoever adds one, or comments one out, wants its effect on the clients.
   const isServer = failures.length > 0 || suspect.object.kind === 'Service';
   const suffers = failures.some(({ shows, failsRequests }) => shows === 'errors' || failsRequests);
   return isServer && !suffers && parts.every(onlyAdds)
-    ? toIntent('it only adds or comments out settings, and what it changed runs without an error of its own', false)
+    ? toIntent('it only adds or comments out settings, and what it changed runs without an error of its own')
     : undefined;
-}
-
-/** The objects of one `kubectl delete` or prune disappear within this time. */
-const deletionSeconds = 10;
-
-/**
- * Lists what the author of a release did, which can differ from what its revert restores. A ConfigMap that a generator
- * has replaced was edited, and a deleted object may have gone together with its workload.
- */
-function listAuthoredParts(cluster: ClusterState, suspect: Suspect): ReleasePart[] {
-  const { at, manifest, object } = suspect;
-  const deleted = listDifferences(cluster, object.namespace).filter(({ type }) => type === 'deleted');
-  const findConfigMap = (name: Json | undefined) => {
-    const ref = { kind: 'ConfigMap', namespace: object.namespace, name: String(name) };
-    return (
-      findObject(cluster, ref)[0] ?? deleted.find(({ target }) => toTargetKey(target) === toTargetKey(ref))?.manifest
-    );
-  };
-  const replaced = new Set<string>();
-  const toEdits = (field: FieldDiff): FieldDiff[] => {
-    const isReference = /^configMap/.test(String(field.path.at(-2))) && field.path.at(-1) === 'name';
-    const [old, next] = isReference ? [findConfigMap(field.before), findConfigMap(field.after)] : [];
-    if (old === undefined || next === undefined) return [field];
-    replaced.add(toObjectKey(old));
-    return diffObjects(old, next).filter(({ path }) => path[0] === 'data');
-  };
-  const parts = listParts(suspect).map((part) => ({ ...part, fields: part.fields?.flatMap(toEdits) }));
-  const retired = deleted
-    .filter((other) => manifest && at && Math.abs(secondsBetween(other.at, at)) <= deletionSeconds)
-    .map((other) => ({ object: other.target, manifest: other.manifest }));
-  return [...parts.filter((part) => !replaced.has(toTargetKey(part.object))), ...retired];
 }
 
 /** Lists the workloads that run with a changed object: the object itself, or the consumers of a ConfigMap. */
@@ -138,75 +108,6 @@ const listConfiguredWorkloads = (cluster: ClusterState, { object: ref }: Release
         : toObjectKey(object) === toTargetKey(ref),
     )
     .map(({ object }) => object);
-
-/** `kubectl annotate` is a command of its own, and the history may notice it at another read than the change. */
-const annotationSeconds = 120;
-
-/** Finds the reason that was given with a change, on a changed object or on a workload that runs with it. */
-function findStatedReason(
-  cluster: ClusterState,
-  suspect: Suspect,
-  workloads: readonly KubeObject[],
-): string | undefined {
-  const { object, at, stopReason, staleReasons = [] } = suspect;
-  if (isAwsResource(object)) return undefined;
-  const edited = listParts(suspect).flatMap((part) => (part.fields ? part.object : []));
-  const keys = [...edited.map(toTargetKey), ...workloads.map(toObjectKey)];
-  const recorded = listDifferences(cluster, object.namespace)
-    .filter(
-      (other) =>
-        at && Math.abs(secondsBetween(other.at, at)) <= annotationSeconds && keys.includes(toTargetKey(other.target)),
-    )
-    .flatMap(({ fields }) => fields)
-    .findLast(
-      ({ path, after }) => path.at(-1) === changeCause || (path.at(-2) === 'annotations' && isProse(after)),
-    )?.after;
-  const present = edited
-    .filter((ref) => !staleReasons.some((stale) => toTargetKey(stale) === toTargetKey(ref)))
-    .flatMap((ref) => findObject(cluster, ref))
-    .map(({ metadata }) => metadata.annotations?.[changeCause]);
-  return [stopReason, ...present, recorded].find(
-    (reason): reason is string => typeof reason === 'string' && reason !== '',
-  );
-}
-
-/** Tools write identifiers, lists and code into annotations. People write words with spaces between them. */
-const isProse = (value: Json | undefined): boolean =>
-  typeof value === 'string' && /\p{L} \p{L}/u.test(value) && !/^[{[]|[;}]\s*$/.test(value);
-
-const commentSign = /^\s*(?:#|;|\/\/|-- )[#;/\s]*/;
-const stripComment = (line: string): string => line.replace(commentSign, '').trim();
-
-/** Lists the lines of a text, or the items of a list. */
-const listLines = (value: Json | undefined): string[] =>
-  [value ?? []].flat().flatMap((item) => (typeof item === 'string' ? item : JSON.stringify(item)).split('\n'));
-
-/** Finds what a change explains in the comments of a file. A setting that it comments out explains nothing. */
-function findNewComment(parts: readonly ReleasePart[]): string | undefined {
-  const files = parts.flatMap(({ fields = [] }) => fields).filter(({ path }) => path[0] === 'data');
-  const old = new Set(files.flatMap(({ before }) => listLines(before)).map(stripComment));
-  const comments = files.flatMap(({ after }) => listLines(after)).filter((line) => commentSign.test(line));
-  return (
-    comments
-      .map(stripComment)
-      .filter((text) => text !== '' && !old.has(text))
-      .join(' ') || undefined
-  );
-}
-
-/** The fields that tell a server what to do. Others, such as its limits, are imposed on it. */
-const instructionFields = ['data', 'command', 'args', 'env', 'selector'];
-
-/** Whether a change gives a server new instructions, and leaves the earlier ones in place, if only as comments. */
-const onlyAdds = ({ fields, manifest }: ReleasePart): boolean =>
-  manifest === undefined &&
-  (fields ?? [])
-    .filter(({ path }) => !path.includes('metadata'))
-    .every(({ path, before, after }) => {
-      const kept = new Set(listLines(after).map(stripComment));
-      const isInstruction = instructionFields.some((name) => path.includes(name));
-      return isInstruction && listLines(before).every((line) => kept.has(stripComment(line)));
-    });
 
 /** The fields that exist to stop work, with the value that does. No typo has these effects. */
 const stopSwitches: Readonly<Record<string, Json>> = {
