@@ -25,8 +25,8 @@ test('an owner explores the history, rolls back a strategy, grants autonomy and 
   await page.getByText('No fixes in this period').waitFor();
   await addHistory(server);
   await page.reload();
-  const { successes, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics'));
-  await expectScreen('overview', `${successes} worked, ${failures} failed`);
+  const { successes, mitigations, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics'));
+  await expectScreen('overview', `${successes} worked, ${mitigations} mitigated, ${failures} failed`);
   await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
   expect(await page.getByRole('main').textContent()).not.toMatch(/Self-awareness|Episodes|pod\.image/);
   await click('tab', 'Details');

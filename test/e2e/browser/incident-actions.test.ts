@@ -81,9 +81,9 @@ test('keeps a plan that is being verified, and then undoes it', async () => {
   await signInToConsole(page, server);
   const capture = (name: string) =>
     page.screenshot({ path: join(getScreenshotDir(), `${name}.png`), animations: 'disabled' });
-  const approve = async () => {
+  const approve = async (fields = {}) => {
     const { name, planHash, incident } = await server.waitForApprovalRequest();
-    await server.send('POST', `/api/v1/approvals/${name}/decision`, { verdict: 'approved', planHash });
+    await server.send('POST', `/api/v1/approvals/${name}/decision`, { verdict: 'approved', planHash, ...fields });
     return incident;
   };
   const choose = async (name: string) => {
@@ -103,7 +103,8 @@ test('keeps a plan that is being verified, and then undoes it', async () => {
   await choose('Undo this fix');
   await page.getByText('Undoes a fix').first().waitFor();
   await capture('undo-pending');
-  await approve();
+  // The undo returns to the limit at which the pods were killed.
+  await approve({ confirm: true });
   await page.getByText('Fix undone').first().waitFor();
   await page.setViewportSize({ width: 390, height: 844 });
   await capture('undone');

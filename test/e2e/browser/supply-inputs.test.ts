@@ -25,7 +25,7 @@ test('an approver enters a missing value, then reviews and approves the complete
   await page.getByRole('button', { name: 'Build the plan' }).click();
   await page.getByRole('button', { name: 'Approve' }).click();
   const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
-  await dialog.getByText('eu-west-1').first().waitFor();
+  await dialog.getByRole('checkbox', { name: /eu-west-1/ }).check();
   await dialog.getByRole('button', { name: 'Approve' }).click();
   await page.getByRole('tab', { name: 'Resolution' }).click();
   await page.getByText('patched Deployment checkout').first().waitFor();
