@@ -1,4 +1,3 @@
-// @module-tag slow
 import { expect, test } from 'vitest';
 import type { Policy } from '../../../../src/contracts/remediation/policy.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
@@ -31,29 +30,37 @@ async function setUp({ shared, policy }: { shared?: boolean; policy?: Partial<Po
   };
 }
 
-test.for(['target', 'undo', 'check', 'monitor'])("another project's connection is refused as %s", async (use) => {
-  const { server, other, api, ops, run, giveToFinance } = await setUp();
-  await giveToFinance();
-  await run({ [use]: 'other' });
-  const { reason } = await server.until('the end', () => findEndedIncident(server));
-  expect(reason).toContain('other belongs to another project');
-  expectProblem(await ops('POST', '/connections/other/test'), 404, 'NotFound');
-  expect([...other.requests, ...api.requests]).toEqual([]);
-});
+test.for(['target', 'undo', 'check', 'monitor'])(
+  "another project's connection is refused as %s",
+  { tags: ['slow'] },
+  async (use) => {
+    const { server, other, api, ops, run, giveToFinance } = await setUp();
+    await giveToFinance();
+    await run({ [use]: 'other' });
+    const { reason } = await server.until('the end', () => findEndedIncident(server));
+    expect(reason).toContain('other belongs to another project');
+    expectProblem(await ops('POST', '/connections/other/test'), 404, 'NotFound');
+    expect([...other.requests, ...api.requests]).toEqual([]);
+  },
+);
 
-test.for(['check', 'monitor'])('a connection that is reassigned after approval is not used as %s', async (use) => {
-  const { server, other, run, approve, giveToFinance } = await setUp();
-  await run({ [use]: 'other' });
-  expect((await approve(await server.nextRequest())).status).toBe(200);
-  await giveToFinance();
-  await server.until('the end', async () => {
-    const { outcome, status } = (await server.execution()).remediation;
-    return (outcome !== 'pending' || status === 'verifying' || undefined) && true;
-  });
-  server.advance(300);
-  await server.drain();
-  expect(other.requests).toEqual([]);
-});
+test.for(['check', 'monitor'])(
+  'a connection that is reassigned after approval is not used as %s',
+  { tags: ['slow'] },
+  async (use) => {
+    const { server, other, run, approve, giveToFinance } = await setUp();
+    await run({ [use]: 'other' });
+    expect((await approve(await server.nextRequest())).status).toBe(200);
+    await giveToFinance();
+    await server.until('the end', async () => {
+      const { outcome, status } = (await server.execution()).remediation;
+      return (outcome !== 'pending' || status === 'verifying' || undefined) && true;
+    });
+    server.advance(300);
+    await server.drain();
+    expect(other.requests).toEqual([]);
+  },
+);
 
 test.for(['target', 'undo'])('a connection without a project needs a tenant-wide approver as %s', async (use) => {
   const { server, run, approve } = await setUp();
@@ -62,7 +69,7 @@ test.for(['target', 'undo'])('a connection without a project needs a tenant-wide
   await server.finish();
 });
 
-test('a member approves writes to a shared connection', async () => {
+test('a member approves writes to a shared connection', { tags: ['slow'] }, async () => {
   const { server, other, run, approve } = await setUp({ shared: true });
   await run({ target: 'other' });
   expect((await approve(await server.nextRequest())).status).toBe(200);
@@ -73,8 +80,12 @@ test('a member approves writes to a shared connection', async () => {
 test.for([
   ['main', 'ran'],
   ['other', 'asked'],
-])("with a policy that allows the runbook, a member's request for %s %s", async ([target, verdict]) => {
-  const { run, waitForVerdict } = await setUp({ policy: toConditions(["plan.action == 'runbook.pause'", 'AUTO']) });
-  await run({ target });
-  expect(await waitForVerdict()).toBe(verdict);
-});
+])(
+  "with a policy that allows the runbook, a member's request for %s %s",
+  { tags: ['slow'] },
+  async ([target, verdict]) => {
+    const { run, waitForVerdict } = await setUp({ policy: toConditions(["plan.action == 'runbook.pause'", 'AUTO']) });
+    await run({ target });
+    expect(await waitForVerdict()).toBe(verdict);
+  },
+);

@@ -9,6 +9,7 @@ import { isSingleApprover } from '../../../../src/core/approvals/quorum.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { findApprovalLapse } from '../../../../src/core/execution/authorization.ts';
 import { checkPreconditions } from '../../../../src/core/execution/preconditions.ts';
+import { decideApproval } from '../../../../src/core/learning/autonomy.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { createConnectionLookup } from '../../../../src/core/platform/access/connections/lookup.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -16,7 +17,7 @@ import { requireItem } from '../../../../src/core/platform/store/read.ts';
 import { createItem, schemas, updateItem } from '../../../../src/core/platform/store/schemas.ts';
 import { getProposalFacts } from '../../../../src/core/policy/facts.ts';
 import { findBlockingFreeze } from '../../../../src/core/policy/freezes.ts';
-import { startTestServer } from '../../../support/server/http.ts';
+import { expectProblem, startTestServer } from '../../../support/server/http.ts';
 import { editUser, signInByLink, withToken } from '../../../support/server/sign-in.ts';
 import { addClient, administer } from '../../../support/server/tenancy.ts';
 import { tenant } from '../../../support/server/test-server.ts';
@@ -67,6 +68,16 @@ test('an owner who has approved with the sign-in link of another user cannot app
   expect((await server.decide(request, { as: 'owner', body })).status).toBe(409);
 });
 
+test("the approval of a user whose access changed after the request was opened counts as the editor's", async () => {
+  const { server, request, body } = await startWithPlan();
+  await editUser(server, 'ada', { roles: ['owner'] });
+  await server.approve(request, 'ada');
+  expect(expectProblem(await server.decide(request, { as: 'owner', body }), 409, 'Conflict').detail).toContain(
+    'counts as yours',
+  );
+  await server.approve(request, 'bob');
+});
+
 test('single-approver mode ends for an open request when a second approver is added', async () => {
   const server = await startTestServer();
   for (const id of ['ada', 'bob']) await editUser(server, id, { roles: ['viewer'] });
@@ -105,16 +116,35 @@ test('the strictest of two freezes applies', async () => {
   expect(findBlockingFreeze(policy, facts, server.now())).toContain('freeze "false"');
 });
 
+test('assistant mode for the failing resource, the target or the object of any step refuses a plan', async () => {
+  const { server, stored, proposal } = await startWithPlan();
+  const { value } = await server.ports.settings.read(tenant, 'autonomy');
+  const overrides = [{ name: 'pinned', mode: 'assistant' }];
+  await administer(server, 'PUT', '/settings/autonomy', { ...value, overrides });
+  const facts = getProposalFacts({ proposal: stored, incident: { value: await server.incident() } });
+  const { plan } = proposal;
+  const pinned = { ...plan.target, name: 'pinned' };
+  const decide = async (changes: object) =>
+    (await decideApproval(server.ports, { ...proposal, plan: { ...plan, ...changes } }, facts, server.now())).verdict;
+  const withStep = (ref: object) => ({ steps: [...plan.steps, { ...plan.steps[0], ref }] });
+  expect(await decide({ preconditions: [{ ...plan.preconditions[0], object: pinned }] })).toBe('refuse');
+  expect(await decide({ target: pinned })).toBe('refuse');
+  expect(await decide(withStep(pinned))).toBe('refuse');
+  expect(await decide(withStep({ ...pinned, name: 'other' }))).toBe('needs_approval');
+  expect(await decide(withStep({ kind: 'Connection', name: 'pinned' }))).toBe('needs_approval');
+});
+
 test("an external secret is read only if it has the tenant's own tag", async () => {
   const { store } = (await startTestServer()).ports;
   const credential = { name: 'db', type: 'token', store: 'vault', path: 'db' } as const;
   await store.write([createItem(schemas.credential, keys.credential(tenant, 'db'), credential)]);
-  const read = (owner: string) => {
-    const external = { read: async () => ({ value: 'abc', tags: { [tenantTag]: owner } }) };
+  const read = (tags: Record<string, string>) => {
+    const external = { read: async () => ({ value: 'abc', tags }) };
     return createConnectionLookup(store, undefined as never, external).readSecret(tenant, 'db');
   };
-  await expect(read(tenant)).resolves.toBeDefined();
-  await expect(read('acme')).rejects.toThrow('no readable secret');
+  await expect(read({ [tenantTag]: tenant })).resolves.toBeDefined();
+  for (const tags of [{ [tenantTag]: 'acme' }, { [tenantTag]: '' }, { team: tenant }, {}])
+    await expect(read(tags)).rejects.toThrow('no readable secret');
 });
 
 test('a signature with a revoked secret is refused while the store still returns it', async () => {

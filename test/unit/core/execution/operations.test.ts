@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { type ErrorCode, MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { OperationRecord } from '../../../../src/contracts/remediation/remediation.ts';
-import { executeOperation, loadOperation } from '../../../../src/core/execution/operations.ts';
+import { executeOperation, loadOperation, recordResult } from '../../../../src/core/execution/operations.ts';
+import { executeNextStep } from '../../../../src/core/execution/run-steps.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { setupPendingApproval } from '../../../support/step-fixture.ts';
 
@@ -21,6 +22,7 @@ async function setup() {
     );
   return {
     fixture,
+    proposal,
     real,
     execute,
     /** Returns the outcome, or the code of the thrown error. */
@@ -157,6 +159,25 @@ describe('executing an operation', () => {
       outcome: 'refused',
       patchCount: 0,
     });
+  });
+
+  test.for([
+    ['the first attempt', 'refused', 'refused'],
+    ['a retry', 'failed', 'partial'],
+    ['a poll', 'failed', 'partial'],
+  ])('if %s is rejected, the step is %s and the execution is %s', async ([attempt, outcome, verdict]) => {
+    const { fixture, proposal, tryExecute, real, record } = await setup();
+    const now = fixture.server.now();
+    if (attempt !== 'the first attempt') await tryExecute('forward', withPatchError(real, 'Unavailable', 'after'));
+    if (attempt === 'a poll') {
+      const operation = { proposal, index: 0, direction: 'forward' } as const;
+      await recordResult(fixture.ports.store, operation, { outcome: 'pending', message: 'in progress' }, now);
+    }
+    const get = () => Promise.reject(new MendgateError('Forbidden', 'access was revoked', 'Grant it again.'));
+    const ports = { ...fixture.ports, clusters: { open: async () => ({ ...real, get }) } };
+    const end = await executeNextStep(ports, proposal, now, { freeze: undefined, lapse: undefined });
+    expect(end).toMatchObject({ verdict, message: expect.stringContaining('access was revoked') });
+    expect(await record('forward')).toMatchObject({ outcome });
   });
 
   test('patches once when called concurrently', async () => {

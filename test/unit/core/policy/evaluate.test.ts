@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../../../src/contracts/remediation/plan.ts';
 import { type BandFlags, Policy } from '../../../../src/contracts/remediation/policy.ts';
+import { applyBandOverride } from '../../../../src/core/policy/band-override.ts';
 import { appliesTo } from '../../../../src/core/policy/conditions.ts';
 import { evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
@@ -215,6 +216,28 @@ describe('policy validation reports the field for', () => {
   });
 });
 
+describe('a band override', () => {
+  function override({ band = 'AUTO', canSkipApproval = true, requiredApprovals = 1, isRequested = false }) {
+    const chosen = { reason: 'a caller started it', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
+    const context = { policy, facts: { ...facts, chosen }, requiredApprovals };
+    const decision = evaluatePolicy(policy, { ...facts, demo: false }, by);
+    return applyBandOverride(decision, { band, by: 'ada', canSkipApproval }, context);
+  }
+
+  test('replaces a single approval', () => {
+    expect(override({})).toMatchObject({ band: 'AUTO', verdict: 'allow' });
+  });
+
+  test.each([
+    ['its user may not skip approvals', { canSkipApproval: false }],
+    ['the plan needs two approvals', { requiredApprovals: 2 }],
+    ['a caller requested the runbook', { isRequested: true }],
+  ])('can only select a band that needs approval if %s', (_, options) => {
+    expect(override(options)).toMatchObject({ band: 'PROPOSE', verdict: 'needs_approval' });
+    expect(override({ ...options, band: 'REVIEW' })).toMatchObject({ band: 'REVIEW', verdict: 'needs_approval' });
+  });
+});
+
 describe('a plan with the effects of other actions', () => {
   const revert: PolicyFacts = {
     ...facts,
@@ -232,6 +255,17 @@ describe('a plan with the effects of other actions', () => {
     ["plan.action != 'change.revert' || plan.action == 'workload.scale'", true],
   ])('is restricted by %s: %s', (when, isRestricted) => {
     expect(appliesTo({ when }, revert)).toBe(isRestricted);
+  });
+
+  test.each([
+    ['change.revert', 'payroll', true],
+    ['workload.scale', 'payroll', true],
+    ['workload.scale', 'shop', true],
+    ['workload.scale', 'billing', false],
+    ['workload.restart', 'payroll', false],
+  ])('and a second namespace is restricted by a condition for %s in %s: %s', (action, namespace, isRestricted) => {
+    const when = `plan.action == '${action}' && target.namespace == '${namespace}'`;
+    expect(appliesTo({ when }, { ...revert, otherNamespaces: ['payroll'] })).toBe(isRestricted);
   });
 
   const decide = (...conditions: [action: string, band: string][]) =>

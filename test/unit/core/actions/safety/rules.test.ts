@@ -86,6 +86,18 @@ test('a revert may restore a shared Secret and a mount path that only the change
   expect(listRefusals('linked')).toEqual(['source']);
 });
 
+test.each<[string, Release, string?]>([
+  ['is a StatefulSet', {}, 'StatefulSet'],
+  ['runs a database', { container: { image: 'postgres:16' } }],
+  ['has a hostPath volume', { spec: { volumes: [{ name: 'data', hostPath: { path: '/srv' } }] } }],
+])("a model's restart needs a confirmation if the workload %s", (_, release, kind = 'Deployment') => {
+  const objects = workload('web', [{ ...release, pods: ['ready', 'ready'] }], { kind });
+  const rules = safetyRules.filter(({ id }) => id === 'unknown-effect');
+  expect(check({ objects, action: 'workload.restart', source: 'llm' }, rules).warnings).toMatchObject([
+    { needsConfirmation: true, message: expect.stringContaining('stores data') },
+  ]);
+});
+
 test('a warning starts with a capital letter, unless it starts with a name', () => {
   const objects = workload('docs', [{ pods: ['ready', 'ready'] }], { spec: { strategy: { type: 'Recreate' } } });
   const getMessage = (action: string, params = {}) => check({ objects, action, params }).warnings[0]?.message;
