@@ -80,7 +80,6 @@ function listArguments(command: RenderCommand): string[] {
   if (command.program === 'kustomize') return ['./0'];
   return [
     `--namespace=${command.namespace}`,
-    '--skip-tests',
     ...(command.isUpgrade ? ['--is-upgrade'] : []),
     ...command.valueFiles.map((file) => `--values=${file}`),
     ...command.parameters.map(

@@ -148,6 +148,11 @@ const random = '{{ randAlphaNum 12 }}';
 test.for<[string, (string | object)[], RegExp]>([
   ['a Job with a generated name', [hook], /spec.args of Job migrate-/],
   ['a second copy of such a Job', [{ ...hook, spec: {} }, ifEdited({ ...hook, spec: {} })], /adds Job migrate-/],
+  [
+    'a test that is also an upgrade hook',
+    [migration({ name: 'migrate', annotations: { 'helm.sh/hook': 'test,pre-upgrade' } })],
+    /of Job migrate/,
+  ],
   ['a Job with a numeric label', [migration({ name: 'migrate', labels: { try: 1 } })], /of Job migrate/],
   [
     'an item of a typed list',

@@ -63,6 +63,23 @@ describe('the approver is asked about', () => {
       [{ path: 'containers[app].args[0]', replace: '9000', value: '9001' }],
       'nc workers 9001',
     ],
+    ...[
+      ['DELETE FROM jobs WHERE backlog < 10;', '10', '40'],
+      ['sidecar: workers:1.2', '1.2', '4.7'],
+    ].map(([line, replace, value = '']): [string, KubeObject[], Fields[], string] => [
+      `the number in "${line}"`,
+      [object('ConfigMap', 'web', { data: { file: `${line}\nother\n` } })],
+      [{ path: 'data[file]', replace, value }],
+      value,
+    ]),
+    [
+      'the restart of a database that serves, however small the increase is',
+      workload('db', [{ container: { resources: { limits: { cpu: '1' } } }, pods: ['ready'] }], {
+        kind: 'StatefulSet',
+      }),
+      [{ path: 'containers[app].resources.limits.cpu', value: '1001m' }],
+      'which stores data',
+    ],
     [
       'a port that is named like a capacity',
       [object('ConfigMap', 'web', { data: { 'ports.yaml': 'workers: 6379\nmail: 25\n' } })],
@@ -209,6 +226,20 @@ test('an earlier version label is confirmed only if a Service selects by it', ()
   const edits = [{ path: 'spec.template.metadata.labels[version]', value: 'admin' }];
   expect(check([...web({}), service], edits, 'earlier')).toContain('"admin"');
   expect(check(web({}), edits, 'earlier')).toBe('');
+});
+
+test.each([
+  ['checksum/config', 'ab12', false],
+  ['vault.example.com/skip-checksum-verify', 'true', true],
+  ['sidecar.example.com/version', '0.1', true],
+])('whether the earlier annotation %s=%s is confirmed: %s', (name, value, isConfirmed) => {
+  const edits = [{ path: `spec.template.metadata.annotations[${name}]`, value }];
+  expect(check(web({}), edits, 'earlier') !== '').toBe(isConfirmed);
+});
+
+test('a new value that would be shown as a mask is refused', () => {
+  const edits = [{ path: 'containers[app].image', value: 'shop/topsecret:deadbeef' }];
+  expect(check(web({}), edits, 'submitter')).toContain('an approver could not read it');
 });
 
 test('a restart counts as one beside another edit', () => {

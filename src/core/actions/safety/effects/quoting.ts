@@ -54,6 +54,10 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
 export const revealsSecret = ({ versions }: FieldEdit): boolean =>
   versions !== undefined && maskVersions(versions).revealsSecret;
 
+/** A new text in the form of a pseudonym would be shown as `secret:redacted`. */
+const imitatesMask = ({ before = '', after = '' }: Pick<FieldEdit, 'before' | 'after'>): boolean =>
+  dropPseudonyms(after) !== after && dropPseudonyms(before) === before;
+
 /**
  * Quotes the changed lines of a field, as a clause such as `change "1s" to "3s"`.
  *
@@ -62,7 +66,7 @@ export const revealsSecret = ({ versions }: FieldEdit): boolean =>
  *   the whole difference, or if the edit comes without the objects that masking needs.
  */
 export function quoteEdit({ id, before, after, versions }: FieldEdit, isRestore: boolean): string | undefined {
-  if (versions === undefined) return undefined;
+  if (versions === undefined || (!isRestore && imitatesMask({ before, after }))) return undefined;
   const masked = maskVersions(versions);
   const restored = isRestore ? masked.after.get(id)?.text : undefined;
   const shown = {
@@ -83,7 +87,7 @@ export function quoteCommand(
   objects: ObjectVersions,
   isRestore: boolean,
 ): { owner: string; change: string } | undefined {
-  if (!isCommandWord(edit)) return undefined;
+  if (!isCommandWord(edit) || (!isRestore && imitatesMask(edit))) return undefined;
   const [old, updated] = [listFields(objects.before), listFields(objects.after)];
   if (old.get(edit.id)?.text !== edit.before || updated.get(edit.id)?.text !== edit.after) return undefined;
   const owner = edit.path.slice(0, -2);

@@ -4,7 +4,7 @@
 export interface Token {
   text: string;
   type: 'address' | 'port' | 'number' | 'switch' | 'word';
-  /** The token before it, or else the name of its field. */
+  /** The token before it, or else the name of its field. It is empty if that token does not name it. */
   setting: string;
 }
 
@@ -38,10 +38,14 @@ export function splitTokens(line: string, fieldName: string): Token[] {
   return [...text.matchAll(tokenPattern)].map(({ 0: value, index }, position, all) => {
     const [before, after] = [text.slice(Math.max(0, index - 2), index), text.substr(index + value.length, 2)];
     const isAddress = isPartOfAddress(value, text.slice(Math.max(0, index - 300), index), after);
+    const previous = all[position - 1];
+    const separator = previous ? text.slice(previous.index + previous[0].length, index) : '';
+    // A comparison sets nothing, and `name:1.2` is a version.
+    const isValueOfPrevious = separator !== ':' && !/[<>]/.test(separator);
     const token = {
       text: value,
       type: isAddress ? 'address' : classify(value, splitName(lastWord), before, after),
-      setting: all[position - 1]?.[0] ?? fieldName,
+      setting: isValueOfPrevious ? (previous?.[0] ?? fieldName) : '',
     };
     if (token.type === 'word' && after !== ':@') lastWord = value;
     return token;

@@ -1,11 +1,13 @@
 // Every effect that is not on the short list of safe ones is confirmed separately, in full and with what it could lose.
 
+import { changeCause } from '../../../../contracts/changes/revert.ts';
 import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
 import type { Deployment } from '../../../../contracts/kubernetes/core.ts';
 import { createsObject } from '../../../../contracts/remediation/step.ts';
 import { describeSource, isDerived, isRestored } from '../../../../contracts/remediation/value-source.ts';
 import { findAwsView } from '../../../evidence/aws/view.ts';
 import { listSelectedLabels } from '../../../evidence/cluster/network/selected-labels.ts';
+import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { toObjectKey, toTargetKey } from '../../../evidence/format.ts';
 import { getStoreType } from '../../../evidence/graph/data-stores.ts';
 import { asRecords } from '../../../evidence/state/parse.ts';
@@ -29,15 +31,20 @@ const consequences: Readonly<Record<ReservedKind, string>> = {
 };
 
 /** Tools set these with each release. They have no effect, unless something selects by them. */
-const isReleaseMetadata = ({ schema, name }: FieldEdit, selectedLabels: ReadonlySet<string>): boolean =>
-  !selectedLabels.has(name) &&
-  /(?:^|\.)metadata\.(?:labels|annotations)\.\*$/.test(schema) &&
-  /(?:^|\/)(?:version|chart|change-cause|revision)$|checksum/.test(name);
+function isReleaseMetadata({ schema, name, after = '' }: FieldEdit, selectedLabels: ReadonlySet<string>): boolean {
+  if (/(?:^|\.)metadata\.labels\.\*$/.test(schema))
+    return /^(?:(?:app\.kubernetes\.io\/)?version|(?:helm\.sh\/)?chart)$/.test(name) && !selectedLabels.has(name);
+  const isChecksum = name.includes('checksum') && /^[\da-f]*$/.test(after);
+  return /(?:^|\.)metadata\.annotations\.\*$/.test(schema) && (name === changeCause || isChecksum);
+}
 
 function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundings: Surroundings): Objection[] {
   const { resource, source } = effect;
   const kind = findReservedKind(field, surroundings);
-  if ((kind === undefined || kind === 'command') && isBoundedIncrease(field, kind === 'command')) return [];
+  const workload = findWorkloadChange(plan.workloads, resource);
+  // The increase is safe, but it must not be a way to restart a database that serves.
+  if ((kind === undefined || kind === 'command') && isBoundedIncrease(field, kind === 'command'))
+    return workload?.replaced.some(isReady) ? checkOperation(plan, { ...effect, type: 'restart' }) : [];
   const place = `${nameField(field)} of ${formatResource(resource)}`;
   if (source === 'llm' && kind !== undefined && !keepsReservedValue(field, kind, surroundings))
     return refuse(
@@ -53,7 +60,6 @@ function checkEdit(plan: PlanEffect, effect: Effect, field: FieldEdit, surroundi
     return refuse(
       `the new value of ${place} looks like a secret or personal data, so an approver could not read it: make the change manually`,
     );
-  const workload = findWorkloadChange(plan.workloads, resource);
   const isLossy = (workload !== undefined && isStateful(workload.before)) || canLoseData(resource, field);
   const consequence = describeRelease(plan, effect) ?? describeConsequence(field, kind, isLossy);
   return confirm(

@@ -16,6 +16,13 @@ const IdentifiedObject = z.looseObject({
 /** Whether a document is a CustomResourceDefinition, which can be too large to parse. */
 export const isDefinition = (text: string): boolean => /^kind: CustomResourceDefinition/m.test(text);
 
+/** Whether only `helm test` creates a document. Helm's `--skip-tests` would also drop one that is an upgrade hook too. */
+export const isChartTest = (text: string): boolean =>
+  /helm\.sh\/hook\W+test/.test(text) &&
+  parseObjects([text]).every(({ metadata }) =>
+    /^test(?:-success)?$/.test(metadata.annotations?.['helm.sh/hook'] ?? ''),
+  );
+
 /** Whether the API server chooses the name, so that several objects can have the same one here. */
 export const hasGeneratedName = ({ metadata }: KubeObject): boolean => metadata.name === metadata.generateName;
 

@@ -3,7 +3,7 @@ import { RenderCommand } from '../../../../contracts/gitops/rendering.ts';
 import type { SourceMapping } from '../../../../contracts/gitops/repository.ts';
 import type { ChartRef, FileTree } from '../../../platform/ports/git.ts';
 import { parseYaml } from '../sources/yaml.ts';
-import { isDefinition, parseObjects } from './documents.ts';
+import { isChartTest, isDefinition, parseObjects } from './documents.ts';
 import { collectChart, fetchChart, listDependencies } from './helm.ts';
 import { buildKustomizeJob, findKustomization, type Overrides } from './kustomize.ts';
 import {
@@ -133,7 +133,7 @@ async function renderChart(
   }).data;
   if (command === undefined) throw cannotRender(`the release name of ${label} is not valid`);
   const files = new Map([...(await collectChart(context, tree, directory)), ...values]);
-  return splitDocuments(await context.render({ command, files }));
+  return splitDocuments(await context.render({ command, files })).filter((text) => !isChartTest(text));
 }
 
 /** Lists the manifests in a directory. As in Flux, a subdirectory with a kustomization is listed in place of its files. */
