@@ -72,8 +72,10 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
     });
   }
   if (!failures.every(isRunning))
-    return reason !== undefined && parts.some(changesPlacement) && failures.every(waitsForNodes)
-      ? toIntent('it keeps pods away from the nodes that exist')
+    return reason !== undefined &&
+      !parts.some(changesImage) &&
+      failures.every((item) => isRunning(item) || isHeld(item))
+      ? toIntent('it keeps pods from being created or scheduled')
       : undefined;
   for (const failure of failures) {
     const refusal = findRefusal(cluster, failure, parts, reason !== undefined);
@@ -135,10 +137,9 @@ const changesPods = ({ fields = [] }: ReleasePart): boolean =>
 const isRunning = ({ stages }: Failure): boolean =>
   [...stages].every((stage) => stage === 'requests' || stage === 'not-ready');
 
-const changesPlacement = ({ fields = [] }: ReleasePart): boolean =>
-  fields.some(({ path }) => path.includes('nodeSelector') || path.includes('nodeAffinity'));
-
-const waitsForNodes = ({ stages }: Failure): boolean => [...stages].every((stage) => stage === 'scheduling');
+/** Whether the cluster holds the pods back, as a quota or a node selector tells it to. Nothing in them has failed. */
+const isHeld = ({ stages }: Failure): boolean =>
+  [...stages].every((stage) => stage === 'creation' || stage === 'scheduling');
 
 const listSignals = (cluster: ClusterState, { view }: Failure): PodLogSignal[] => [
   ...getLogSignals(cluster, view).signals,

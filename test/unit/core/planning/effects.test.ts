@@ -242,6 +242,27 @@ test('a new value that would be shown as a mask is refused', () => {
   expect(check(web({}), edits, 'submitter')).toContain('an approver could not read it');
 });
 
+test.each([
+  ['history', []],
+  ['earlier', ['revision-health']],
+] as const)('a revert to an unproven revision with the source "%s" has the warnings %j', (source, rules) => {
+  const releases = [
+    { container: { image: 'web:1' }, pods: [] },
+    { container: { image: 'web:2' }, pods: ['crashing' as const] },
+  ];
+  const path = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }, 'image'];
+  const params = { fields: [{ path, before: 'web:1', after: 'web:2' }] };
+  const input = toInput({
+    objects: workload('web', releases, { wasAvailable: false }),
+    action: 'change.revert',
+    params,
+    source,
+  });
+  const { warnings, unchecked } = checkSafety(typeof input === 'string' ? expect.unreachable(input) : input);
+  expect(warnings.filter((item) => !item.needsConfirmation).map(({ rule }) => rule)).toEqual(rules);
+  expect(unchecked.some((text) => text.includes('was ever healthy'))).toBe(rules.length === 0);
+});
+
 test('a restart counts as one beside another edit', () => {
   const { plan } = draft(web({}), [
     { path: restartedAt, value: 'ab' },

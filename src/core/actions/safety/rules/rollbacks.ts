@@ -13,7 +13,7 @@ import { listRecreatedWorkloads, listReturningWorkloads, type PlanEffect, type W
 import { isDowngrade } from '../images.ts';
 import { findAwsMigration, findMigration, isMigrationJob, listMigrationJobs, listOlderCode } from '../migrations.ts';
 import { formatAge, getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { adviseAgainst, type Objection, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 
 /** A revision that has worked for this long did not cause a failure to start. */
 const provenSeconds = 6 * 3600;
@@ -41,17 +41,23 @@ const defineRule = (
     }),
 });
 
-const revisionHealth = defineRule('revision-health', ({ restored, workload }, _origin, { cluster }) => {
-  if (restored === undefined) return [];
-  const failure = findRevisionFailure(cluster, workload, restored);
-  if (failure !== undefined) return adviseAgainst(`revision ${restored.number} fails too (${failure})`);
-  // Other kinds infer that a revision was available from its age. A StatefulSet names the last one that rolled out.
-  const { kind, status } = workload.normalized;
-  const isInferred =
-    kind === 'DaemonSet' || (kind === 'StatefulSet' && status?.currentRevision !== restored.replicaSet);
-  const isProven = restored.availability === 'now' || (restored.availability === 'before' && !isInferred);
-  return isProven ? [] : warn(`nothing shows that revision ${restored.number} was ever healthy`);
-});
+const revisionHealth = defineRule(
+  'revision-health',
+  ({ restored, workload }, _origin, { cluster, isRevert, effects }) => {
+    if (restored === undefined) return [];
+    const failure = findRevisionFailure(cluster, workload, restored);
+    if (failure !== undefined) return adviseAgainst(`revision ${restored.number} fails too (${failure})`);
+    // Other kinds infer that a revision was available from its age. A StatefulSet names the last one that rolled out.
+    const { kind, status } = workload.normalized;
+    const isInferred =
+      kind === 'DaemonSet' || (kind === 'StatefulSet' && status?.currentRevision !== restored.replicaSet);
+    const isProven = restored.availability === 'now' || (restored.availability === 'before' && !isInferred);
+    if (isProven) return [];
+    // The state just before the blamed release is the best one known, even if the workload's status no longer proves it.
+    const undoesBlamed = isRevert && effects.every(({ source }) => source === 'history');
+    return (undoesBlamed ? reportUnchecked : warn)(`nothing shows that revision ${restored.number} was ever healthy`);
+  },
+);
 
 const revisionNotAtFault = defineRule('revision-not-at-fault', (change, origin, { cluster }) => {
   const seconds = getProvenSeconds(cluster, change) ?? 0;

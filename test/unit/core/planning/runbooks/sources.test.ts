@@ -39,9 +39,9 @@ test.each<[string, Parameters<typeof listConfirmations>]>([
 });
 
 test.each<[string, Parameters<typeof listConfirmations>]>([
-  ['a model picked from a list', [{ givenBy: 'llm' }, command, { enum: [folder, '/tmp/app'] }]],
+  ['a model picked from a list', [{ givenBy: 'llm' }, command, { enum: [folder, '/srv/app'] }]],
   ['a user entered', [{}]],
-  ["a user entered in place of a model's", [{ givenBy: 'llm', inputs: { folder: '/tmp/app' } }]],
+  ["a user entered in place of a model's", [{ givenBy: 'llm', inputs: { folder: '/srv/app' } }]],
 ])('a command needs no confirmation for a value that %s', async (_, args) => {
   expect(await listConfirmations(...args)).toEqual([]);
 });
