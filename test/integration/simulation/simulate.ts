@@ -563,16 +563,18 @@ async function checkAtEnd(
   if (config.control && requests !== 1) violations.add(`the request was recorded ${requests} times`);
   const closed = listSubjects('remediation_closed');
   // An unverified fix that fails later restarts the investigation, which leads to another remediation.
-  const maxClosed = Math.min(new Set(closed).size, 1 + undos + listSubjects('investigation_restarted').length);
-  if ((closed.length < 1 && !config.paging) || closed.length > maxClosed)
+  const maxOpened = 1 + undos + listSubjects('investigation_restarted').length;
+  // Each finding that gets no plan is closed too, without having been opened.
+  const opened = listSubjects('remediation_opened');
+  const isClosedTwice = new Set(closed).size < closed.length;
+  if ((closed.length < 1 && !config.paging) || isClosedTwice || opened.length > maxOpened)
     violations.add(`remediations were closed ${closed.length} times`);
   const restarts = log.filter(
     ({ event, actor }) => event === 'investigation_restarted' && actor.id === 'check-diagnosis',
   );
   if (config.firstFault && restarts.length !== 1)
     violations.add(`one new answer started ${restarts.length} investigations`);
-  if (listSubjects('remediation_opened').some((id) => !closed.includes(id)))
-    violations.add('a remediation was never closed');
+  if (opened.some((id) => !closed.includes(id))) violations.add('a remediation was never closed');
   if (config.disturbances || config.paging) return;
   const writes = listAppliedWrites(demo).map(formatWrite).join();
   if (config.decision === 'team') for (const message of checkTeamLog(log).violations) violations.add(message);
