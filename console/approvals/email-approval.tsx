@@ -9,7 +9,8 @@ import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
 import type { ApprovalStatus } from '../../src/contracts/remediation/remediation.ts';
 import { canApprove } from '../app/session.ts';
-import { EvidenceIncident } from '../components/evidence-lines.tsx';
+import { EvidenceIncident, Exhibits } from '../components/evidence-lines.tsx';
+import { LlmLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
@@ -61,7 +62,8 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
               </dd>
               <dt>Why</dt>
               <dd>
-                <Message text={overview.why} maxLength={1000} />
+                <Message text={overview.why} maxLength={1000} /> {overview.isFromLlm && <LlmLabel />}
+                <Exhibits exhibits={overview.evidence} />
               </dd>
             </dl>
           )}

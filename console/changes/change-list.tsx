@@ -10,8 +10,8 @@ import {
   type ChangeView,
   formatChangeTime,
   listChangeFacts,
-  noChangesMessage,
 } from '../../src/contracts/changes/report.ts';
+import { noChangesMessage } from '../../src/contracts/changes/sentence.ts';
 import { formatResource } from '../../src/contracts/common/resource.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
 import { RouterLink } from '../components/router-link.tsx';

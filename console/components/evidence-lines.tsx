@@ -1,8 +1,12 @@
 import Link from '@cloudscape-design/components/link';
 import { createContext, Fragment, type ReactNode, use } from 'react';
+import { listDiffLines } from '../../src/contracts/changes/report.ts';
 import type { EvidenceLine, LogStore } from '../../src/contracts/diagnosis/evidence.ts';
+import { formatCitedLine } from '../../src/contracts/diagnosis/evidence.ts';
+import type { Exhibit } from '../../src/contracts/incidents/overview.ts';
 import { groupEvidence } from '../view-models/evidence.ts';
 import { pluralize } from '../view-models/format.ts';
+import { Diff } from './diff.tsx';
 import { ObservationLink } from './observation-link.tsx';
 import { LazyDetails } from './section.tsx';
 import { InlineText } from './untrusted-text.tsx';
@@ -37,28 +41,52 @@ export function LogStoreNote({ stored }: { stored: LogStore | undefined }): Reac
   );
 }
 
-const renderLine = (line: EvidenceLine & { stored?: LogStore | undefined }): ReactNode => (
+const renderLine = (line: EvidenceLine & { stored?: LogStore | undefined }, isCited: boolean): ReactNode => (
   <Fragment key={line.id}>
     <code>
-      {line.id} · <InlineText text={line.from} />
+      <InlineText text={isCited ? `${line.id} · ${line.from}` : line.from} />
     </code>
-    <InlineText text={line.message} maxLength={1000} />
+    <InlineText text={formatCitedLine(line)} maxLength={2000} />
+    {line.change && <ChangeDiff lines={listDiffLines(line.change)} />}
     <QuotationLink line={line} />
     <LogStoreNote stored={line.stored} />
   </Fragment>
 );
 
-/** Lists evidence messages with their sources. Repeats are collapsed under the first line. */
-export const EvidenceLines = ({ evidence }: { evidence: readonly EvidenceLine[] }): ReactNode => (
+const ChangeDiff = ({ lines }: { lines: readonly string[] }): ReactNode =>
+  lines.length > 0 && <Diff diff={lines.join('\n')} label="What was changed" />;
+
+/** Shows what an overview has as evidence for its cause: a log line as a quote, and a change as a diff. */
+export const Exhibits = ({ exhibits }: { exhibits: readonly Exhibit[] }): ReactNode =>
+  exhibits.map(({ type, caption, lines }) => (
+    <figure key={caption + lines.join()} className="mg-exhibit">
+      <figcaption>
+        <InlineText text={caption} maxLength={1000} />
+      </figcaption>
+      {type === 'change' && <ChangeDiff lines={lines} />}
+      {type === 'log' && (
+        <blockquote className="mg-quote">
+          <InlineText text={lines.join(' ')} maxLength={1000} />
+        </blockquote>
+      )}
+    </figure>
+  ));
+
+/** Lists evidence with its sources. Repeats are collapsed under the first line. IDs are shown only if a text cites them. */
+export const EvidenceLines = ({
+  evidence,
+  isCited = false,
+}: {
+  evidence: readonly EvidenceLine[];
+  isCited?: boolean;
+}): ReactNode => (
   <ul className="mg-evidence">
     {groupEvidence(evidence).map(({ line, repeats }) => (
       <li key={line.id}>
-        {renderLine(line)}
+        {renderLine(line, isCited)}
         {repeats.length > 0 && (
-          <LazyDetails
-            title={`${pluralize(repeats.length, 'similar line')}: ${repeats.map(({ id }) => id).join(', ')}`}
-          >
-            {() => <div className="mg-evidence mg-quote">{repeats.map(renderLine)}</div>}
+          <LazyDetails title={pluralize(repeats.length, 'similar line')}>
+            {() => <div className="mg-evidence mg-quote">{repeats.map((repeat) => renderLine(repeat, isCited))}</div>}
           </LazyDetails>
         )}
       </li>

@@ -9,6 +9,7 @@ import { getStatusName } from '../../src/contracts/incidents/incident.ts';
 import { formatStatus, type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
+import { Exhibits } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
@@ -74,7 +75,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           </span>
           <Links details={details} />
         </div>
-        <Answers overview={{ ...overview, next }} isFromLlm={incident.diagnosis?.findings[0]?.origin === 'llm'} />
+        <Answers overview={{ ...overview, next }} />
         {incident.review && <TriageReviewCard incident={incident} />}
         {listWaitingPlans(details).map((request) => (
           <WaitingPlanCard key={request.id} details={details} request={request} />
@@ -82,7 +83,8 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         {approvals.map((approvalRequest) => (
           <ApprovalPanel key={approvalRequest.id} approvalRequest={approvalRequest} isInIncident />
         ))}
-        {overview.seen.length > 0 && <Seen lines={overview.seen} />}
+        <MoreLines label="Also" lines={overview.also} />
+        <MoreLines label="Seen" lines={overview.seen} />
         {canEdit && <Controls details={details} />}
         {warnings.length > 0 && <ReasoningNotes notes={warnings} />}
         <div className="mg-incident-actions">
@@ -115,8 +117,8 @@ const Links = ({ details: { incident, overview, remediations } }: { details: Inc
   </span>
 );
 
-function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLlm: boolean }): ReactNode {
-  const { what, where, why, confidence, done, next } = overview;
+function Answers({ overview }: { overview: IncidentOverview }): ReactNode {
+  const { what, where, why, isFromLlm, confidence, evidence, done, next } = overview;
   const [showsAll, setShowsAll] = useState(false);
   const hidden = showsAll ? 0 : Math.max(0, done.length - maxDone);
   return (
@@ -135,6 +137,7 @@ function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLl
         <Message text={why} maxLength={1000} />{' '}
         {confidence !== undefined && <span className="mg-secondary">({formatPercent(confidence)} confidence)</span>}{' '}
         {isFromLlm && <LlmLabel />}
+        <Exhibits exhibits={evidence} />
       </dd>
       <dt>Done</dt>
       <dd>
@@ -164,18 +167,19 @@ function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLl
 }
 
 /** Follows the next step and any approval, which it would push off a phone's first screen. */
-const Seen = ({ lines }: { lines: readonly string[] }): ReactNode => (
-  <dl className="mg-answers">
-    <dt>Seen</dt>
-    <dd>
-      {lines.map((text) => (
-        <p key={text}>
-          <InlineText text={text} maxLength={1000} />
-        </p>
-      ))}
-    </dd>
-  </dl>
-);
+const MoreLines = ({ label, lines }: { label: string; lines: readonly string[] }): ReactNode =>
+  lines.length > 0 && (
+    <dl className="mg-answers">
+      <dt>{label}</dt>
+      <dd>
+        {lines.map((text) => (
+          <p key={text}>
+            <InlineText text={text} maxLength={1000} />
+          </p>
+        ))}
+      </dd>
+    </dl>
+  );
 
 const Command = ({ command }: { command: string }): ReactNode => (
   <div className="mg-copyable">

@@ -59,7 +59,7 @@ export const CitedTextView = ({ text, sources, model }: CitedText): ReactNode =>
       <Box variant="small">{toDisplayLine(model, 80)} cited no sources</Box>
     ) : (
       <LazyDetails title={`${pluralize(sources.length, 'source')} cited by ${toDisplayLine(model, 80)}`}>
-        {() => <EvidenceLines evidence={sources} />}
+        {() => <EvidenceLines evidence={sources} isCited />}
       </LazyDetails>
     )}
   </SpaceBetween>

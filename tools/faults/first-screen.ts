@@ -1,5 +1,7 @@
 // Compares what a user sees first with the truth about a disruption.
+
 import * as z from 'zod';
+import { type CitedLine, formatWithDiff } from '../../src/contracts/diagnosis/evidence.ts';
 import type { Case } from './case.ts';
 import { findTruth } from './operators/runtime.ts';
 
@@ -17,7 +19,7 @@ export type FirstScreen = z.infer<typeof FirstScreen>;
 interface ShownFinding {
   object: { kind: string; name: string };
   cause: { title: string };
-  evidence: readonly { message: string }[];
+  evidence: readonly CitedLine[];
   actions: readonly { message?: string | undefined }[];
 }
 
@@ -29,7 +31,7 @@ export function toFirstScreen(finding: ShownFinding | undefined): FirstScreen | 
   return {
     object: `${object.kind}/${object.name}`,
     title: cause.title,
-    evidence: evidence.slice(0, 3).map(({ message }) => message),
+    evidence: evidence.slice(0, 3).map((line) => formatWithDiff(line).join(' ')),
     ...(advice && { advice }),
   };
 }

@@ -5,8 +5,8 @@ import {
   type ChangeView,
   formatChangeTime,
   listChangeFacts,
-  noChangesMessage,
 } from '../../contracts/changes/report.ts';
+import { noChangesMessage } from '../../contracts/changes/sentence.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { formatTarget } from './finding.ts';
 import { colorize, getTerminalWidth, wrap } from './terminal.ts';

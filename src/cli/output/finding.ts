@@ -1,7 +1,9 @@
+import { listDiffLines } from '../../contracts/changes/report.ts';
 import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import { describeMergedRules, type Finding, type SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
+import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -102,7 +104,8 @@ export const formatTarget = ({ kind, namespace, name }: Target, currentNamespace
 
 /** Formats evidence lines. Unless `verbose` is set, drops redundant lines and shortens the rest. */
 export function formatEvidence({ evidence, object }: ResourceEvidence, { at, verbose }: FormatOptions): string[] {
-  if (verbose) return evidence.map((line) => `${sanitizeLine(line.from)}: ${formatMessage(line, at)}`);
+  if (verbose)
+    return evidence.flatMap((line) => [`${sanitizeLine(line.from)}: ${formatMessage(line, at)}`, ...formatDiff(line)]);
   const distinct = evidence.filter(
     ({ ref, message }, index) =>
       !redundantEventPattern.test(message) &&
@@ -115,14 +118,13 @@ export function formatEvidence({ evidence, object }: ResourceEvidence, { at, ver
     const text = formatMessage(line, at)
       .replace(revisionDetailsPattern, '$1')
       .replace(ownerPrefixPattern, (match, name: string) => (source.includes(` ${name}-`) ? '' : match));
-    return `${source === '' ? '' : `${source}: `}${changePattern.test(text) ? text : shortenMessage(text)}`;
+    return line.change ? [text, ...formatDiff(line)] : [`${source === '' ? '' : `${source}: `}${shortenMessage(text)}`];
   });
   const omitted = distinct.length - visible.length;
-  return [...visible, ...(omitted > 0 ? [`(${omitted} more with --verbose)`] : [])];
+  return [...visible.flat(), ...(omitted > 0 ? [`(${omitted} more with --verbose)`] : [])];
 }
 
-/** The description of a change, whose values are already shortened and whose middle is the new value. */
-const changePattern = /^(?:possibly \(\d+%\): )?\S+ changed from /;
+const formatDiff = ({ change }: CitedLine): string[] => (change ? listDiffLines(change).map(sanitizeLine) : []);
 
 const shortenMessage = (message: string): string =>
   message.length <= maxEvidenceLength
@@ -138,8 +140,8 @@ function hasOverlap(message: string, earlier: string): boolean {
 }
 
 /** Converts timestamps to ages, except in log lines, which are quoted verbatim. */
-const formatMessage = ({ ref, message }: CitedLine, at: Instant): string =>
-  sanitizeLine(ref?.type === 'log' ? message : humanizeTimes(message, at));
+const formatMessage = (line: CitedLine, at: Instant): string =>
+  sanitizeLine(line.ref?.type === 'log' ? formatCitedLine(line) : humanizeTimes(formatCitedLine(line), at));
 /** Events that repeat the container status. */
 const redundantEventPattern =
   /: (?:Back-off restarting failed container|Error: (?:ImagePullBackOff|ErrImagePull|CrashLoopBackOff))/;

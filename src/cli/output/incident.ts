@@ -2,7 +2,7 @@ import { explainGuess } from '../../contracts/alerts/mappings.ts';
 import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { formatCommitRange } from '../../contracts/changes/commits.ts';
-import { summarizeChanges } from '../../contracts/changes/report.ts';
+import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getStatusName } from '../../contracts/incidents/incident.ts';
@@ -16,7 +16,7 @@ import {
 import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
 import { formatObservations, formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
-import { type FormatOptions, formatEvidence, formatFinding, formatTarget, getFormatOptions } from './finding.ts';
+import { type FormatOptions, formatFinding, formatTarget, getFormatOptions } from './finding.ts';
 import { formatChoices, listOperationBlocks, listPlanBlocks } from './plan.ts';
 import { formatReasoning } from './reasoning.ts';
 import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
@@ -25,8 +25,8 @@ import { formatTimestamp } from './time.ts';
 
 /** What is shown if there is room, most important first. */
 const optionalSections = [
-  'Also',
   'Evidence',
+  'Also',
   'Seen',
   'Progress',
   'Fix',
@@ -36,6 +36,7 @@ const optionalSections = [
   'Ruled out',
   'Links',
   'Page',
+  'Draft',
 ];
 /** What the overview does not say about a plan. `approvals show` has the rest. */
 const pendingPlanSections = ['Title', 'Warning', 'Note', 'Host', 'Origin', 'Fix', 'Change', 'Steps', 'Diff'];
@@ -83,16 +84,9 @@ function listOverviewBlocks(
 export function formatIncident(details: IncidentDetails, commandPrefix: string): string {
   const { incident, reasoning } = details;
   const options = getFormatOptions();
-  const [finding, ...others] = incident.diagnosis?.findings ?? [];
   const warnings = (reasoning?.notes ?? []).flatMap(({ level, message }) => (level === 'warning' ? message : []));
   const blocks = [
     ...listOverviewBlocks(details, commandPrefix, options),
-    ...toBlocks('Evidence', finding ? formatEvidence(finding, options) : [], options),
-    ...toBlocks(
-      'Also',
-      others.map(({ object, cause }) => `${formatTarget(object)}: ${cause.title}`),
-      options,
-    ),
     ...toBlocks('Warning', warnings, options),
     ...listPageBlocks(details, options),
     ...listCurrentPlanBlocks(details, options),
@@ -174,8 +168,13 @@ export function formatWholeIncident(details: IncidentDetails, commandPrefix: str
   // The overview already says why nothing was examined.
   const gaps = incident.notExamined ? [] : (diagnosis?.evidenceGaps ?? []);
   return [
-    // All observations follow the findings.
-    [formatOverview({ ...details, overview: { ...details.overview, seen: [] } }, commandPrefix)],
+    // All findings and observations follow in full.
+    [
+      formatOverview(
+        { ...details, overview: { ...details.overview, evidence: [], also: [], seen: [] } },
+        commandPrefix,
+      ),
+    ],
     context.flatMap(({ lines }) => lines),
     ...findings.map((item) => formatFinding(item, options)),
     formatUnexplained(gaps, options),

@@ -32,7 +32,7 @@ nameSchema({ ChangeList }, 'Changes, newest first, and the periods in which some
 /** Converts a list for display. `maxLength` limits the characters of JSON that its changes take. */
 export const toChangeReport = ({ to, items, gaps }: ChangeList, maxLength = Infinity): ChangeReport =>
   buildChangeReport(
-    { until: to, changes: items.map(toChangeView), gaps: describeGaps(gaps) },
+    { until: to, changes: items.map((change) => toChangeView(change)), gaps: describeGaps(gaps) },
     { items: items.length, length: maxLength },
   );
 

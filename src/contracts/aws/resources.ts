@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatAwsLocation, type Resource } from '../common/resource.ts';
+import { formatAwsLocation, formatKind, type Resource } from '../common/resource.ts';
 import { findResourceType } from './resource-types/registry.ts';
 import { awsKinds } from './state.ts';
 
@@ -29,7 +29,7 @@ export type AwsRef = z.infer<typeof AwsRef>;
 
 /** Formats a resource as the source of evidence, such as `ECS Service prod/web`. */
 export function formatAwsRef({ kind, namespace, name }: Pick<Resource, 'kind' | 'namespace' | 'name'>): string {
-  const type = kind.split('::').slice(1).join(' ');
+  const type = formatKind(kind);
   // A target group's name is unique without its load balancer.
   return namespace === undefined || kind === awsKinds.targetGroup ? `${type} ${name}` : `${type} ${namespace}/${name}`;
 }

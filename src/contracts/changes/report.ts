@@ -1,14 +1,23 @@
 import * as z from 'zod';
 import type { Json } from '../common/json.ts';
-import { formatResource } from '../common/resource.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { formatCount, truncateText } from '../common/text.ts';
+import { normalizeLine, truncateText } from '../common/text.ts';
 import { compareByTime, Instant } from '../common/time.ts';
-import { type Change, type FieldDiff, formatFieldName, isOwnManager } from './change.ts';
+import { Change, type FieldDiff, formatFieldName, isOwnManager } from './change.ts';
 import { CommitRange } from './commits.ts';
+import { labelField } from './field-label.ts';
 
 /** A field's values as text. One is absent if the field did not exist, and both if the source reports no values. */
-const ChangedField = z.strictObject({ name: z.string(), before: z.string().optional(), after: z.string().optional() });
+const ChangedField = z.strictObject({
+  /** The path of the field. */
+  name: z.string(),
+  /** Its name in a sentence, such as `the memory limit`. */
+  label: z.string().optional(),
+  before: z.string().optional(),
+  after: z.string().optional(),
+  /** Set if the values are only the lines of a longer text that differ. */
+  isExcerpt: z.literal(true).optional(),
+});
 export type ChangedField = z.infer<typeof ChangedField>;
 
 /** A change as users see it. Long values are cut, so it is never the source of a value in a plan. */
@@ -18,6 +27,7 @@ export const ChangeView = z.strictObject({
   notBefore: Instant.optional(),
   object: z.strictObject({ kind: z.string(), namespace: z.string().optional(), name: z.string() }),
   message: z.string(),
+  type: Change.shape.type,
   fields: z.array(ChangedField),
   omittedFields: z.int().optional(),
   by: z.string().optional(),
@@ -44,16 +54,16 @@ export const ChangeReport = z.strictObject({
 export type ChangeReport = z.infer<typeof ChangeReport>;
 nameSchema({ ChangeReport }, 'Changes and the gaps in their history. With a gap, other changes may have been made.');
 
-const maxFields = 20;
 const maxGaps = 10;
 const maxTextLength = 500;
 const cut = (text: string): string => truncateText(text, maxTextLength);
 
-const isMetadata = ({ name }: ChangedField): boolean => /^(?:spec\.template\.)?metadata\./.test(name);
+/** Whether a field is a label or an annotation. */
+export const isMetadata = ({ name }: ChangedField): boolean => /^(?:spec\.template\.)?metadata\./.test(name);
 
 /** Converts a change for display. */
-export function toChangeView(change: Change): ChangeView {
-  const { at, notBefore, object, message, by, revision, wasHealthy } = change;
+export function toChangeView(change: Change, { maxFields = 20 } = {}): ChangeView {
+  const { at, notBefore, object, message, type, by, revision, wasHealthy } = change;
   const fields = change.diff?.map(toChangedField) ?? change.fields?.map((name) => ({ name: cut(name) })) ?? [];
   // Every release updates labels and annotations, and a summary shows only the first field.
   fields.sort((a, b) => Number(isMetadata(a)) - Number(isMetadata(b)));
@@ -63,6 +73,7 @@ export function toChangeView(change: Change): ChangeView {
     ...(notBefore !== undefined && { notBefore }),
     object: { kind: cut(kind), ...(namespace !== undefined && { namespace: cut(namespace) }), name: cut(name) },
     message: cut(message),
+    ...(type !== undefined && { type }),
     fields: fields.slice(0, maxFields),
     ...(fields.length > maxFields && { omittedFields: fields.length - maxFields }),
     ...(by !== undefined && { by: cut(by) }),
@@ -72,7 +83,8 @@ export function toChangeView(change: Change): ChangeView {
 }
 
 function toChangedField({ path, before, after, context }: FieldDiff): ChangedField {
-  const format = (value: Json | undefined) => {
+  const format = (element: Json | undefined) => {
+    const value = toVariableValue(element);
     // In a text, an empty side means that lines were only added or only removed.
     if (value === undefined || (context && value === '')) return undefined;
     if (typeof value !== 'string') return JSON.stringify(value);
@@ -83,10 +95,17 @@ function toChangedField({ path, before, after, context }: FieldDiff): ChangedFie
   const excerpt = (text: string) => cut(start === 0 ? text : `…${text.slice(start)}`);
   return {
     name: cut(formatFieldName(path)),
+    label: cut(labelField(path)),
+    ...(context && { isExcerpt: true }),
     ...(older !== undefined && { before: excerpt(older) }),
     ...(newer !== undefined && { after: excerpt(newer) }),
   };
 }
+
+const Variable = z.strictObject({ name: z.string(), value: z.string() });
+
+/** The path of a variable already has its name. */
+const toVariableValue = (value: Json | undefined): Json | undefined => Variable.safeParse(value).data?.value ?? value;
 
 /** Two long values that are cut before their first difference would look the same. */
 function findExcerptStart(a: string, b: string, visibleLength = maxTextLength): number {
@@ -140,42 +159,17 @@ export const listChangeFacts = ({ by, revision, wasHealthy }: ChangeView): strin
   ...(wasHealthy === undefined ? [] : [wasHealthy ? 'healthy before' : 'already unhealthy before']),
 ];
 
-const maxSummaryChanges = 3;
-const maxSummaryValueLength = 60;
+const maxDiffWidth = 100;
+const maxDiffLines = 3;
 
-function describeField({ name, before, after }: ChangedField): string {
-  const start = findExcerptStart(before ?? '', after ?? '', maxSummaryValueLength);
-  const format = (text: string) =>
-    truncateText(`${start === 0 ? '' : '…'}${text.slice(start)}`.replace(/\s+/g, ' ').trim(), maxSummaryValueLength);
-  if (before === undefined) return after === undefined ? name : `${name}: added ${format(after)}`;
-  return after === undefined ? `${name}: removed ${format(before)}` : `${name}: ${format(before)} → ${format(after)}`;
-}
-
-function describeChange(change: ChangeView): string {
-  const { object, message, fields, omittedFields = 0 } = change;
-  const others = fields.length - 1 + omittedFields;
-  const what = fields[0] ? `${describeField(fields[0])}${others > 0 ? ` and ${others} more` : ''}` : message;
-  return `${formatResource(object)}: ${what} (${[formatChangeTime(change), ...listChangeFacts(change)].join(', ')})`;
-}
-
-/** Says that nothing was found. Use it only for a report without changes and gaps. */
-export const noChangesMessage = 'No changes were recorded.';
-
-/** A Helm release relabels all of its objects, which would fill a summary. */
-const isIncidental = ({ fields, isInFinding }: ChangeView): boolean =>
-  !isInFinding && fields.length > 0 && fields.every(isMetadata);
-
-/** Summarizes a report in at most four lines. */
-export function summarizeChanges({ items, omitted, gaps }: ChangeReport): string[] {
-  const lines = items
-    .toSorted((a, b) => Number(isIncidental(a)) - Number(isIncidental(b)))
-    .slice(0, maxSummaryChanges)
-    .map(describeChange);
-  const others = items.length - lines.length + omitted;
-  const note = [
-    ...(others > 0 ? [`${formatCount(others, 'more change')}.`] : []),
-    ...(gaps[0] === undefined ? [] : [`Changes may be missing: ${gaps[0]}`]),
-  ].join(' ');
-  if (note !== '') return [...lines, note];
-  return lines.length > 0 ? lines : [noChangesMessage];
-}
+/** Formats the fields of a change as the lines of a short unified diff. */
+export const listDiffLines = ({ fields }: Pick<ChangeView, 'fields'>): string[] =>
+  fields.flatMap(({ name, before, after, isExcerpt }) => {
+    const start = isExcerpt ? 0 : findExcerptStart(before ?? '', after ?? '', maxDiffWidth);
+    const mark = (sign: string, text: string | undefined) => {
+      const lines = text === undefined ? [] : `${start === 0 ? '' : '…'}${text.slice(start)}`.split('\n');
+      const shown = lines.length > maxDiffLines ? [...lines.slice(0, maxDiffLines), '…'] : lines;
+      return shown.map((line) => `${sign} ${truncateText(line.trim(), maxDiffWidth)}`);
+    };
+    return [` ${normalizeLine(name, maxDiffWidth)}`, ...mark('-', before), ...mark('+', after)];
+  });

@@ -53,6 +53,13 @@ export const isApplicationResource = ({ kind }: Pick<Resource, 'kind'>): boolean
 export const formatResource = ({ kind, namespace, name }: Resource): string =>
   `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 
+/** Names a resource in a sentence. A workload is known by its name alone: `cart`, `Service cart` or `SQS Queue orders`. */
+export const nameResource = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>
+  ['Workload', 'Deployment', 'StatefulSet', 'DaemonSet'].includes(kind) ? name : `${formatKind(kind)} ${name}`;
+
+/** Writes a CloudFormation type as words, such as `SQS Queue`. Other kinds stay as they are. */
+export const formatKind = (kind: string): string => kind.replace(/^AWS::/, '').replaceAll('::', ' ');
+
 /** Returns the account and Region of an AWS resource, which are shown in place of a cluster. Otherwise undefined. */
 export const formatAwsLocation = (resource: Resource | undefined): string | undefined =>
   resource && isAwsResource(resource)

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { ChangeView, listDiffLines } from '../changes/report.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { SignalType } from './signals.ts';
 
@@ -46,17 +47,35 @@ export const CitedLine = z.strictObject({
    * `other-change` if nothing does. `context` says nothing about the cause. Absent for other evidence.
    */
   role: z.enum(['suspect', 'weak-suspect', 'other-change', 'context']).optional(),
+  /** For a log or a model's citation, only the quoted text. */
   message: z.string(),
+  /** What Mendgate or the model says about it, such as how often it was logged. */
+  note: z.string().optional(),
+  /** The change that `message` describes. */
+  change: ChangeView.optional(),
 });
 export type CitedLine = z.infer<typeof CitedLine>;
-
-/** Starts the message of an `other-change`, for readers who do not see its role. */
-export const otherChangePrefix = 'also changed: ';
 
 /** A numbered piece of evidence. */
 export const EvidenceLine = z.strictObject({ id: z.string(), ...CitedLine.shape, quotation: Quotation.optional() });
 export type EvidenceLine = z.infer<typeof EvidenceLine>;
 nameSchema({ EvidenceLine }, 'An observation and its source.');
+
+/** Writes a piece of evidence as one line, without its source. */
+export function formatCitedLine({
+  message,
+  note,
+  quotation,
+}: Pick<EvidenceLine, 'message' | 'note' | 'quotation'>): string {
+  if (note === undefined) return message;
+  return quotation ? `“${message}” (LLM: ${note})` : `${message} (${note})`;
+}
+
+/** Like `formatCitedLine`, but a change is followed by the lines of its diff. */
+export const formatWithDiff = (line: Omit<EvidenceLine, 'id' | 'from'>): string[] => [
+  formatCitedLine(line),
+  ...(line.change ? listDiffLines(line.change) : []),
+];
 
 /** What could not be read, and why. `source` names it for people, and `ref` for code. */
 export const FailedRead = z.strictObject({ source: z.string(), ref: EvidenceRef.optional(), reason: z.string() });

@@ -79,7 +79,7 @@ nameSchema({ Observation }, 'A log pattern, moved signal, event, failed check or
 /** The observations of one type. */
 export type ObservationOf<T extends Observation['type']> = Extract<Observation, { type: T }>;
 
-const formatTime = (at: Instant): string => `${at.slice(11, 16)}Z`;
+const formatTime = (at: Instant): string => `${at.slice(11, 16)} UTC`;
 
 /** Describes an observation in one line, without its resource. */
 export function formatObservation(observation: Observation): string {
@@ -105,11 +105,17 @@ export function formatObservation(observation: Observation): string {
   }
 }
 
+/** Separates what was logged from what Mendgate says about it, so that it can be shown as a quote. */
+export const toQuote = (observation: Observation): Pick<CitedLine, 'message' | 'note'> =>
+  observation.type === 'log'
+    ? { message: observation.example, note: describeOccurrences(observation) }
+    : { message: formatObservation(observation) };
+
 /** Describes an observation in one line that starts with its resource. */
 export const formatWithResource = (observation: Observation): string =>
   `${formatResource(observation.resource)}: ${formatObservation(observation)}`;
 
-/** Says how often and when a pattern was logged, as in `logged 12 times since 07:46Z`. */
+/** Says how often and when a pattern was logged, as in `logged 12 times since 07:46 UTC`. */
 function describeOccurrences({ count, firstAt, lastAt, age, isOngoing, isPartial }: ObservationOf<'log'>): string {
   const [first, last] = [firstAt, lastAt].map((at) => at && formatTime(at));
   const period = isOngoing && count > 1 ? `since ${first}` : first === last ? `at ${last}` : `from ${first} to ${last}`;

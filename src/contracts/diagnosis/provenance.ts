@@ -68,11 +68,13 @@ export const toCitedLine = ({
   from: { label, ref },
   role,
   message,
-}: { from: Provenance } & Pick<CitedLine, 'role' | 'message'>): CitedLine => ({
+  note,
+}: { from: Provenance } & Pick<CitedLine, 'role' | 'message' | 'note'>): CitedLine => ({
   from: label,
   ...(ref && { ref }),
   ...(role && { role }),
   message,
+  ...(note && { note }),
 });
 
 /** Builds the gap for something that could not be read. */

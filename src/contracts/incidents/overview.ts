@@ -1,7 +1,17 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import type { Finding } from '../diagnosis/diagnosis.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { getStatusName, type Incident } from './incident.ts';
+
+/** A piece of evidence for a cause. The lines of a `log` are quoted, and those of a `change` are a unified diff. */
+export const Exhibit = z.strictObject({
+  type: z.enum(['log', 'change', 'fact']),
+  /** Says where the lines come from. For a `fact`, it can be all that there is to say. */
+  caption: z.string(),
+  lines: z.array(z.string()),
+});
+export type Exhibit = z.infer<typeof Exhibit>;
 
 /**
  * What is broken and where, why, what was done, and what to do now. The console, the CLI and all notifications lay out
@@ -25,7 +35,14 @@ export const IncidentOverview = z.strictObject({
   what: z.string(),
   /** The resource and its cluster or account. Absent if the alerts name neither. */
   where: z.string().optional(),
+  /** One sentence, without field paths, JSON or IDs. */
   why: z.string(),
+  /** Set if a model has found the cause. */
+  isFromLlm: z.literal(true).optional(),
+  /** What shows the cause: at most a few log lines, states and changes. Empty for readers who need not be users. */
+  evidence: z.array(Exhibit),
+  /** The titles of other findings, which can be second faults or other views of the first. */
+  also: z.array(z.string()),
   /** The confidence in the cause. Absent without a diagnosis, and once there is a plan, which states its own. */
   confidence: z.number().min(0).max(1).optional(),
   /** The observations that add most to the cause, or that matter most without one. Empty once the incident is over. */
@@ -56,6 +73,10 @@ nameSchema({ IncidentOverview }, 'What is broken and where, why, what was done, 
  */
 export const shortenIncidentId = (id: string): string => id.slice(0, 16);
 
+/** Names a finding after its object and cause, unless the title of the cause has the name already. */
+export const formatFindingTitle = ({ object, cause }: Pick<Finding, 'object' | 'cause'>): string =>
+  cause.title.split(/[\s,:]+/).includes(object.name) ? cause.title : `${object.name}: ${cause.title}`;
+
 /** Names an incident after its workload and cause, as in `cart: OOMKilled: memory limit exceeded`, or else after its alert. */
 export function formatIncidentTitle({
   title,
@@ -64,11 +85,7 @@ export function formatIncidentTitle({
   diagnosis,
 }: Pick<Incident, 'title' | 'workload' | 'resource' | 'diagnosis'>): string {
   const [finding] = diagnosis?.findings ?? [];
-  if (finding) {
-    const { object, cause } = finding;
-    const isNamed = [object.name, `${object.kind} ${object.name}`].some((start) => cause.title.startsWith(`${start} `));
-    return isNamed ? cause.title : `${object.name}: ${cause.title}`;
-  }
+  if (finding) return formatFindingTitle(finding);
   const name = workload ?? resource?.name;
   return name === undefined || title.includes(name) ? title : `${name}: ${title}`;
 }
@@ -84,13 +101,34 @@ export function formatStatus(incident: Incident, { label }: Pick<IncidentOvervie
 export const getEventHeading = (headings: Record<string, string>, event: string, { state, label }: IncidentOverview) =>
   event === 'recovered' && state === 'recovered' && label !== 'Recovered' ? label : headings[event];
 
+type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'confidence'>;
+
+/** Says how far to trust the cause, as in `LLM-generated, 70% confidence`. Empty if there is nothing to say. */
+const describeTrust = ({ isFromLlm, confidence }: Cause): string =>
+  [isFromLlm && 'LLM-generated', confidence !== undefined && `${Math.round(confidence * 100)}% confidence`]
+    .filter(Boolean)
+    .join(', ');
+
+/** Formats the cause for a channel that has no badges. */
+export function formatWhy(overview: Cause): string {
+  const trust = describeTrust(overview);
+  return trust === '' ? overview.why : `${overview.why} (${trust})`;
+}
+
+const formatExhibit = ({ type, caption, lines }: Exhibit): string[] => [
+  caption,
+  ...lines.map((line) => (type === 'change' ? line : `> ${line}`)),
+];
+
 /** Lays out an overview as labeled lines of text, without its links. Empty sections are left out. */
 export function listOverviewSections(overview: IncidentOverview): { label: string; lines: string[] }[] {
-  const { what, where, why, confidence, seen, done, next, changes, ruledOut, notChecked } = overview;
+  const { what, where, evidence, also, seen, done, next, changes, ruledOut, notChecked, draft } = overview;
   return Object.entries({
     What: [what],
     Where: where === undefined ? [] : [where],
-    Why: [confidence === undefined ? why : `${why} Confidence: ${Math.round(confidence * 100)}%.`],
+    Why: [formatWhy(overview)],
+    Evidence: evidence.flatMap(formatExhibit),
+    Also: also,
     Seen: seen,
     Done: done,
     Next: [next.text],
@@ -98,6 +136,7 @@ export function listOverviewSections(overview: IncidentOverview): { label: strin
     Changes: changes,
     'Ruled out': ruledOut,
     'Not checked': notChecked,
+    Draft: draft === undefined ? [] : [`Runbook ${draft} is about this cause.`],
   }).flatMap(([label, lines]) => (lines.length > 0 ? { label, lines } : []));
 }
 

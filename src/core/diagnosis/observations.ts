@@ -2,7 +2,7 @@
 
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { formatObservation, type Observation } from '../../contracts/diagnosis/observation.ts';
+import { formatObservation, type Observation, toQuote } from '../../contracts/diagnosis/observation.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { compareStrings } from '../evidence/state/cluster-state.ts';
 import type { Component } from './graph/component.ts';
@@ -72,5 +72,5 @@ export function selectObservations(components: readonly Component[]): Observatio
 /** Quotes an observation as evidence of a finding. */
 export function quoteObservation(observation: Observation): CitedLine {
   const { from, ref } = observation;
-  return { from, ...(ref && { ref }), message: formatObservation(observation) };
+  return { from, ...(ref && { ref }), ...toQuote(observation) };
 }

@@ -7,7 +7,7 @@ import type { Target } from '../../contracts/remediation/plan.ts';
 import type { CauseResult } from './types.ts';
 
 /** An observation and the object, event or log it came from. */
-export interface Evidence extends Pick<CitedLine, 'role' | 'message'> {
+export interface Evidence extends Pick<CitedLine, 'role' | 'message' | 'note'> {
   from: Provenance;
 }
 /** An action recommended for a specific object. */

@@ -1,5 +1,6 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
+import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { getStatusName, type Incident } from '../../contracts/incidents/incident.ts';
 import { listAuthors } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
@@ -57,7 +58,7 @@ function toDocument({ incident, remediations, proposals, decisions }: IncidentDe
       ...decisions
         .filter((decision) => decision.planHash === planHash && decision.reason)
         .map((decision) => `Reviewer's comment (${decision.verdict}): ${decision.reason}`),
-      ...plan.evidence.slice(0, 3).map(({ message }) => `Evidence: ${message}`),
+      ...plan.evidence.slice(0, 3).map((line) => `Evidence: ${formatCitedLine(line)}`),
     ].join('\n');
   });
   const title = `${incident.title} in ${location}, ${incident.openedAt.slice(0, 10)}: ${getStatusName(incident)}`;

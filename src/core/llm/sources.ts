@@ -3,6 +3,7 @@ import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { EvidenceLine } from '../../contracts/diagnosis/evidence.ts';
+import { formatWithDiff } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
@@ -56,7 +57,9 @@ export function listSources(
           from: `${origin === 'llm' ? 'LLM' : 'rule-based'} finding on ${object.kind}/${object.name}`,
           message: cause.title,
         },
-        ...evidence.slice(0, maxEvidenceLines),
+        ...evidence
+          .slice(0, maxEvidenceLines)
+          .map((line) => ({ from: line.from, message: formatWithDiff(line).join('\n') })),
       ]),
     ...(diagnosis?.observations ?? []).map((item) => ({ from: item.from, message: formatWithResource(item) })),
     ...(diagnosis?.evidenceGaps ?? [])

@@ -2,7 +2,8 @@ import escapeHtml from 'escape-html';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { formatLocation } from '../../contracts/aws/resources.ts';
-import { type ChangeReport, summarizeChanges } from '../../contracts/changes/report.ts';
+import type { ChangeReport } from '../../contracts/changes/report.ts';
+import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
@@ -11,8 +12,10 @@ import {
   type EmailTemplates,
   type IncidentEmailEvent,
 } from '../../contracts/config/email-templates.ts';
+import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import {
+  formatWhy,
   getEventHeading,
   type IncidentOverview,
   listExternalLinks,
@@ -188,7 +191,7 @@ export interface ApprovalEmailContext {
   templates: EmailTemplates;
   user: Pick<User, 'name'>;
   incident: Pick<Incident, 'id' | 'title' | 'triage'>;
-  overview: Pick<IncidentOverview, 'title' | 'what' | 'why'>;
+  overview: Pick<IncidentOverview, 'title' | 'what' | 'why' | 'isFromLlm'>;
   approvalRequest: PlanContext &
     Pick<ApprovalDetails, 'code' | 'expiresAt' | 'keepsChanges' | 'skipsStep' | 'citations'>;
   changes?: ChangeReport | undefined;
@@ -222,7 +225,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
     variables: buildTemplateVariables(context),
     notices: description.notices,
     evidence: [
-      ...evidence.slice(0, maxEvidenceLines).map(({ from, message }) => `${from}: ${message}`),
+      ...evidence.slice(0, maxEvidenceLines).map((line) => `${line.from}: ${formatCitedLine(line)}`),
       ...(omitted > 0 ? [`… (+${omitted})`] : []),
       ...(approvalRequest.citations ?? []).map(formatCitation),
     ],
@@ -307,7 +310,7 @@ const buildCommonVariables = ({
   // The rest of the subject must fit after it.
   title: truncateText(overview.title, maxSubjectLength / 2),
   what: overview.what,
-  why: overview.why,
+  why: formatWhy(overview),
 });
 
 function buildTemplateVariables(context: ApprovalEmailContext): Record<string, string> {

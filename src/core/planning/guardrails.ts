@@ -66,6 +66,8 @@ function containsOnlyChanges(value: unknown, path: string, changes: readonly Fie
 /** A field of a plan, its value and what is allowed. */
 interface Violation {
   field: string;
+  /** Its name in a sentence, if it is a field of the target. */
+  label?: string | undefined;
   found: string;
   allowed: string;
 }
@@ -98,8 +100,8 @@ function refuseDisabledAction(id: string, { action }: Plan): GuardrailResult {
 
 function toResult(violation: Violation | undefined): GuardrailResult {
   if (violation === undefined) return { ok: true };
-  const { field, found, allowed } = violation;
-  const message = `${field} is ${found}; the guardrail allows ${allowed}. Change the plan, or ask an owner to change the guardrail.`;
+  const { field, label = field, found, allowed } = violation;
+  const message = `${label} is ${found}; the guardrail allows ${allowed}. Change the plan, or ask an owner to change the guardrail.`;
   return { ok: false, field, found, message };
 }
 
@@ -180,17 +182,17 @@ function findContentViolation(step: KubernetesStep, isRevert: boolean): Violatio
 }
 
 const ceilings = [
-  { schema: /\.limits\.memory$/, setting: 'maxMemoryLimit' },
-  { schema: /^spec\.(?:replicas|minReplicas|maxReplicas)$/, setting: 'maxReplicas' },
-  { schema: /^spec\.resources\.requests\.storage$/, setting: 'maxVolumeSize' },
+  { schema: /\.limits\.memory$/, setting: 'maxMemoryLimit', label: 'the memory limit' },
+  { schema: /^spec\.(?:replicas|minReplicas|maxReplicas)$/, setting: 'maxReplicas', label: 'the replica count' },
+  { schema: /^spec\.resources\.requests\.storage$/, setting: 'maxVolumeSize', label: 'the size' },
 ] as const;
 
 /** A value that an effect does not raise is allowed. */
 function findExcessiveValue({ field }: Effect, guardrails: Guardrails): Violation | undefined {
-  const setting = ceilings.find(({ schema }) => field && schema.test(field.schema))?.setting;
+  const { setting, label } = ceilings.find(({ schema }) => field && schema.test(field.schema)) ?? {};
   if (field?.after === undefined || setting === undefined) return undefined;
   const amount = parseQuantity(field.after);
   const isWithin = (limit: unknown) => amount !== undefined && amount <= (parseQuantity(limit) ?? -1n);
   if (isWithin(field.before) || isWithin(guardrails[setting])) return undefined;
-  return toViolation(field.id, field.after, `${guardrails[setting]} at most`);
+  return { ...toViolation(field.id, field.after, `${guardrails[setting]} at most`), label };
 }

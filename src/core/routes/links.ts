@@ -1,6 +1,7 @@
 import type { OpenLinkResponse } from '../../contracts/api/links.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
+import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, Decision } from '../../contracts/remediation/remediation.ts';
 import { canApprove } from '../approvals/approvers.ts';
@@ -84,7 +85,7 @@ async function loadLinkDetails(
   const open = isOpen(approvalRequest) && approvalRequest.expiresAt > now;
   const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
   const { status: remediationStatus, outcome, reason: remediationReason, attempt } = remediation.value;
-  const { what, why } = await loadOverview(store, storedIncident.value, 'users');
+  const { what, why, isFromLlm, evidence } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
     approvalRequest: details,
@@ -100,7 +101,7 @@ async function loadLinkDetails(
       severity: triage?.severity ?? null,
       category: triage?.category ?? null,
     },
-    overview: { what, why },
+    overview: { what, why, isFromLlm, evidence },
     finding: record === undefined ? null : toFinding(record.value, storedIncident.value.diagnosis?.findings),
     sentTo: { id: recipient.id, name: recipient.name },
     usedAt: notification?.value.usedAt ?? null,
@@ -123,7 +124,7 @@ function toFinding(record: FindingRecord, findings: readonly Finding[] = []): Fi
     object,
     cause,
     confidence,
-    evidence: evidence.map(({ from, message }, index) => ({ id: `e${index + 1}`, from, message })),
+    evidence: evidence.map((line, index) => ({ id: `e${index + 1}`, from: line.from, message: formatCitedLine(line) })),
     affected: match?.affected ?? [],
     actions: record.actions.map((action) => ({ ...action, executable: true })),
   };

@@ -30,7 +30,7 @@ export async function readSnapshotChanges(
     .filter(({ ref }) => ref?.type === 'file' && ref.path?.endsWith(file))
     .map((gap) => `${gap.source}: ${gap.reason}`);
   return buildChangeReport(
-    { until: to ?? at, changes: changes.map(toChangeView), gaps: damaged.concat(incomplete ?? []) },
+    { until: to ?? at, changes: changes.map((change) => toChangeView(change)), gaps: damaged.concat(incomplete ?? []) },
     { items: limit, length: Infinity },
   );
 }

@@ -1,12 +1,16 @@
 import { expect, test } from 'vitest';
 import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
 import { describeGaps } from '../../../src/contracts/changes/history.ts';
-import { buildChangeReport, summarizeChanges, toChangeView } from '../../../src/contracts/changes/report.ts';
+import { buildChangeReport, toChangeView } from '../../../src/contracts/changes/report.ts';
+import { summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
 const edit = (...diff: FieldDiff[]): Change => ({ at, object: { kind: 'ConfigMap', name: 'a' }, message: '', diff });
 const report = (changes: Change[], gaps: string[] = []) =>
-  buildChangeReport({ until: at, changes: changes.map(toChangeView), gaps }, { items: 50, length: 40_000 });
+  buildChangeReport(
+    { until: at, changes: changes.map((change) => toChangeView(change)), gaps },
+    { items: 50, length: 40_000 },
+  );
 
 test('says that nothing changed only if the history has no gap', () => {
   expect(summarizeChanges(report([]))).toEqual(['No changes were recorded.']);

@@ -8,8 +8,8 @@ const common = {
 
 const signals: AwsResourceType['signals'] = {
   Count: { role: 'traffic', statistic: 'SampleCount' },
-  Latency: { role: 'latency', statistic: 'Average' },
-  IntegrationLatency: { role: 'latency', statistic: 'Average' },
+  Latency: { role: 'latency', statistic: 'Average', unit: 'ms' },
+  IntegrationLatency: { role: 'latency', statistic: 'Average', unit: 'ms' },
 };
 
 /** A REST API. Its metrics have its name, and not its ID. */

@@ -44,7 +44,7 @@ export const table: AwsResourceType = {
     maxReadRequestUnits: onDemandLimit,
     maxWriteRequestUnits: onDemandLimit,
     /** `[{ name, readCapacity, writeCapacity }]`. */
-    indexes: { ...capacity, label: 'capacity of index' },
+    indexes: capacity,
     billingMode: {},
     kmsKey: {},
   },

@@ -11,7 +11,7 @@ export const stream: AwsResourceType = {
     IncomingRecords: { role: 'traffic', statistic: 'Sum' },
     WriteProvisionedThroughputExceeded: { role: 'throttles', statistic: 'Sum' },
     ReadProvisionedThroughputExceeded: { role: 'throttles', statistic: 'Sum' },
-    'GetRecords.IteratorAgeMilliseconds': { role: 'backlog', statistic: 'Maximum' },
+    'GetRecords.IteratorAgeMilliseconds': { role: 'backlog', statistic: 'Maximum', unit: 'ms' },
   },
   reads: ['kinesis:ListStreams', 'lambda:ListEventSourceMappings'],
   inspect: { command: 'kinesis describe-stream-summary --stream-name' },

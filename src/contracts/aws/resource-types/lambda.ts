@@ -109,7 +109,7 @@ const entryPoint: Setting = {
 /** The settings that a published version has its own, immutable copy of. */
 const inVersion: Record<string, Setting> = {
   /** `[{ name, value }]`, as in a pod, so that it is masked and compared in the same way. */
-  env: { ...configuration, label: 'variable' },
+  env: configuration,
   handler: entryPoint,
   runtime: entryPoint,
   layers: { ...configuration, refersTo: 'layer' },
@@ -136,8 +136,8 @@ export const lambdaFunction: AwsResourceType = {
     Invocations: { role: 'traffic', statistic: 'Sum' },
     Errors: { role: 'errors', statistic: 'Sum' },
     Throttles: { role: 'throttles', statistic: 'Sum' },
-    Duration: { role: 'latency', statistic: 'Maximum' },
-    IteratorAge: { role: 'backlog', statistic: 'Maximum' },
+    Duration: { role: 'latency', statistic: 'Maximum', unit: 'ms' },
+    IteratorAge: { role: 'backlog', statistic: 'Maximum', unit: 'ms' },
     ConcurrentExecutions: { role: 'usage', statistic: 'Maximum' },
   },
   settings: {
@@ -152,7 +152,6 @@ export const lambdaFunction: AwsResourceType = {
     /** `[{ name, version }]`. */
     aliases: {
       restoredBy: 'lambda.roll-back-alias',
-      label: 'alias',
       refersTo: 'version',
       findOriginal(field, state) {
         const alias = findAlias(state, getElementName(field));
@@ -169,7 +168,6 @@ export const lambdaFunction: AwsResourceType = {
     /** `[{ name, source, enabled, batchSize, batchingWindow, maximumConcurrency, filters }]`. The name is the UUID. */
     eventSources: {
       restoredBy: 'lambda.restore-event-source',
-      label: 'event source mapping',
       limits: ['backlog', 'work'],
       limitFields: ['enabled', 'batchSize', 'maximumConcurrency'],
       controlsDelivery: true,

@@ -21,7 +21,7 @@ export const targetGroup: AwsResourceType = {
   signals: {
     RequestCount: { role: 'traffic', statistic: 'Sum' },
     HTTPCode_Target_5XX_Count: { role: 'errors', statistic: 'Sum' },
-    TargetResponseTime: { role: 'latency', statistic: 'Average' },
+    TargetResponseTime: { role: 'latency', statistic: 'Average', unit: 's' },
     HealthyHostCount: { role: 'capacity', statistic: 'Minimum' },
   },
 };

@@ -13,7 +13,7 @@ export const searchDomain: AwsResourceType = {
     '5xx': { role: 'errors', statistic: 'Sum' },
     SearchRate: { role: 'traffic', statistic: 'Average' },
     IndexingRate: { role: 'traffic', statistic: 'Average' },
-    SearchLatency: { role: 'latency', statistic: 'Average' },
+    SearchLatency: { role: 'latency', statistic: 'Average', unit: 'ms' },
     CPUUtilization: { role: 'usage', statistic: 'Maximum' },
     JVMMemoryPressure: { role: 'usage', statistic: 'Maximum' },
     FreeStorageSpace: { role: 'capacity', statistic: 'Minimum' },

@@ -43,7 +43,7 @@ export const database: AwsResourceType = {
     DatabaseConnections: { role: 'usage', statistic: 'Maximum' },
     CPUUtilization: { role: 'usage', statistic: 'Average' },
     DiskQueueDepth: { role: 'usage', statistic: 'Average' },
-    ReplicaLag: { role: 'backlog', statistic: 'Maximum' },
+    ReplicaLag: { role: 'backlog', statistic: 'Maximum', unit: 's' },
   },
   settings: { instanceClass: {}, engineVersion: {}, parameterGroups: {}, securityGroups: {} },
   actions: databaseActions,
@@ -71,7 +71,7 @@ export const databaseProxy: AwsResourceType = {
   signals: {
     QueryRequests: { role: 'traffic', statistic: 'Sum' },
     ClientConnections: { role: 'usage', statistic: 'Sum' },
-    DatabaseConnectionsBorrowLatency: { role: 'latency', statistic: 'Average' },
+    DatabaseConnectionsBorrowLatency: { role: 'latency', statistic: 'Average', unit: 'µs' },
     DatabaseConnectionsSetupFailed: { role: 'errors', statistic: 'Sum' },
   },
   reads: ['rds:DescribeDBProxies', 'rds:DescribeDBProxyTargets'],

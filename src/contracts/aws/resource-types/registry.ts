@@ -48,10 +48,3 @@ export const findResourceType = (kind: string): AwsResourceType | undefined =>
 /** Returns the definition of the setting that a field is in. It is empty for an unknown one. */
 export const findSetting = (kind: string, [key]: FieldPath): Setting =>
   findResourceType(kind)?.settings?.[String(key)] ?? {};
-
-/** Names a setting in a title, such as `the memory size` or `the variable TABLE`. */
-export function nameSetting(kind: string, path: FieldPath): string {
-  const { label = String(path[0]).replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`) } = findSetting(kind, path);
-  const [, element] = path;
-  return `the ${label}${typeof element === 'object' ? ` ${element.value}` : ''}`;
-}

@@ -11,6 +11,8 @@ export type SignalRole = 'traffic' | 'work' | 'errors' | 'throttles' | 'latency'
 export interface Signal {
   role: SignalRole;
   statistic: 'Sum' | 'Average' | 'Minimum' | 'Maximum' | 'SampleCount';
+  /** The unit of a duration. Source: the list of metrics in each service's guide. */
+  unit?: 's' | 'ms' | 'µs';
   /** The metric's name, if it is not the signal's. */
   metric?: string;
   /** The CloudWatch namespace, if it is not the type's first. */
@@ -45,8 +47,6 @@ export interface Setting {
   findObstacle?(value: FieldDiff, context: RestoreContext): string | undefined;
   /** Set if rolling its restore back can do harm, so that a human confirms that. */
   confirmRollback?: true;
-  /** What titles call it or, for a list, one of its elements. The default is its key as words. */
-  label?: string;
   /** Set if its values name something that can be deleted: what that is called. The adapter's `lookUp` finds it. */
   refersTo?: string;
   /** If Mendgate has replaced what a field referred to with a copy, returns the value that the copy stands for. */

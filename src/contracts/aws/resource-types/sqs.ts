@@ -44,7 +44,7 @@ export const queue: AwsResourceType = {
   isCalledByName: true,
   signals: {
     ApproximateNumberOfMessagesVisible: { role: 'backlog', statistic: 'Maximum' },
-    ApproximateAgeOfOldestMessage: { role: 'backlog', statistic: 'Maximum' },
+    ApproximateAgeOfOldestMessage: { role: 'backlog', statistic: 'Maximum', unit: 's' },
     NumberOfMessagesSent: { role: 'traffic', statistic: 'Sum' },
     NumberOfMessagesReceived: { role: 'work', statistic: 'Sum' },
     NumberOfMessagesDeleted: { role: 'work', statistic: 'Sum' },

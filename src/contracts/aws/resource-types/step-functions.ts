@@ -12,7 +12,7 @@ export const stateMachine: AwsResourceType = {
     ExecutionsFailed: { role: 'errors', statistic: 'Sum' },
     ExecutionsTimedOut: { role: 'errors', statistic: 'Sum' },
     ExecutionThrottled: { role: 'throttles', statistic: 'Sum' },
-    ExecutionTime: { role: 'latency', statistic: 'Average' },
+    ExecutionTime: { role: 'latency', statistic: 'Average', unit: 'ms' },
   },
   reads: ['states:DescribeStateMachine', 'states:ListStateMachines'],
 };

@@ -2,9 +2,10 @@
 
 import { type AwsChange, getAwsAction, listChangedValues } from '../../../contracts/aws/changes.ts';
 import type { AwsReference, AwsSettings } from '../../../contracts/aws/evidence.ts';
-import { findSetting, nameSetting } from '../../../contracts/aws/resource-types/registry.ts';
+import { findSetting } from '../../../contracts/aws/resource-types/registry.ts';
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
 import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contracts/changes/change.ts';
+import { labelFields } from '../../../contracts/changes/field-label.ts';
 import { describeDrift, type ReleasePart } from '../../../contracts/changes/revert.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
@@ -14,7 +15,7 @@ import { asRecord } from '../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
 import type { ActionContext, ActionDraft, ActionRefusal } from '../action.ts';
-import { describeFields } from '../changes/revert.ts';
+import { describeUndo, formatReleaseTitle } from '../changes/revert.ts';
 import { countReplicas, refuseDisabled, refuseUnread, toAwsStep } from './define.ts';
 import { formatCommand, renderFields } from './preview.ts';
 import { describeRedeploy, formatReference, getStatus, listChangeReferences } from './references.ts';
@@ -62,9 +63,7 @@ export function draftRestore(
   const omitted = restores.flatMap((restore) => restore.omitted);
   const changed = parts.filter((_, index) => restores[index]?.steps.length);
   const sentences = [
-    ...changed.map(
-      ({ object, fields = [] }) => `Undo this change to ${formatAwsRef(object)}: ${describeFields(fields)}.`,
-    ),
+    ...changed.map(({ object, fields = [] }) => describeUndo(object, fields)),
     ...restores.flatMap(({ notes }) => notes),
     `It is in account ${target.account}, ${target.region}.`,
     ...(steps.some(({ effect }) => effect === 'irreversible')
@@ -75,7 +74,10 @@ export function draftRestore(
       : 'If CloudFormation or Terraform made the change, its next run can put it back: undo it there too.',
   ];
   return {
-    title: `${steps[0]?.title}${steps.length > 1 ? `, and ${steps.length - 1} more` : ''}`,
+    title:
+      steps.length === 1 && steps[0]
+        ? steps[0].title
+        : formatReleaseTitle(changed.map(({ object }) => formatAwsRef(object))),
     solution: sentences.join(' '),
     preview: formatCommands(restores),
     diff: restores.map(({ diff }) => diff).join(''),
@@ -210,9 +212,8 @@ function listNewValues(current: AwsSettings, restored: AwsSettings): FieldDiff[]
 }
 
 function toStep(ref: ReleasePart['object'], view: AwsView, change: AwsChange, values: readonly FieldDiff[]): AwsStep {
-  const names = [...new Set(values.map(({ path }) => nameSetting(ref.kind, path)))];
   return toAwsStep(ref, view, change, {
-    title: `Restore ${names.length > 2 ? `${names.length} settings` : names.join(' and ')} of ${formatAwsRef(ref)}`,
+    title: `Restore ${labelFields(values)} of ${formatAwsRef(ref)}`,
     effect: hasPlaceholder(listChangedValues(change)) ? 'irreversible' : 'reversible',
     idempotent: true,
     ...(values.some(({ path }) => findSetting(ref.kind, path).confirmRollback) && { confirmRollback: true }),

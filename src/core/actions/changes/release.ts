@@ -14,7 +14,7 @@ import { changesPodTemplate } from '../patch.ts';
 import { templateKinds } from '../workloads/workload.ts';
 import { askForHiddenValue } from './hidden-values.ts';
 import { draftRecreation, recreationRules } from './recreate.ts';
-import { describeFields, draftRevert, revertRules } from './revert.ts';
+import { describeUndo, draftRevert, formatReleaseTitle, revertRules } from './revert.ts';
 import { consumerKinds, type PartRefusal } from './support.ts';
 
 const releaseParams = {
@@ -91,12 +91,12 @@ function draftRelease(
   if (mixed !== undefined) return { refused: `it would restart pods with half of a release: ${mixed}` };
   const omitted = [...manual.values()];
   const names = restored.map(formatName);
-  const changes = restored.map(
-    (part) => `${formatName(part)}: ${part.fields ? describeFields(part.fields) : 'deleted'}.`,
+  const changes = restored.map((part) =>
+    part.fields ? describeUndo(part.object, part.fields) : `Recreate ${formatName(part)}.`,
   );
   const summary = {
-    title: `Undo the release of ${names[0]} and ${names.length > 2 ? `${names.length - 1} more objects` : names[1]}`,
-    solution: `Undo these changes, which were applied together. ${changes.join(' ')}`,
+    title: formatReleaseTitle(names),
+    solution: `These changes were applied together. ${changes.join(' ')}`,
   };
   return {
     ...toDraft(restored.length > 1 ? summary : main, orderWrites(writes)),

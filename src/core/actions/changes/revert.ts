@@ -4,6 +4,8 @@ import {
   formatFieldName,
   formatFieldPath,
 } from '../../../contracts/changes/change.ts';
+import { labelFields } from '../../../contracts/changes/field-label.ts';
+import { describeDiff } from '../../../contracts/changes/sentence.ts';
 import { formatResource } from '../../../contracts/common/resource.ts';
 import { truncateText } from '../../../contracts/common/text.ts';
 import { Kind, type KubeObject } from '../../../contracts/kubernetes/core.ts';
@@ -91,10 +93,9 @@ export function draftRevert(
     return refuseWithEdits('the earlier value was redacted because it looks like a secret', target, fields);
   if (params.value !== undefined && containsCredential(params.value))
     return refuseWithEdits('the value is a credential, which a plan must not store', target, params.fields);
-  const names = [...new Set(listMainFields(fields).map(({ path }) => formatFieldName(path)))];
   const summary = {
-    title: `Revert ${names.length > 2 ? `${names.length} fields` : names.join(' and ')} of ${target.kind} ${target.name}`,
-    solution: `Undo this change: ${describeFields(fields)}.`,
+    title: `Revert ${labelFields(listMainFields(fields))} of ${target.kind} ${target.name}`,
+    solution: describeUndo(target, fields),
   };
   if (asRecord(after.spec).paused === true && fields.some(({ path }) => path.includes('template')))
     return { ...refusePaused(target), isManual: true };
@@ -109,8 +110,16 @@ function listMainFields(fields: readonly FieldDiff[]): readonly FieldDiff[] {
   return main.length > 0 ? main : fields;
 }
 
-/** Describes the main fields of a change in one line. */
-export function describeFields(all: readonly FieldDiff[]): string {
+/** Names the plan that undoes a release, given the names of its objects. */
+export const formatReleaseTitle = (names: readonly string[]): string =>
+  `Undo the release of ${names.length > 2 ? `${names[0]} and ${names.length - 1} more objects` : names.join(' and ')}`;
+
+/** Says which change a plan undoes. Its diff has the values that do not fit in a sentence. */
+export const describeUndo = (object: Target, diff: readonly FieldDiff[]): string =>
+  `Undo the change that ${describeDiff(object, listMainFields(diff))}.`;
+
+/** Describes the main fields of a change precisely enough to undo it by hand. */
+function describeFields(all: readonly FieldDiff[]): string {
   const fields = listMainFields(all);
   const omitted = fields.length - maxDescribedFields;
   return `${fields.slice(0, maxDescribedFields).map(describeFieldDiff).join('; ')}${omitted > 0 ? `; and ${omitted} more` : ''}`;

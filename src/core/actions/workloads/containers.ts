@@ -1,11 +1,12 @@
 import { split } from 'shlex';
 import * as z from 'zod';
+import { labelField } from '../../../contracts/changes/field-label.ts';
 import { escapeRegExp } from '../../../contracts/common/text.ts';
 import type { Container } from '../../../contracts/kubernetes/core.ts';
 import { networkProbeHandlers, probeNames, resolvePort } from '../../evidence/cluster/probes/container-probes.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { isSecretVariable } from '../../platform/common/secrets/names.ts';
-import { defineContainerAction, ObjectName } from './template-action.ts';
+import { defineContainerAction, nameContainer, ObjectName } from './template-action.ts';
 import { listAllContainers } from './workload.ts';
 
 /** Sets a container's image or pull policy. Containers that share the image, such as a migration, change with it. */
@@ -20,10 +21,10 @@ export const setImage = defineContainerAction({
     const sharing = listAllContainers(template).filter((other) => other.image === container.image);
     for (const other of sharing) Object.assign(other, { image }, pullPolicy && { imagePullPolicy: pullPolicy });
     if (pullPolicy !== undefined)
-      return { title: `Run ${image} in ${target.name}/${container.name} with pull policy ${pullPolicy}` };
+      return { title: `Run ${image} in ${nameContainer(container, template, target)} with pull policy ${pullPolicy}` };
     const names = sharing.map(({ name }) => name);
     return {
-      title: `Set the image of ${target.name}/${container.name} to ${image}`,
+      title: `Set the image of ${nameContainer(container, template, target)} to ${image}`,
       solution: `Set the image of ${names.length > 1 ? 'containers' : 'container'} ${names.join(', ')} to ${image}.`,
       kubectl: ['set', 'image', ref, ...names.map((name) => `${name}=${image}`)],
     };
@@ -49,7 +50,7 @@ export const setEnv = defineContainerAction({
   }),
   edit({ name, value, replace }, { target, template, container, ref }) {
     const variable = container.env?.findLast((item) => item.name === name);
-    const subject = `${name} of ${target.name}/${container.name}`;
+    const subject = `${name} of ${nameContainer(container, template, target)}`;
     if (variable?.valueFrom !== undefined) return { refused: `${subject} comes from another object: change it there` };
     if (replace === undefined && isSecretVariable(name, value))
       return { refused: `the value of ${name} looks like a credential: store it in a Secret` };
@@ -72,8 +73,8 @@ export const setEnv = defineContainerAction({
 export const setCommand = defineContainerAction({
   id: 'workload.set-command',
   params: z.strictObject({ container: ObjectName, value: SettingText, replace: SettingText.optional() }),
-  edit({ value, replace }, { target, container }) {
-    const subject = `the command of ${target.name}/${container.name}`;
+  edit({ value, replace }, { target, template, container }) {
+    const subject = `the command of ${nameContainer(container, template, target)}`;
     if (replace !== undefined) {
       container.command &&= container.command.map((word) => replaceWord(word, replace, value));
       container.args &&= container.args.map((word) => replaceWord(word, replace, value));
@@ -119,7 +120,7 @@ type Probe = NonNullable<Container['livenessProbe']>;
 export const setProbe = defineContainerAction({
   id: 'workload.set-probe',
   params: ProbeParams,
-  edit({ container: _, probe: name, ...values }, { target, container }) {
+  edit({ container: _, probe: name, ...values }, { target, template, container }) {
     const { handler, port, path, scheme, ...timing } = values;
     const probe = container[name];
     if (probe === undefined) return { refused: `${container.name} has no ${name} to change` };
@@ -135,7 +136,7 @@ export const setProbe = defineContainerAction({
     }
     setEndpoint(container, probe, Object.fromEntries(wanted));
     Object.assign(probe, timing);
-    const subject = `the ${name} of ${target.name}/${container.name}`;
+    const subject = `${labelField([name])} of ${nameContainer(container, template, target)}`;
     const settings = [...wanted, ...Object.entries(timing)].map((entry) => entry.join(' ')).join(', ');
     return {
       title: wanted[0]?.[0] === 'port' ? `Point ${subject} at ${settings}` : `Change ${subject} to ${settings}`,

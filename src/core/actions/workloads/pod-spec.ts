@@ -4,7 +4,7 @@ import type { PodTemplate } from '../../../contracts/kubernetes/core.ts';
 import { findContainer } from '../../evidence/cluster/configuration/environment.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { PositiveQuantity } from '../objects/define.ts';
-import { defineTemplateAction, ObjectName } from './template-action.ts';
+import { defineTemplateAction, nameContainer, ObjectName } from './template-action.ts';
 import { listAllContainers, listItems } from './workload.ts';
 
 const Fields = z.record(z.string(), Json);
@@ -72,7 +72,7 @@ export const setVolumes = defineTemplateAction({
       return { refused: `volume ${name} of ${target.name} does not support this change: diagnose again` };
     template.spec.volumes = [...volumes, { name, emptyDir: {} }];
     container.volumeMounts = [...listItems(container.volumeMounts), { name, mountPath: params.mountPath }];
-    return { title: `Mount an emptyDir at ${params.mountPath} in ${target.name}/${container.name}` };
+    return { title: `Mount an emptyDir at ${params.mountPath} in ${nameContainer(container, template, target)}` };
   },
 });
 

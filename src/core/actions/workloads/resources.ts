@@ -5,7 +5,7 @@ import { findContainer } from '../../evidence/cluster/configuration/environment.
 import type { ActionRefusal } from '../action.ts';
 import { PositiveQuantity } from '../objects/define.ts';
 import { formatAmount } from '../quantities.ts';
-import { defineContainerAction, ObjectName } from './template-action.ts';
+import { defineContainerAction, nameContainer, ObjectName } from './template-action.ts';
 
 /** The field of `resources` that each parameter sets. */
 export const resourceFields = [
@@ -52,7 +52,7 @@ export const setResources = defineContainerAction({
       ([side, fields]) => `--${side}=${fields.map((field) => `${field.resource}=${getValue(field)}`).join()}`,
     );
     return {
-      title: `${before === undefined ? 'Set' : direction} the ${describeField(first)} of ${target.name}/${container.name} to ${getValue(first)}`,
+      title: `${before === undefined ? 'Set' : direction} the ${describeField(first)} of ${nameContainer(container, template, target)} to ${getValue(first)}`,
       solution: `In container ${container.name}, set ${changed.map((field) => `the ${describeField(field)} to ${getValue(field)}`).join(' and ')}.`,
       kubectl: ['set', 'resources', ref, '-c', container.name, ...flags],
     };

@@ -85,6 +85,12 @@ export function defineContainerAction<P extends { container: string }>(
   });
 }
 
+/** Names a container in a title. The name of its workload is enough if the container is the only or the main one. */
+export const nameContainer = ({ name }: Container, template: EditContext['template'], workload: Target): string =>
+  name === workload.name || listAllContainers(template).length === 1
+    ? workload.name
+    : `${workload.name} (container ${name})`;
+
 /** Refuses a template change of a paused workload. */
 export const refusePaused = (target: Target): ActionRefusal => ({
   refused: `the rollout of ${formatResource(target)} is paused, so no pod would get the change: resume it first`,

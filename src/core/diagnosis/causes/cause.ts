@@ -67,6 +67,8 @@ export interface CauseDefinition<S extends FactSchemas> extends RankingHints, Wi
   /** `<subject>.<problem>`. Stored preconditions refer to it, so its meaning must not change. */
   readonly id: string;
   readonly title: string;
+  /** What is wrong, as the rest of a sentence that starts with the finding's object: `cannot find a file that it needs`. */
+  readonly summary: string;
   /** Defaults to 1. Increment it when the same evidence may produce other facts, to invalidate older preconditions. */
   readonly version?: number;
   /** Set if it is found from a symptom, so that `detect` cannot confirm it. It lasts for as long as the symptom does. */

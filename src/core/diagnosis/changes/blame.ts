@@ -1,9 +1,11 @@
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
+import { type ChangeView, toChangeView } from '../../../contracts/changes/report.ts';
+import { summarizeChange } from '../../../contracts/changes/sentence.ts';
 import { likelySuspect } from '../../../contracts/changes/suspect.ts';
 import { copyAsJson, type Json } from '../../../contracts/common/json.ts';
-import { isAwsResource } from '../../../contracts/common/resource.ts';
+import { isAwsResource, nameResource } from '../../../contracts/common/resource.ts';
 import type { AnalysisResult } from '../../../contracts/diagnosis/diagnosis.ts';
-import { type CitedLine, otherChangePrefix } from '../../../contracts/diagnosis/evidence.ts';
+import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import { suspectChange } from '../causes/changes/suspect-change.ts';
 import { minGrades, reachesGrade } from '../causes/confidence.ts';
@@ -139,24 +141,26 @@ function toBlame(examination: Examination): Blame {
 
 function toFinding(examination: Examination, changes: readonly [WeighedChange, ...WeighedChange[]]): Hypothesis {
   const { evidence, failing, affected, hypotheses } = examination;
-  const [{ object, confidence, title }] = changes;
+  const [best, ...rest] = changes;
+  const { object, confidence } = best;
   const suspects = changes.flatMap((change) => change.toSuspects(change));
   const isBlamed = confidence >= likelySuspect;
   const advice = isBlamed
-    ? 'Ask its author whether the change was intended, and undo it if not'
+    ? 'Ask the author of the change whether it was intended, and undo it if not'
     : 'Look for a cause other than a change, such as load, a dependency or an expired credential';
   const { id, version } = suspectChange;
-  const lines = changes.map(describeChange);
+  const line = describeChange(best);
+  const title = best.title ?? `${nameChange(line.change)} probably caused the failure`;
   const analysis: AnalysisResult = {
     analyzer: id,
     version,
     object,
     cause: {
       id,
-      title: isBlamed ? (title ?? suspectChange.title) : 'Cause unknown: no recent change is a likely cause',
+      title: isBlamed ? title : 'Cause unknown: no recent change is a likely cause',
     },
     confidence,
-    evidence: [...lines.slice(0, 1), ...evidence, ...lines.slice(1)],
+    evidence: [line, ...evidence, ...rest.map(describeChange)],
     facts: { failing: failing.map((resource): Json => copyAsJson(resource)) },
     recommendations: [{ id: 'escalate', message: advice }],
     failureStats: hypotheses[0]?.analysis.failureStats ?? { restarts: 0, longestGapSeconds: 0 },
@@ -166,17 +170,33 @@ function toFinding(examination: Examination, changes: readonly [WeighedChange, .
   return { analysis, affected, urgency, decisions: [{ type: 'from-change' }] };
 }
 
-function describeChange(change: WeighedChange): CitedLine {
-  const { object, confidence, reason } = change;
+/** More fields are only counted. The list of changes has them all. */
+const maxFields = 4;
+
+function describeChange(weighed: WeighedChange): CitedLine & { change: ChangeView } {
+  const { object, confidence, reason } = weighed;
   const { label: from, ref } = isAwsResource(object)
     ? { label: formatAwsRef(object), ref: undefined }
     : citeObject(object);
-  const line = { from, ...(ref && { ref }) };
-  const message = change.describe(change);
-  if (confidence >= likelySuspect) return { ...line, role: 'suspect', message };
-  return reason
-    ? { ...line, role: 'weak-suspect', message: `possibly (${Math.round(confidence * 100)}%): ${message}` }
-    : { ...line, role: 'other-change', message: otherChangePrefix + message };
+  const { change, notes } = weighed.describe(weighed);
+  const view = toChangeView(change, { maxFields });
+  const role = confidence >= likelySuspect ? 'suspect' : reason ? 'weak-suspect' : 'other-change';
+  const note = [...doubts[role], ...notes].join('; ');
+  return { from, ...(ref && { ref }), role, message: summarizeChange(view), ...(note && { note }), change: view };
+}
+
+const doubts = {
+  suspect: [],
+  'weak-suspect': ['it may be unrelated'],
+  'other-change': ['nothing links it to the failure'],
+};
+
+/** Names the changed setting too, if there is only one. */
+function nameChange({ object, type, fields: [field, ...others] }: ChangeView): string {
+  if (type === 'created' || type === 'deleted')
+    return `The ${type === 'created' ? 'creation' : 'deletion'} of ${nameResource(object)}`;
+  const isOnly = field !== undefined && others.every(({ label }) => label === field.label);
+  return `A change to ${isOnly ? `${field.label} of ` : ''}${nameResource(object)}`;
 }
 
 /** Selects one blame for each cause that no change replaces: a likely one, or else the first. */

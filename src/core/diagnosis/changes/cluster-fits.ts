@@ -105,12 +105,9 @@ export function listClusterFits(graph: Graph, path: ReadonlyMap<string, Hop>, fa
 }
 
 function toFit(fit: ChangeFit & { release: Release; linked: Difference[] }, context: Context): Fit {
-  const { cluster, onset, failures } = context;
+  const { cluster } = context;
   const { difference, release, weight, signs } = fit;
   const { target, at } = difference;
-  // A rule's own description of an object also counts as a mention, but it is not an error.
-  const isInErrors = (word: string) => [...failures.values()].some((failure) => hasWord(failure?.text ?? '', word));
-  const mention = fit.mention && isInErrors(fit.mention) ? fit.mention : undefined;
   const isStopped = findStopReason(cluster, difference) !== undefined;
   return {
     object: target,
@@ -122,7 +119,7 @@ function toFit(fit: ChangeFit & { release: Release; linked: Difference[] }, cont
     negligibleFor: weight < minWeight ? fit.weakestFactor : undefined,
     isConfirmed: isConfirmed(fit, context),
     ...(isStopped && { title: `${target.kind} ${target.name} was scaled to zero, with a stated reason` }),
-    describe: (verdict: Verdict) => describeRelease(cluster, { ...fit, ...verdict }, { mention, onset }),
+    describe: (verdict: Verdict) => describeRelease(cluster, { ...fit, ...verdict }),
     toSuspects: (verdict: Verdict) => toSuspects(cluster, { ...fit, ...verdict }),
   };
 }

@@ -1,5 +1,6 @@
 // How likely it is that a change has caused a failure, on any platform. Time and distance alone make it only context.
 
+import type { Change } from '../../../contracts/changes/change.ts';
 import { type BlameReason, likelySuspect, type Suspect } from '../../../contracts/changes/suspect.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -48,10 +49,10 @@ export interface Fit {
   negligibleFor?: keyof typeof negligibleReasons | undefined;
   /** Set if it is to blame whatever cause a rule names. */
   isConfirmed?: boolean;
-  /** The title of a finding that blames it, if the platform can say more than the usual one. */
+  /** The title of a finding that blames it, if that says more than the name of the field. */
   title?: string;
-  /** Says what changed, when and by whom. */
-  describe(verdict: Verdict): string;
+  /** Says what changed, with the fields that fit best first. `notes` are clauses about its circumstances. */
+  describe(verdict: Verdict): { change: Change; notes: string[] };
   /** Lists the ways to undo it. */
   toSuspects(verdict: Verdict): Suspect[];
 }

@@ -1,6 +1,6 @@
 import { isAwsResource } from '../../../contracts/common/resource.ts';
 import { secondsBetween } from '../../../contracts/common/time.ts';
-import { formatObservation, type Observation } from '../../../contracts/diagnosis/observation.ts';
+import { type Observation, toQuote } from '../../../contracts/diagnosis/observation.ts';
 import { citeObject } from '../../../contracts/diagnosis/provenance.ts';
 import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
@@ -72,7 +72,7 @@ export function quoteError({ onset, source }: RunningFailure, error: CurrentErro
 export const quoteObservations = ({ observations }: Component, test: (item: Observation) => boolean): Evidence[] =>
   rankObservations(observations.filter(test)).map((item) => ({
     from: { label: item.from, ref: item.ref },
-    message: formatObservation(item),
+    ...toQuote(item),
   }));
 
 /** Quotes the best sign that a component fails. */

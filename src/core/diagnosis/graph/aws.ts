@@ -3,13 +3,13 @@
 import type { AwsEvent, AwsEvidence } from '../../../contracts/aws/evidence.ts';
 import { stream } from '../../../contracts/aws/resource-types/kinesis.ts';
 import { awsKinds, formatAwsRef } from '../../../contracts/aws/resources.ts';
-import { summarizeDiff } from '../../../contracts/changes/change.ts';
+import { describeDiff } from '../../../contracts/changes/sentence.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosis/cluster-state.ts';
 import type { Observation } from '../../../contracts/diagnosis/observation.ts';
 import type { Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
-import { isSymptom, listMovedSignals, type MovedSignal } from '../../evidence/aws/signals.ts';
+import { formatMetricValue, isSymptom, listMovedSignals, type MovedSignal } from '../../evidence/aws/signals.ts';
 import { type AwsView, findAwsView, isViewOf, listReached } from '../../evidence/aws/view.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { parseLogEntries } from '../../evidence/logs/entries.ts';
@@ -307,7 +307,7 @@ const eventLeadSeconds = 3600;
 
 function observe({ view, resource, signals, patterns }: Reading, onset: Onset): Observation[] {
   const origin = toOrigin(resource, { label: formatAwsRef(view.ref) });
-  const toReading = (value: number) => ({ value, text: String(Number(value.toPrecision(4))) });
+  const toReading = (name: string, value: number) => ({ value, text: formatMetricValue(view.ref.kind, name, value) });
   const from = addSeconds(onset.earliest, -eventLeadSeconds);
   const shown = view.events.filter(({ at }) => at >= from);
   const events = [...foldEvents(shown, { label: origin.from }).values()];
@@ -333,8 +333,8 @@ function observe({ view, resource, signals, patterns }: Reading, onset: Onset): 
         type: 'signal',
         ...origin,
         name,
-        before: toReading(before),
-        after: toReading(after),
+        before: toReading(name, before),
+        after: toReading(name, after),
         since,
         ...(until && { until }),
         isWorse,
@@ -351,7 +351,7 @@ function observe({ view, resource, signals, patterns }: Reading, onset: Onset): 
       ({ diff, message, at, by }): Observation => ({
         type: 'change',
         ...origin,
-        summary: diff ? summarizeDiff(diff) : message,
+        summary: diff ? `a change ${describeDiff(resource, diff, { omitsObject: true })}` : message,
         at,
         ...(by && { by }),
       }),

@@ -1,6 +1,6 @@
 // Everything that was seen on a Kubernetes object.
 
-import { summarizeDiff } from '../../../contracts/changes/change.ts';
+import { describeDiff } from '../../../contracts/changes/sentence.ts';
 import { type Instant, parseInstant } from '../../../contracts/common/time.ts';
 import type { Observation, ObservationOf } from '../../../contracts/diagnosis/observation.ts';
 import { citeObject, citeSignals, type Provenance } from '../../../contracts/diagnosis/provenance.ts';
@@ -48,7 +48,8 @@ export function observeObject(cluster: ClusterState, resource: Target, object: K
       ({ type, fields, at, by }): Observation => ({
         type: 'change',
         ...toOrigin(resource, citeObject(resource)),
-        summary: type === 'updated' ? summarizeDiff(fields) : `it was ${type}`,
+        summary:
+          type === 'updated' ? `a change ${describeDiff(resource, fields, { omitsObject: true })}` : `it was ${type}`,
         at,
         ...(by && { by }),
       }),

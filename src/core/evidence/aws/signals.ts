@@ -154,6 +154,12 @@ function compareSignal(view: MetricsView, name: string, signal: Signal | undefin
   return early ?? clear ?? findWeakMove(series, start, isAlerting);
 }
 
+/** Formats the value of a metric, with its unit if that is known. */
+export function formatMetricValue(kind: string, name: string, value: number): string {
+  const unit = findResourceType(kind)?.signals[name]?.unit ?? (percentageName.test(name) ? '%' : undefined);
+  return [Number(value.toPrecision(4)), ...(unit ? [unit] : [])].join(' ');
+}
+
 /** Reads the name of a metric that is usually zero. */
 const inferFailureRole = (name: string): SignalRole | undefined =>
   /Throttl|Exceeded/.test(name) ? 'throttles' : /Error|Fail/.test(name) ? 'errors' : undefined;

@@ -110,6 +110,8 @@ export function unwrapJsonRecord(line: string, maxLength = 300): string {
 
 /** Reduces a stack trace to its first and last message. A frame is indented, numbered or has no spaces. */
 function dropFrames(text: string): string[] {
+  // Lambda's runtimes log a stack as a list, in which each frame is a text of its own.
+  if (/^(?: {2}|\t)/.test(text)) return [];
   const [first = '', ...rest] = text.trim().split('\n');
   const last = rest.findLast((line) => /^[^\s#].*: /.test(line));
   return [...(rest.length === 0 || first.includes(' ') ? [first] : []), ...(last ? [last] : [])];

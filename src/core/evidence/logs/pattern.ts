@@ -1,4 +1,5 @@
 import type { Instant } from '../../../contracts/common/time.ts';
+import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Provenance } from '../../../contracts/diagnosis/provenance.ts';
 import type { Evidence } from '../finding.ts';
 import type { LogLine } from './container-log.ts';
@@ -69,8 +70,8 @@ export const comparePatterns = (a: LogPattern, b: LogPattern): number =>
 
 /** Quotes a pattern as evidence, with its start if that is known and otherwise with its count. */
 export function quotePattern({ from, entry, count }: LogPattern, since?: Instant): Evidence {
-  const times = since ? `since ${since}` : count === 1 ? 'once' : `${count} times`;
-  return { from, message: `${summarizeEntry(entry)} (logged ${times})` };
+  const times = since ? `since ${formatUtcMinute(since)}` : count === 1 ? 'once' : `${count} times`;
+  return { from, message: summarizeEntry(entry), note: `logged ${times}` };
 }
 
 const telemetryCall =

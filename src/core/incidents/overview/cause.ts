@@ -1,9 +1,14 @@
+import { listChangeFacts, listDiffLines } from '../../../contracts/changes/report.ts';
+import { describeChange, type Wording } from '../../../contracts/changes/sentence.ts';
+import { nameResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence, truncateMiddle, truncateText } from '../../../contracts/common/text.ts';
-import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import { formatUtcMinute, type Instant } from '../../../contracts/common/time.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
-import { type CitedLine, otherChangePrefix } from '../../../contracts/diagnosis/evidence.ts';
+import type { EvidenceLine } from '../../../contracts/diagnosis/evidence.ts';
+import { type Exhibit, formatFindingTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import { getAwsCause } from '../../diagnosis/causes/aws/registry.ts';
 import { suspectChange } from '../../diagnosis/causes/changes/suspect-change.ts';
-import { requestCauses } from '../../diagnosis/causes/requests/registry.ts';
+import { getCause } from '../../diagnosis/causes/registry.ts';
 import { maxMessageChars } from '../../evidence/logs/entries.ts';
 import { unwrapJsonRecord } from '../../evidence/logs/json-line.ts';
 import { earlierFixes } from '../../learning/exhausted-fixes.ts';
@@ -15,8 +20,6 @@ const instant = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 const logHeader = /^(?:\[?\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z| UTC| GMT)?\]?(?: -)?\s){1,2}(?:[\da-f-]{36}\s)?/;
 /** A line about one of these is about the workload, whose name the overview has already. */
 const podKinds = ['Pod', 'Event', 'ReplicaSet', 'ControllerRevision', 'PodMetrics'];
-/** Two references to one repository, which is too long to show twice. */
-const imageTags = /(?<=image changed from )"([^"]{1,300}):([^":/]{1,128})" to "\1:([^":/]{1,128})"/g;
 
 const roundTimes = (text: string): string =>
   text.replace(instant, formatUtcMinute).replace(/between ([\d :-]{16} UTC) and \1/g, 'at $1');
@@ -31,38 +34,51 @@ export function excerptLog(line: string): string {
   return line.length === maxMessageChars ? truncateText(roundTimes(text), maxQuoteLength) : excerpt(text);
 }
 
-/** Names the first finding and quotes what decided it. Returns undefined without a finding or plan. */
-export function describeCause(facts: OverviewFacts): string | undefined {
-  const [finding, ...others] = facts.incident.diagnosis?.findings ?? [];
+/** Says why an incident happens, and selects what shows it. Returns undefined without a finding or plan. */
+export function describeCause(facts: OverviewFacts): Cause | undefined {
+  const { diagnosis, availability, openedAt } = facts.incident;
+  const [finding, ...others] = diagnosis?.findings ?? [];
   if (finding === undefined) {
     const [current] = listCurrentPlans(facts);
-    return current && toSentence(current.proposal.plan.rootCause);
+    return current && { why: toSentence(current.proposal.plan.rootCause), evidence: [], also: [] };
   }
-  const title = `${finding.cause.title}${finding.origin === 'llm' ? ' (according to the LLM)' : ''}`;
-  return [
-    // These titles can start with the name of a workload, which keeps its case.
-    requestCauses.some(({ id }) => id === finding.cause.id) ? addPeriod(title) : toSentence(title),
-    ...(facts.canQuote
-      ? selectEvidence(finding, facts.incident.availability).map((line) => quoteLine(line, finding))
-      : []),
-    ...describeOthers(others.filter((other) => !listsChangesOnly(other))),
-  ].join(' ');
+  const evidence = facts.canQuote ? selectEvidence(finding, availability) : [];
+  return {
+    why: explain(finding, { omitsValues: !facts.canQuote, today: openedAt }),
+    ...(finding.origin === 'llm' && { isFromLlm: true }),
+    evidence: evidence.map((line) => toExhibit(line, finding, openedAt)),
+    also: others
+      .filter((other) => !listsChangesOnly(other))
+      .slice(0, maxOthers)
+      .map(formatFindingTitle),
+  };
 }
+
+type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence' | 'also'>;
+
+/** Words a finding as one sentence: what fails and, if one is blamed, the change that it followed. */
+function explain({ object, cause, evidence, origin }: Finding, wording: Wording): string {
+  if (origin === 'llm') return addPeriod(cause.title);
+  const change = evidence.find(({ role }) => role === 'suspect')?.change;
+  if (cause.id === suspectChange.id)
+    return toSentence(change ? `${describeChange(change, wording)}, which probably caused the failure` : cause.title);
+  const definition = getCause(cause.id) ?? getAwsCause(cause.id);
+  // A title that is not that of its definition was written for this finding, and is a sentence already.
+  const failure = definition?.title === cause.title ? `${nameResource(object)} ${definition.summary}` : cause.title;
+  if (change === undefined) return addPeriod(failure);
+  const omitsObject = change.object.kind === object.kind && change.object.name === object.name;
+  return `${failure}, after ${describeChange(change, { ...wording, omitsObject })}.`;
+}
+
+const maxOthers = 3;
 
 const listsChangesOnly = ({ cause, evidence }: Finding): boolean =>
   cause.id === suspectChange.id && !evidence.some(({ role }) => role === 'suspect');
 
-/** Another finding can be a second fault, or another view of the first. */
-function describeOthers([next, ...rest]: readonly Finding[]): string[] {
-  if (next === undefined) return [];
-  const more = rest.length > 0 ? `, and ${rest.length} more` : '';
-  return [`Also found: "${next.cause.title}" in ${next.object.name}${more}.`];
-}
-
 const removeNumbers = (text: string): string => text.replace(/\d+/g, '');
 
 /** Selects at most two lines, so that a phone has room for the next step: what fails, and the change behind it. */
-function selectEvidence({ evidence }: Finding, alreadyShown = ''): CitedLine[] {
+function selectEvidence({ evidence }: Finding, alreadyShown = ''): EvidenceLine[] {
   // What earlier fixes have shown outweighs the first observation.
   const lesson = evidence.find(({ from }) => from === earlierFixes);
   if (lesson) return [lesson];
@@ -70,39 +86,44 @@ function selectEvidence({ evidence }: Finding, alreadyShown = ''): CitedLine[] {
   const observed = evidence.filter(({ role, message }) => role === undefined && !alreadyShown.includes(message));
   const [first = evidence[0], ...others] = observed;
   // Replicas report the same thing, with their own counts and times.
-  const isNew = ({ message }: CitedLine) => removeNumbers(message) !== removeNumbers(first?.message ?? '');
+  const isNew = ({ message }: EvidenceLine) => removeNumbers(message) !== removeNumbers(first?.message ?? '');
   const second = suspect ?? others.find(isNew) ?? evidence.find(({ role }) => role === 'weak-suspect');
   return evidence.filter((line) => line === first || line === second);
 }
 
-function quoteLine({ from, ref, role, message }: CitedLine, { object }: Finding): string {
-  const isNamed = ref?.type === 'object' && !podKinds.includes(ref.kind);
-  const subject = isNamed ? `${ref.kind} ${ref.name}` : from;
-  if (role !== undefined && role !== 'context') {
-    const change = cutAtClause(
-      roundTimes(message).replace(imageTags, 'tag "$2" to "$3"').replace(otherChangePrefix, ''),
-    );
-    const label = role === 'suspect' ? 'Suspected change' : 'Recent change';
-    return addPeriod(`${label}${change.includes(`${subject} was `) ? '' : ` to ${subject}`}: ${change}`);
+function toExhibit(line: EvidenceLine, { object }: Finding, today: Instant): Exhibit {
+  const { ref, role, message, note, change, quotation } = line;
+  const withNote = (caption: string) => (note === undefined ? caption : `${caption} (${note})`);
+  if (change !== undefined) {
+    // Why has already said what a blamed change did.
+    const origin = [`Change to ${nameResource(change.object)}`, ...listChangeFacts(change)]
+      .join(', ')
+      .replace(commit, '$1');
+    const caption = role === 'suspect' ? origin : toSentence(describeChange(change, { today })).slice(0, -1);
+    return {
+      type: 'change',
+      caption: withNote(caption),
+      lines: listDiffLines({ fields: change.fields.slice(0, maxDiffFields) }),
+    };
   }
+  if (quotation && note) return { type: 'log', caption: note, lines: [excerpt(message)] };
   if (ref?.type === 'log') {
-    const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? '' : ` of ${ref.name}`;
-    return addPeriod(`Log${owner}: ${excerptLog(message)}`);
+    const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? object.name : ref.name;
+    return { type: 'log', caption: withNote(`Log of ${owner}`), lines: [excerptLog(message)] };
   }
-  // An object's state is written without a subject.
-  if (ref?.type === 'object' && /^(?:is|was) /.test(message))
-    return addPeriod(`${ref.kind} ${ref.name} ${excerpt(message)}`);
-  return isNamed && ![subject, ref.name].some((start) => message.startsWith(`${start} `))
-    ? addPeriod(`${subject}: ${excerpt(message)}`)
-    : toSentence(excerpt(message));
+  return { type: 'fact', caption: addPeriod(withNote(describeFact(line))), lines: [] };
 }
 
-/** Keeps the start of a change, which has its values. The circumstances follow in parentheses. */
-function cutAtClause(text: string): string {
-  // Any of the changed fields can be the faulty one, so they get more room than the circumstances.
-  const throughTime = /^.*? \((?:at|between) [^,;)]*[,;)]? ?\S?/.exec(text)?.[0].length ?? 0;
-  const maxLength = Math.min(Math.max(maxQuoteLength, throughTime + 1), 2 * maxQuoteLength);
-  if (text.length <= maxLength) return text;
-  const kept = truncateText(text, maxLength).replace(/[,;] [^,;]*…$/, ' …');
-  return kept.split('(').length > kept.split(')').length ? kept.replace(/ ?…$/, ' …)') : kept;
+const maxDiffFields = 2;
+const commit = /\b([\da-f]{7})[\da-f]{33}\b/;
+
+function describeFact({ ref, message }: EvidenceLine): string {
+  const text = excerpt(message);
+  if (ref?.type !== 'object') return toSentence(text);
+  const subject = `${ref.kind} ${ref.name}`;
+  // An object's state is written without a subject.
+  if (/^(?:is|was|has|does) /.test(message)) return `${subject} ${text}`;
+  const needsSubject =
+    !podKinds.includes(ref.kind) && ![subject, ref.name].some((start) => message.startsWith(`${start} `));
+  return needsSubject ? `${subject}: ${text}` : toSentence(text);
 }

@@ -1,5 +1,6 @@
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
-import { type ChangeReport, summarizeChanges } from '../../../contracts/changes/report.ts';
+import type { ChangeReport } from '../../../contracts/changes/report.ts';
+import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
 import {
   formatResource,
   isApplicationResource,
@@ -49,10 +50,9 @@ export function findSubject({ diagnosis, resource, located, namespace, workload 
 
 /** Tells the user who takes over an escalated incident where to start. */
 export function describeHandover(facts: OverviewFacts) {
-  const { incident, evidence, draft } = facts;
+  const { incident, evidence } = facts;
   const plans = listCurrentPlans(facts);
   const commands = [
-    ...(draft?.runbook ? [formatCommand('mendgate runbooks show', draft.runbook.name)] : []),
     ...(evidence.length > 0 && !incident.notExamined
       ? [formatCommand('mendgate incidents evidence', incident.id)]
       : []),
@@ -104,28 +104,22 @@ export function describeHandover(facts: OverviewFacts) {
   return { state: 'unexplained', label: 'Still starting', text: advice, commands } as const;
 }
 
+/** Says what ends the cause. A document is only a fallback, and a draft is never the next step. */
 function listAdvice(facts: OverviewFacts): string[] {
-  const { incident, reasoning, draft, canQuote } = facts;
+  const { incident, reasoning, canQuote } = facts;
   const [finding] = incident.diagnosis?.findings ?? [];
+  const plans = listCurrentPlans(facts);
+  const denials = plans.flatMap(({ proposal }) => describeDeniedPlan(proposal, canQuote) ?? []);
+  const hasExpired = plans.some(({ remediation }) => remediation.outcome === 'expired');
+  const remedies = denials.length > 0 ? denials : canQuote && finding ? listRemedies(facts, finding) : [];
   const page = findMatchingPage(incident, reasoning)?.document;
-  const actions = canQuote ? (finding?.actions ?? []).filter((item) => !item.executable && !item.onRequest) : [];
-  const [step] = (canQuote && finding?.resolution?.steps) || [];
-  const warning = actions.findLast(({ id, refusal }) => id === 'escalate' && refusal);
-  // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
-  const hasLesson = warning && finding?.evidence.some(({ from }) => from === earlierFixes);
-  const remedy = hasLesson ? undefined : actions.find(({ refusal }) => !(warning && refusal));
-  const hasExpired = listCurrentPlans(facts).some(({ remediation }) => remediation.outcome === 'expired');
   const advice = [
-    ...listCurrentPlans(facts).map(({ proposal }) => describeDeniedPlan(proposal, canQuote)),
-    hasExpired && 'Investigate again to get a new plan.',
-    ...[remedy, warning].map((action) => action?.message && toSentence(action.message)),
-    step && `The LLM advises, unchecked: ${toSentence(step)}`,
-    page && `Read the matching page "${page.title}" (${page.path}).`,
-    draft?.runbook &&
-      `Review runbook ${draft.runbook.name}, which was ${draft.status === 'existing' ? 'found' : 'drafted'} for this alert.`,
-  ].filter((text): text is string => Boolean(text));
+    ...remedies,
+    ...(hasExpired ? ['Investigate again to get a new plan.'] : []),
+    ...(page && remedies.length === 0 ? [`Read "${page.title}", which is about this alert.`] : []),
+  ];
   if (advice.length > 0) return advice;
-  if (finding) return [describeRemedies(facts, finding)];
+  if (finding) return ['Mendgate has no further fix. Fix the cause manually.'];
   // A user's report never resolves by itself.
   if (incident.source === 'manual' && incident.health === 'healthy')
     return [
@@ -136,20 +130,25 @@ function listAdvice(facts: OverviewFacts): string[] {
 }
 
 /** A fix that was rejected still says what has to change. One that has run or was refused does not. */
-function describeRemedies({ proposals, operations, canQuote }: OverviewFacts, { actions }: Finding): string {
+function listRemedies({ proposals, operations }: OverviewFacts, { actions, evidence, resolution }: Finding): string[] {
   const spent = proposals.filter(
     (item) => getDryRunRefusal(item) || operations.some(({ proposal }) => proposal === item.id),
   );
-  const fixes = actions.filter(
-    ({ executable, message }) => canQuote && executable && message && !spent.some(({ plan }) => plan.title === message),
+  const open = actions.filter(
+    ({ message, onRequest }) => message && !onRequest && !spent.some(({ plan }) => plan.title === message),
   );
-  const titles = fixes
-    .filter((fix) => fixes.find(({ id }) => id === fix.id) === fix)
-    .map(({ message }) => `"${message}"`);
-  return titles.length > 0
-    ? `Fix it yourself. The evidence points to ${titles.slice(0, 2).join(' or ')}.`
-    : 'Mendgate has no further fix. Fix the cause manually.';
+  const warning = open.findLast(({ id, refusal }) => id === 'escalate' && refusal);
+  // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
+  const hasLesson = warning && evidence.some(({ from }) => from === earlierFixes);
+  const fix = hasLesson ? undefined : open.find(({ refusal }) => !(warning && refusal));
+  const [step] = resolution?.steps ?? [];
+  const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
+  const remedy =
+    step === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(step)}`;
+  return [remedy, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
 }
+
+const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
 /** A plan that failed only for lack of access is still the fix, so a user can make the change or grant the access. */
 function describeDeniedPlan(proposal: Proposal, canQuote: boolean): string | undefined {
@@ -200,10 +199,7 @@ export function describeFindings({
 
 /** No source has every kind of change, so a change is never ruled out. A gap says itself what was searched. */
 function describeChanges(report: ChangeReport, canQuote: boolean): string[] {
-  const items = report.items.map((item) =>
-    canQuote ? item : { ...item, message: 'changed', fields: item.fields.map(({ name }) => ({ name })) },
-  );
-  if (items.length > 0) return summarizeChanges({ ...report, items, gaps: [] });
+  if (report.items.length > 0) return summarizeChanges({ ...report, gaps: [] }, { omitsValues: !canQuote });
   if (report.gaps.length > 0 || report.omitted > 0) return [];
   return [
     `The cluster's history has none in the day up to ${formatUtcMinute(report.until)}. It leaves out Secrets, some other kinds and changes outside the cluster.`,

@@ -1,6 +1,6 @@
 // Selects and words the observations that a first screen has room for.
 
-import { formatResource, type Resource } from '../../../contracts/common/resource.ts';
+import { formatKind, formatResource, type Resource } from '../../../contracts/common/resource.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
 import { formatObservation, type Observation, type ObservationOf } from '../../../contracts/diagnosis/observation.ts';
 import { isDecisive } from '../../diagnosis/result.ts';
@@ -44,7 +44,11 @@ export function describeObservations(observations: readonly Observation[], scree
   const lines = shown.map((item) => {
     const text = formatObservation(canQuote ? shorten(item) : omitQuote(item));
     const { kind, namespace, name } = item.resource;
-    const resource = formatResource({ kind, name, ...(namespace !== subject?.namespace && { namespace }) });
+    const resource = formatResource({
+      kind: formatKind(kind),
+      name,
+      ...(namespace !== subject?.namespace && { namespace }),
+    });
     return isAboutSubject ? text : `${resource}: ${text}`;
   });
   return [...new Set(lines)];

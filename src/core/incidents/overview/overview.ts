@@ -1,10 +1,10 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
-import { formatResource } from '../../../contracts/common/resource.ts';
+import { formatKind, formatResource, nameResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
-import { formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
+import { type Exhibit, formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts } from './attempts.ts';
@@ -23,7 +23,7 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const isEscalated = incident.status === 'escalated';
   const isOver = isEscalated || incident.status === 'closed';
   const subject = findSubject(incident);
-  const cause = incident.erasedAt ? 'The diagnosis was erased.' : describeCause(facts);
+  const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts);
   const ending = isOver && hasOwnReason(facts) ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;
@@ -33,8 +33,13 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     label,
     title: formatIncidentTitle(incident),
     what: [incident.availability, describeAlerts(facts), incident.located?.assumption].filter(Boolean).join(' '),
-    where: [subject && formatResource(subject), formatLocation(incident)].filter(Boolean).join(' in ') || undefined,
-    why: cause ?? ((isEndingCause && (describeSymptoms(facts) ?? ending)) || unknown),
+    where:
+      [subject && formatResource({ ...subject, kind: formatKind(subject.kind) }), formatLocation(incident)]
+        .filter(Boolean)
+        .join(' in ') || undefined,
+    ...(cause ??
+      (isEndingCause ? describeSymptoms(facts) : undefined) ??
+      explainWith((isEndingCause && ending) || unknown)),
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
     seen: describeSeen(facts),
@@ -46,6 +51,8 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     links: listLinks(facts),
   };
 }
+
+const explainWith = (why: string, evidence: Exhibit[] = []) => ({ why, evidence, also: [] });
 
 function describeSeen({ incident, changes, canQuote }: OverviewFacts): string[] {
   // Once a problem is over, what was seen would read as if it continued.
@@ -88,12 +95,12 @@ function quoteAlert(alert: Alert, hasMeasured: boolean): string {
   return excerpt((hasMeasured ? summary : lines.slice(0, 2)).map(addPeriod).join(' '));
 }
 
-function describeSymptoms({ incident, canQuote }: OverviewFacts): string | undefined {
+function describeSymptoms({ incident, canQuote }: OverviewFacts) {
   const gap = incident.diagnosis?.evidenceGaps.find(isUnexplained);
   if (gap === undefined || !incident.reason.includes(gap.reason)) return undefined;
   const { object, symptoms } = parseUnexplainedGap(gap);
-  const details = canQuote ? `: ${excerpt(symptoms)}` : '';
-  return toSentence(`No cause was found. ${formatResource(object)} is unhealthy${details}`);
+  const evidence: Exhibit[] = canQuote ? [{ type: 'fact', caption: toSentence(excerpt(symptoms)), lines: [] }] : [];
+  return explainWith(`${nameResource(object)} is unhealthy, and no cause was found.`, evidence);
 }
 
 /** Uses the alerts that the incident is named after. Other alerts link to other problems. */

@@ -3,6 +3,7 @@ import type { IncidentDetails } from '../../../contracts/api/incidents.ts';
 import { formatAwsLocation, formatResource } from '../../../contracts/common/resource.ts';
 import { normalizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
 import { getStatusName } from '../../../contracts/incidents/incident.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
@@ -142,7 +143,7 @@ function describeCauses({ incident, findings }: IncidentDetails): string[] {
       .flatMap(({ cause, object, confidence, evidence }) => [
         `### ${escapeText(cause.title)}`,
         `${escapeText(formatResource(object))}, confidence ${formatRate(confidence)}.`,
-        formatList(evidence.map(({ from, message }) => `${message} (${from})`)),
+        formatList(evidence.map((line) => `${formatCitedLine(line)} (${line.from})`)),
       ]),
   ];
 }

@@ -9,6 +9,7 @@ import { type ClusterStateRecord, hasCluster } from '../../../contracts/diagnosi
 import { formatDatabase } from '../../../contracts/diagnosis/databases.ts';
 import type { Diagnosis } from '../../../contracts/diagnosis/diagnosis.ts';
 import type { CitedLine } from '../../../contracts/diagnosis/evidence.ts';
+import { formatWithDiff } from '../../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../../contracts/diagnosis/observation.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
 import type { Kind, KubeObject } from '../../../contracts/kubernetes/core.ts';
@@ -174,7 +175,7 @@ function describeDiagnosis({ findings, observations = [], evidenceGaps }: Diagno
   const isVisible = ({ ref }: Pick<CitedLine, 'ref'>) =>
     ref === undefined || ref.type === 'file' || ref.namespace === undefined || isInReadScope(scope, ref.namespace);
   const renderEvidence = (evidence: readonly CitedLine[]) =>
-    evidence.filter(isVisible).map(({ from, message }) => `  ${from}: ${message}`);
+    evidence.filter(isVisible).map((line) => `  ${line.from}: ${formatWithDiff(line).join('\n    ')}`);
   const lines = findings.flatMap(({ object, cause, confidence, evidence }) =>
     isResourceInScope(scope, object)
       ? [`${toTargetKey(object)}: ${cause.title} (${cause.id}, confidence ${confidence})`, ...renderEvidence(evidence)]

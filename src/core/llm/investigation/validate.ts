@@ -165,7 +165,8 @@ function toAnalysis(
     confidence: Math.min(finding.confidence, maxLlmConfidence),
     evidence: citations.map(({ from, text, quote, original }) => ({
       from: sanitizeReply(from),
-      message: `"${sanitizeReply(quote)}" (LLM: ${sanitizeReply(text)})`,
+      message: sanitizeReply(quote),
+      note: sanitizeReply(text),
       quotation: toQuotation({ from, text: original }, redactText(quote)),
     })),
   };

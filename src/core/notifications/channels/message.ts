@@ -1,6 +1,6 @@
 import { type ApprovalDetails, listUnconfirmed } from '../../../contracts/api/approvals.ts';
 import { formatLocation } from '../../../contracts/aws/resources.ts';
-import { summarizeChanges } from '../../../contracts/changes/report.ts';
+import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';

@@ -1,5 +1,6 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
 import { sanitizeLine, truncateText } from '../../../contracts/common/text.ts';
+import { formatCitedLine } from '../../../contracts/diagnosis/evidence.ts';
 import {
   formatEffect,
   type PlannedPullRequest,
@@ -152,7 +153,7 @@ function describePullRequest(
       ...(plan.warnings ?? []).map(({ message }) => message),
     ]),
     '## Evidence',
-    quote(plan.evidence.slice(0, 20).map(({ from, message }) => `${from}: ${message}`)),
+    quote(plan.evidence.slice(0, 20).map((line) => `${line.from}: ${formatCitedLine(line)}`)),
   ];
   return [
     `The approved fix for Mendgate incident \`${incident}\`. After the merge, Mendgate waits for the sync and verifies recovery. Close this to cancel the fix.`,

@@ -11,6 +11,7 @@ import { listApiServerBackends } from './backends.ts';
 export const apiBackendScaledToZero = defineCause({
   id: 'workload.api-backend-scaled-to-zero',
   title: 'Admission webhook or aggregated API backend is scaled to zero',
+  summary: 'is scaled to zero although the API server sends it requests',
   kinds: ['Deployment', 'StatefulSet'],
   requiredKinds: ['Service', 'ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration', 'APIService'],
   facts: { service: z.string() },
@@ -34,7 +35,7 @@ export const apiBackendScaledToZero = defineCause({
       view: candidate,
       confidence: 'confirmed',
       evidence: [
-        { from: citeObject(candidate), message: 'spec.replicas is 0' },
+        { from: citeObject(candidate), message: 'has 0 replicas' },
         ...backends.slice(0, 3).map(({ source, service }) => ({
           from: citeObject(source),
           message: `routes API server requests to Service ${service.namespace}/${service.name}, which has no other pods`,

@@ -24,6 +24,7 @@ const unknownResource =
 export const apiMissing = defineCause({
   id: 'workload.api-missing',
   title: 'Required Kubernetes API or CRD is not available',
+  summary: 'needs a Kubernetes API or CRD that the cluster does not serve',
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: { kind: z.string(), api: z.string() },

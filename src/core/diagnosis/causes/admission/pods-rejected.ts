@@ -19,6 +19,7 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const podsRejected = defineCause({
   id: 'workload.pods-rejected',
   title: 'FailedCreate: the API server rejects the pods',
+  summary: 'cannot create pods because the API server rejects them',
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
@@ -44,6 +45,7 @@ export const podsRejected = defineCause({
 export const podSecurityViolation = defineCause({
   id: 'workload.pod-security-violation',
   title: 'FailedCreate: security context not allowed in this namespace',
+  summary: 'cannot create pods because the namespace does not allow its security context',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { rule: z.string() },
@@ -102,5 +104,5 @@ function summarizeRequiredFields(detail: string): string {
   const fields = [...detail.matchAll(/must set securityContext\.([\w.]{1,60}(?:=\S{1,60}| to "\w{1,40}"))/g)].map(
     ([, field = '']) => field.replace(/ to /, '=').replace(/\)?[;,]?$/, ''),
   );
-  return fields.length > 0 ? [...new Set(fields)].join(', ') : detail.slice(0, 400);
+  return fields.length > 0 ? [...new Set(fields)].map((field) => `\`${field}\``).join(', ') : detail.slice(0, 400);
 }

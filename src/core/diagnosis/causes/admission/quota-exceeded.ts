@@ -28,6 +28,7 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const quotaExceeded = defineCause({
   id: 'workload.quota-exceeded',
   title: 'FailedCreate: ResourceQuota exceeded',
+  summary: 'cannot create pods because a ResourceQuota is used up',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { quota: z.string().nullable(), resources: z.array(z.string()) },

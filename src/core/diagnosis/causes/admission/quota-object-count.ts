@@ -17,23 +17,31 @@ const gibibyte = 2n ** 30n * unitQuantity;
 
 /** Detects a required object that is missing while the count quota for its kind is exhausted. */
 export const quotaObjectCount = defineRuleCause(
-  'quota.object-count-exhausted',
-  'Object count quota blocks a required object',
+  {
+    id: 'quota.object-count-exhausted',
+    title: 'Object count quota blocks a required object',
+    summary: 'is used up, so a required object cannot be created',
+  },
   ({ resource, remaining }) => !resource.endsWith('.storage') && remaining <= 0n,
 );
 
 /** Detects a missing PVC while less than 5% or 1Gi of a storage quota is left. The size of the PVC is unknown. */
 export const storageQuotaExhausted = defineRuleCause(
-  'quota.storage-exhausted',
-  'Storage quota prevents a required PVC from being created',
+  {
+    id: 'quota.storage-exhausted',
+    title: 'Storage quota prevents a required PVC from being created',
+    summary: 'has too little storage left for a required PVC',
+  },
   ({ resource, remaining, hard }) => resource.endsWith('.storage') && (remaining * 20n < hard || remaining < gibibyte),
 );
 
 /** The cause is inferred, because the API server returns the rejection only to the client and records no event. */
-function defineRuleCause(id: string, title: string, isExhausted: (usage: QuotaUsage) => boolean): Cause {
+function defineRuleCause(
+  names: Pick<Cause, 'id' | 'title' | 'summary'>,
+  isExhausted: (usage: QuotaUsage) => boolean,
+): Cause {
   return defineCause({
-    id,
-    title,
+    ...names,
     kinds: ['ResourceQuota'],
     requiredKinds: ['Pod', 'Service'],
     facts: { resource: z.string(), missing: z.array(z.string()) },

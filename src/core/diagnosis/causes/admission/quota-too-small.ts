@@ -17,6 +17,7 @@ import { admitRejectedPods } from '../fixes/limits.ts';
 export const quotaTooSmall = defineCause({
   id: 'quota.too-small',
   title: 'ResourceQuota is too small for the namespace',
+  summary: 'is too small for the workloads in its namespace',
   kinds: ['ResourceQuota'],
   requiredKinds: ['Event'],
   facts: { resources: z.array(z.string()) },

@@ -19,6 +19,7 @@ const serviceAccountPrefix = 'system:serviceaccount:';
 export const rbacDenied = defineCause({
   id: 'workload.rbac-denied',
   title: 'Forbidden: ServiceAccount lacks an RBAC permission',
+  summary: 'is refused by the Kubernetes API because its ServiceAccount lacks a permission',
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: { account: z.string(), verb: z.string(), resource: z.string() },

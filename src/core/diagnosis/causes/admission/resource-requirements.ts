@@ -29,6 +29,7 @@ const limitRangeViolation =
 export const outsideLimitRange = defineCause({
   id: 'workload.outside-limit-range',
   title: 'FailedCreate: requests or limits violate a LimitRange',
+  summary: 'cannot create pods because its requests or limits break a LimitRange',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { bounds: z.array(z.string()) },
@@ -127,6 +128,7 @@ const computeResource = /\b(?:(?:requests|limits)\.)?(?:cpu|memory|ephemeral-sto
 export const resourcesRequired = defineCause({
   id: 'workload.resources-required',
   title: 'FailedCreate: ResourceQuota requires requests or limits',
+  summary: 'cannot create pods because a ResourceQuota requires requests or limits',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { quota: z.string(), resources: z.array(z.string()) },

@@ -21,6 +21,7 @@ import { listNames, onWorkload } from '../fixes/workloads.ts';
 export const serviceAccountMissing = defineCause({
   id: 'workload.service-account-missing',
   title: 'FailedCreate: ServiceAccount not found',
+  summary: 'cannot create pods because its ServiceAccount does not exist',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { account: z.string() },
@@ -119,6 +120,7 @@ const tokenFileMissing =
 export const tokenNotMounted = defineCause({
   id: 'workload.token-not-mounted',
   title: 'ServiceAccount token is not mounted',
+  summary: 'cannot call the Kubernetes API because its token is not mounted',
   explains: ['pod.file-missing'],
   kinds: workloadKinds,
   requiredKinds: ['Pod'],

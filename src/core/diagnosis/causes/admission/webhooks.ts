@@ -29,6 +29,7 @@ const configurationKinds = ['ValidatingWebhookConfiguration', 'MutatingWebhookCo
 export const webhookCallFailed = defineCause({
   id: 'workload.webhook-call-failed',
   title: 'FailedCreate: admission webhook call failed',
+  summary: 'cannot create pods because a call to an admission webhook fails',
   kinds: workloadKinds,
   requiredKinds: ['Event'],
   facts: { webhook: z.string() },
@@ -91,6 +92,7 @@ const findCaInjectors = (cluster: ClusterState, { metadata }: KubeObject): Targe
 export const webhookUnreachable = defineCause({
   id: 'webhook.unreachable',
   title: 'Unreachable admission webhook blocks API requests',
+  summary: 'blocks API requests because its webhook is unreachable',
   kinds: ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
   requiredKinds: ['Pod', 'Service', 'Event'],
   facts: { webhook: z.string() },

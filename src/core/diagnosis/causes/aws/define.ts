@@ -28,6 +28,7 @@ export interface AwsDetection {
 interface AwsCauseDefinition<View, S extends FactSchemas> {
   id: string;
   title: string;
+  summary: string;
   /** The metrics whose level it depends on. If it held before a failure too, it explains only an alert on one of them. */
   levels?: readonly string[];
   /** Set if it only says how a failure shows, so that the resources behind this one are examined. */
@@ -44,7 +45,7 @@ interface AwsCauseDefinition<View, S extends FactSchemas> {
 }
 
 /** An AWS cause as diagnosis, planning and verification use it. */
-export interface AwsCause extends Pick<Cause, 'id' | 'title' | 'fixes'> {
+export interface AwsCause extends Pick<Cause, 'id' | 'title' | 'summary' | 'fixes'> {
   kind: AwsKind;
   levels?: readonly string[];
   isSymptom?: true;
@@ -83,11 +84,10 @@ const interruptionSeconds = 1800;
 /** Defines the cause for a restart or failover that a data store reports in its events. `facts.at` is when. */
 export const defineInterruption = (
   kind: 'database' | 'cache' | 'cacheGroup',
-  { id, title, pattern }: { id: string; title: string; pattern: RegExp },
+  { pattern, ...names }: Pick<AwsCause, 'id' | 'title' | 'summary'> & { pattern: RegExp },
 ): AwsCause =>
   defineAwsCause(kind, {
-    id,
-    title,
+    ...names,
     failsClients: true,
     facts: { at: z.string() },
     detect(view) {

@@ -61,10 +61,14 @@ const isShortOfCpu = (view: AwsView) => isSustained(view, 'CPUUtilization', (val
 const minRepeatedEvents = 3;
 
 /** Creates a rule for a failure that ECS reports. An event that the service got over counts only if it began the alert. */
-const defineEventRule = (id: string, title: string, pattern: RegExp, advice: string, isSymptom = false): AwsCause =>
+const defineEventRule = (
+  names: Pick<AwsCause, 'id' | 'title' | 'summary'>,
+  pattern: RegExp,
+  advice: string,
+  isSymptom = false,
+): AwsCause =>
   defineAwsCause('service', {
-    id,
-    title,
+    ...names,
     ...(isSymptom && { isSymptom }),
     detect(view) {
       const events = view.events.filter(({ message }) => pattern.test(message));
@@ -90,6 +94,7 @@ const sizeService = (view: AwsView<AwsStateOf<'service'>>, context: FixContext) 
 const scaledToZero = defineAwsCause('service', {
   id: 'ecs.scaled-to-zero',
   title: 'ECS service is scaled to zero',
+  summary: 'is scaled to zero',
   fix: { action: 'ecs.scale', derive: sizeService },
   detect({ state, metrics }) {
     if (state.desired > 0) return undefined;
@@ -105,6 +110,7 @@ const scaledToZero = defineAwsCause('service', {
 const cpuSaturated = defineAwsCause('service', {
   id: 'ecs.cpu-saturated',
   title: 'ECS service is short of CPU',
+  summary: 'needs more CPU than its tasks have',
   levels: ['CPUUtilization', 'CpuUtilized'],
   facts: { desired: z.number() },
   fix: { action: 'ecs.scale', derive: sizeService },
@@ -123,6 +129,7 @@ const cpuSaturated = defineAwsCause('service', {
 const memoryLeak = defineAwsCause('service', {
   id: 'ecs.memory-leak',
   title: 'ECS service uses more and more memory',
+  summary: 'uses more and more memory',
   levels: ['MemoryUtilization', 'MemoryUtilized'],
   facts: { deployment: z.string().nullable() },
   fix: {
@@ -156,26 +163,38 @@ const memoryLeak = defineAwsCause('service', {
 export const ecsCauses = [
   scaledToZero,
   defineEventRule(
-    'ecs.image-pull-failed',
-    'CannotPullContainerError: ECS cannot pull the image',
+    {
+      id: 'ecs.image-pull-failed',
+      title: 'CannotPullContainerError: ECS cannot pull the image',
+      summary: 'cannot start tasks because their image cannot be pulled',
+    },
     /CannotPullContainer/,
     'Check the image tag, the task execution role and the route to the registry',
   ),
   defineEventRule(
-    'ecs.tasks-unplaceable',
-    'ECS cannot place tasks',
+    {
+      id: 'ecs.tasks-unplaceable',
+      title: 'ECS cannot place tasks',
+      summary: 'has no capacity on which to place its tasks',
+    },
     /unable to place a task/,
     'Add capacity to the cluster, or correct the requirement that the event names',
   ),
   defineEventRule(
-    'ecs.out-of-memory',
-    'OutOfMemoryError: ECS tasks exceed their memory',
+    {
+      id: 'ecs.out-of-memory',
+      title: 'OutOfMemoryError: ECS tasks exceed their memory',
+      summary: 'has tasks that are killed because they use too much memory',
+    },
     /OutOfMemory/,
     'Raise the memory in the task definition',
   ),
   defineEventRule(
-    'ecs.tasks-failing',
-    'ECS tasks keep stopping',
+    {
+      id: 'ecs.tasks-failing',
+      title: 'ECS tasks keep stopping',
+      summary: 'has tasks that keep stopping',
+    },
     taskFailure,
     'Correct the error in the stop reason or the logs',
     true,

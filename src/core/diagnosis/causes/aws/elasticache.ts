@@ -5,6 +5,7 @@ import { defineAwsCause, defineInterruption } from './define.ts';
 const unavailable = defineAwsCause('cache', {
   id: 'elasticache.unavailable',
   title: 'ElastiCache node is unavailable',
+  summary: 'is unavailable',
   failsClients: true,
   detect({ state: { status }, events }) {
     if (!/^(delet|rebooting|incompatible-|restore-failed)/.test(status)) return undefined;
@@ -19,6 +20,7 @@ const unavailable = defineAwsCause('cache', {
 const memoryFull = defineAwsCause('cache', {
   id: 'elasticache.memory-full',
   title: 'ElastiCache node is out of memory and evicts nothing',
+  summary: 'is out of memory and evicts no keys',
   levels: ['DatabaseMemoryUsage', 'BytesUsedForCache', 'FreeableMemory'],
   failsClients: true,
   detect(view) {
@@ -40,11 +42,13 @@ export const cacheCauses = [
   defineInterruption('cache', {
     id: 'elasticache.restarted',
     title: 'ElastiCache node restarted or was replaced',
+    summary: 'was restarted or replaced',
     pattern: /\b(restarted|rebooted|shutdown|recovering cache nodes|finished recovery)/i,
   }),
   defineInterruption('cacheGroup', {
     id: 'elasticache.failed-over',
     title: 'ElastiCache replication group failed over',
+    summary: 'has failed over',
     pattern: /\bfailover (from|to)\b/i,
   }),
 ];

@@ -46,6 +46,7 @@ function detectShortage(view: Group): (AwsDetection & WithFacts<typeof shortageF
 const launchFailing = defineAwsCause('autoScalingGroup', {
   id: 'autoscaling.launch-failing',
   title: 'Auto Scaling group cannot launch instances',
+  summary: 'cannot launch instances',
   failsClients: true,
   detect(view) {
     const { inService, desired, isLaunchSuspended } = view.state;
@@ -66,6 +67,7 @@ const levels = ['CPUUtilization', 'Capacity', 'Instances'];
 const groupTooSmall = defineAwsCause('autoScalingGroup', {
   id: 'autoscaling.group-too-small',
   title: 'Auto Scaling group has too few instances',
+  summary: 'has too few instances',
   levels,
   facts: shortageFacts,
   fix: {
@@ -80,6 +82,7 @@ const groupTooSmall = defineAwsCause('autoScalingGroup', {
 const nodeGroupTooSmall = defineAwsCause('nodeGroup', {
   id: 'eks.node-group-too-small',
   title: 'EKS node group has too few nodes',
+  summary: 'has too few nodes',
   levels,
   facts: shortageFacts,
   fix: {
@@ -97,6 +100,7 @@ const nodeGroupTooSmall = defineAwsCause('nodeGroup', {
 const instanceDown = defineAwsCause('instance', {
   id: 'instance.down',
   title: 'EC2 instance is stopped or fails its status checks',
+  summary: 'is stopped or fails its status checks',
   failsClients: true,
   detect({ state: { status, statusReason, failedChecks = [] }, events }) {
     const isUp = status === 'running' || status === 'pending';

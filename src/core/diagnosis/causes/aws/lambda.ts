@@ -16,6 +16,7 @@ const formatCalls = ({ total, errors }: Calls): string => `${errors} of ${total}
 const throttled = defineAwsCause('function', {
   id: 'lambda.throttled',
   title: 'Lambda function is throttled',
+  summary: 'is throttled because it has reached its concurrency limit',
   levels: ['Throttles', 'ConcurrentExecutions'],
   detect(view) {
     const throttles = sum(getRecent(view, 'Throttles'));
@@ -38,6 +39,7 @@ const throttled = defineAwsCause('function', {
 const outOfMemory = defineAwsCause('function', {
   id: 'lambda.out-of-memory',
   title: 'Lambda function runs out of memory',
+  summary: 'needs more memory than it has',
   detect(view) {
     const [line] = findRecent(view, 'logs', /OutOfMemory|heap out of memory|\bMemoryError/);
     const calls = countRecentCalls(view);
@@ -53,6 +55,7 @@ const outOfMemory = defineAwsCause('function', {
 const timeout = defineAwsCause('function', {
   id: 'lambda.timeout',
   title: 'Lambda function times out',
+  summary: 'runs longer than its timeout allows',
   levels: ['Duration', 'Errors'],
   isSymptom: true,
   detect(view) {

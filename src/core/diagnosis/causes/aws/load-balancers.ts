@@ -9,6 +9,7 @@ export const countTargets = ({ targets }: AwsStateOf<'targetGroup'>, ...states: 
 const unhealthyTargets = defineAwsCause('targetGroup', {
   id: 'elb.unhealthy-targets',
   title: 'Load balancer targets fail their health check',
+  summary: 'has targets that fail their health check',
   isSymptom: true,
   detect({ state }) {
     const failing = state.targets.filter((target) => target.state === 'unhealthy');
@@ -29,6 +30,7 @@ const unhealthyTargets = defineAwsCause('targetGroup', {
 const noTargets = defineAwsCause('targetGroup', {
   id: 'elb.no-targets',
   title: 'Target group has no usable targets',
+  summary: 'has no target that can take requests',
   isSymptom: true,
   detect({ state, metrics, evidence, ref }) {
     // `unavailable` means that health checks are disabled.

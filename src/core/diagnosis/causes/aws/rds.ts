@@ -37,6 +37,7 @@ const hasFreeStorage = (view: AwsView<Database>): boolean =>
 const storageFull = defineAwsCause('database', {
   id: 'rds.storage-full',
   title: 'RDS storage is full',
+  summary: 'has no storage left',
   failsClients: true,
   facts: { storageGiB: z.number() },
   fix: { action: 'rds.grow-storage', derive: sizeStorage },
@@ -48,6 +49,7 @@ const storageFull = defineAwsCause('database', {
 const storageLow = defineAwsCause('database', {
   id: 'rds.storage-low',
   title: 'RDS storage is almost full',
+  summary: 'is about to run out of storage',
   levels: ['FreeStorageSpace', 'DiskUsage'],
   facts: { storageGiB: z.number() },
   fix: { action: 'rds.grow-storage', derive: sizeStorage },
@@ -59,6 +61,7 @@ const storageLow = defineAwsCause('database', {
 const unavailable = defineAwsCause('database', {
   id: 'rds.unavailable',
   title: 'RDS instance is stopped or cannot start',
+  summary: 'is stopped or cannot start',
   failsClients: true,
   detect({ state: { status }, events }) {
     if (!/^(stopp|failed|inaccessible-|incompatible-|insufficient-capacity|restore-error)/.test(status))
@@ -93,6 +96,7 @@ function estimateConnectionLimit({ engine, instanceClass }: Database): number | 
 const connectionsExhausted = defineAwsCause('database', {
   id: 'rds.connections-exhausted',
   title: 'RDS connections are exhausted',
+  summary: 'has no free connections',
   levels: ['DatabaseConnections'],
   failsClients: true,
   detect(view) {
@@ -118,6 +122,7 @@ const connectionsExhausted = defineAwsCause('database', {
 const restarted = defineInterruption('database', {
   id: 'rds.restarted',
   title: 'RDS instance restarted or failed over',
+  summary: 'has restarted or failed over',
   pattern: /\b(restart(ed|ing)|shutdown|failover (started|completed|to)|recovery of the DB instance)/i,
 });
 

@@ -13,6 +13,7 @@ const describeBacklog = ({ state }: Queue): string =>
 const deadLetters = defineAwsCause('queue', {
   id: 'sqs.dead-letters',
   title: 'SQS dead-letter queue has messages',
+  summary: 'holds messages that could not be processed',
   levels,
   isSymptom: true,
   facts: { sourceQueues: z.array(z.string()) },
@@ -36,6 +37,7 @@ const deadLetters = defineAwsCause('queue', {
 const consumerStopped = defineAwsCause('queue', {
   id: 'sqs.consumer-stopped',
   title: 'SQS consumer has stopped',
+  summary: 'is no longer read by its consumer',
   levels,
   isSymptom: true,
   detect(view) {
@@ -63,6 +65,7 @@ const consumerStopped = defineAwsCause('queue', {
 const consumerFailing = defineAwsCause('queue', {
   id: 'sqs.consumer-failing',
   title: 'SQS consumer receives messages but does not finish them',
+  summary: 'has a consumer that receives messages but does not finish them',
   levels,
   isSymptom: true,
   detect(view) {
@@ -82,6 +85,7 @@ const consumerFailing = defineAwsCause('queue', {
 const consumerSlow = defineAwsCause('queue', {
   id: 'sqs.consumer-too-slow',
   title: 'SQS messages arrive faster than they are processed',
+  summary: 'gets messages faster than they are processed',
   levels,
   isSymptom: true,
   detect(view) {

@@ -16,6 +16,7 @@ import { findSubject } from '../fixes/objects.ts';
 export const runHangs = defineCause({
   id: 'cron.run-hangs',
   title: 'Hung Job blocks subsequent CronJob runs',
+  summary: 'cannot start new runs while an earlier one hangs',
   category: 'symptom',
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
@@ -89,6 +90,7 @@ const minConcurrentRuns = 5;
 export const runsPileUp = defineCause({
   id: 'cron.runs-pile-up',
   title: 'CronJob runs start faster than they complete',
+  summary: 'starts new runs faster than they finish',
   kinds: ['CronJob'],
   requiredKinds: ['Job'],
   facts: { concurrencyPolicy: z.string() },
@@ -134,6 +136,7 @@ const minReplacedRuns = 5;
 export const runsReplaced = defineCause({
   id: 'cron.runs-replaced',
   title: 'CronJob runs are replaced before they complete',
+  summary: 'replaces each run before it can finish',
   category: 'symptom',
   kinds: ['CronJob'],
   requiredKinds: ['Job'],

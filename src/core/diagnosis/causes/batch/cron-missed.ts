@@ -32,6 +32,7 @@ interface MissedRunCause {
 export const cronMissed = defineCause({
   id: 'cron.runs-missed',
   title: 'CronJob is missing scheduled runs',
+  summary: 'does not start its scheduled runs',
   kinds: ['CronJob'],
   requiredKinds: ['Event'],
   facts: {

@@ -18,6 +18,7 @@ const retiredSeconds = 30 * 86_400;
 export const cronSuspended = defineCause({
   id: 'cron.suspended',
   title: 'CronJob is suspended and missing runs',
+  summary: 'misses its runs because it is suspended',
   kinds: ['CronJob'],
   requiredKinds: ['Deployment', 'StatefulSet'],
   facts: { schedule: z.string() },
@@ -36,7 +37,7 @@ export const cronSuspended = defineCause({
       evidence: [
         {
           from: citeObject(candidate),
-          message: `spec.suspend is true; schedule is "${cron.spec.schedule}", last started at ${last}`,
+          message: `is suspended; its schedule is "${cron.spec.schedule}", last started at ${last}`,
         },
       ],
       facts: { schedule: cron.spec.schedule },

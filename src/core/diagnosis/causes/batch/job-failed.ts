@@ -17,6 +17,7 @@ import { listRuns } from '../fixes/jobs.ts';
 export const jobDeadlineExceeded = defineCause({
   id: 'job.deadline-exceeded',
   title: 'DeadlineExceeded: Job ran past its deadline',
+  summary: 'was stopped because it ran past its deadline',
   // The deadline also expires when pods never start.
   category: 'symptom',
   kinds: ['Job', 'CronJob'],
@@ -63,6 +64,7 @@ export const jobDeadlineExceeded = defineCause({
 export const jobFailed = defineCause({
   id: 'job.failed',
   title: 'Job failed after its pods failed',
+  summary: 'has failed because its pods failed',
   category: 'symptom',
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job', 'Pod'],

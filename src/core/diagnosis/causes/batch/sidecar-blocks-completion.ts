@@ -13,6 +13,7 @@ const shutdownGraceSeconds = 600;
 export const sidecarBlocksCompletion = defineCause({
   id: 'job.sidecar-blocks-completion',
   title: 'Sidecar prevents the Job from completing',
+  summary: 'cannot complete because a sidecar keeps running',
   kinds: ['Job', 'CronJob'],
   requiredKinds: ['Job', 'Pod'],
   facts: { containers: z.array(z.string()) },

@@ -55,6 +55,7 @@ export const findSuspect = (
 export const suspectChange = defineCause({
   id: 'change.preceded-failure',
   title: 'A recent change probably caused the failure',
+  summary: 'was changed shortly before the failure',
   needsSymptom: true,
   kinds: [],
   requiredKinds: [],

@@ -54,6 +54,7 @@ export const applicationErrorFacts = {
 export interface ApplicationErrorRule extends WithFixes<typeof applicationErrorFacts> {
   id: `pod.${string}`;
   title: string;
+  summary: string;
   signal: LogSignalKind;
   ranking?: RankingHints;
   recommendations: readonly RecommendedActionId[];
@@ -69,6 +70,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.flag-unknown',
     title: 'Unknown command-line option or subcommand',
+    summary: 'is started with an option or subcommand that it does not know',
     signal: 'flag-unknown',
     recommendations: ['workload.set-command', 'workload.roll-back'],
     recommend: ({ spec, signal }) => [
@@ -82,6 +84,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.library-missing',
     title: 'Required library or module is missing from the image',
+    summary: 'fails because its image lacks a library or module',
     signal: 'library-missing',
     recommendations: ['workload.roll-back', 'workload.set-image'],
     recommend: ({ spec, signal }) => [
@@ -95,6 +98,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.file-system-read-only',
     title: 'Application writes to a read-only file system',
+    summary: 'fails because it writes to a read-only file system',
     signal: 'file-system-read-only',
     recommendations: ['workload.set-volumes', 'workload.set-security-context'],
     recommend: ({ spec, signal, mount }) => [
@@ -128,6 +132,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.data-locked',
     title: 'Data is locked by another instance',
+    summary: 'cannot open its data, which another instance has locked',
     signal: 'data-locked',
     recommendations: ['workload.set-strategy', 'pod.delete', 'escalate'],
     recommend: ({ view: { kind, object }, podContainer }) => [
@@ -149,6 +154,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.data-corrupted',
     title: 'Application data is corrupted',
+    summary: 'fails because its data is corrupted',
     signal: 'data-damaged',
     recommendations: ['escalate'],
     recommend: ({ podContainer: { pod }, mount }) => [
@@ -161,6 +167,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.disk-full',
     title: 'No space left on device',
+    summary: 'has run out of disk space',
     signal: 'disk-full',
     ranking: { explains: ['database.no-leader', 'database.read-only'] },
     recommendations: ['pvc.expand', 'workload.set-volumes', 'escalate'],
@@ -214,6 +221,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.handles-exhausted',
     title: 'File descriptor, thread or process limit reached',
+    summary: 'has reached its limit of open files, threads or processes',
     signal: 'too-many-files',
     recommendations: ['workload.restart', 'escalate'],
     recommend: ({ spec }) => [
@@ -234,6 +242,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.heap-exhausted',
     title: 'Application heap is exhausted',
+    summary: 'has run out of heap memory',
     signal: 'out-of-memory',
     recommendations: ['workload.set-env', 'workload.set-resources'],
     recommend: ({ spec }) => [
@@ -282,6 +291,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.permission-denied',
     title: 'Permission denied on a file, directory or port',
+    summary: 'is denied access to a file, directory or port',
     signal: 'permission-denied',
     recommendations: ['workload.set-security-context', 'workload.set-volumes'],
     recommend({ spec, signal, mount }) {
@@ -325,6 +335,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.file-missing',
     title: 'Required file not found',
+    summary: 'cannot find a file that it needs',
     signal: 'file-missing',
     recommendations: ['workload.roll-back', 'workload.set-volumes', 'workload.set-command'],
     recommend({ spec, signal, mount }) {
@@ -341,6 +352,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.configuration-invalid',
     title: 'Application configuration is invalid',
+    summary: 'rejects its own configuration',
     signal: 'configuration-invalid',
     recommendations: ['workload.roll-back', 'configuration.set-value', 'workload.set-env'],
     recommend: ({ spec, signal, mount }) => [
@@ -354,6 +366,7 @@ export const applicationErrorRules: readonly ApplicationErrorRule[] = [
   {
     id: 'pod.application-crash',
     title: 'Application exits with an error',
+    summary: 'exits with an error',
     signal: 'crashed',
     ranking: { category: 'symptom' },
     recommendations: ['workload.set-image', 'escalate'],

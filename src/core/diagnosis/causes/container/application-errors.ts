@@ -33,6 +33,7 @@ function defineRuleCause(rule: ApplicationErrorRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts: applicationErrorFacts,

@@ -11,6 +11,7 @@ import { defineCause } from '../cause.ts';
 export const failingOnSomeNodes = defineCause({
   id: 'workload.failing-on-some-nodes',
   title: 'DaemonSet pods fail on some nodes only',
+  summary: 'fails on some nodes and works on the others',
   // Locates the failure without explaining it.
   category: 'symptom',
   kinds: ['DaemonSet'],

@@ -22,6 +22,7 @@ const isExecProbeResult = ({ spec }: PodContainer, probe: ProbeName, message: st
 export const healthCheckFailing = defineCause({
   id: 'pod.health-check-failing',
   title: 'Unhealthy: health check fails or times out',
+  summary: 'fails its health check or answers it too late',
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

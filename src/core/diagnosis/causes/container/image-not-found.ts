@@ -14,6 +14,7 @@ import { type FailedPull, findLastGoodImage, listFailedPulls } from './image-pul
 export const imageNotFound = defineCause({
   id: 'pod.image-not-found',
   title: 'ImagePullBackOff: image not found',
+  summary: 'cannot start because its image is not in the registry',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { lastGoodImage: z.string().optional(), container: z.string(), image: z.string() },

@@ -23,6 +23,7 @@ const facts = { container: z.string(), image: z.string() };
 interface Rule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
+  summary: string;
   errorKind: FailedPull['errorKind'];
   category?: 'symptom';
   confidence: Grade;
@@ -39,6 +40,7 @@ const rules: readonly Rule[] = [
   {
     id: 'pod.image-pull-unauthorized',
     title: 'ImagePullBackOff: registry credentials missing or rejected',
+    summary: 'cannot pull its image because the registry denies access',
     errorKind: 'unauthorized',
     confidence: 'confirmed',
     recommendations: ['workload.set-pull-secret', 'secret.rotate', 'workload.roll-back'],
@@ -65,6 +67,7 @@ const rules: readonly Rule[] = [
   {
     id: 'pod.image-pull-rate-limited',
     title: 'ImagePullBackOff: registry rate limit reached',
+    summary: 'cannot pull its image because the registry limits the rate of pulls',
     errorKind: 'rate-limited',
     confidence: 'confirmed',
     recommendations: ['workload.set-pull-secret', 'workload.set-image', 'escalate'],
@@ -79,6 +82,7 @@ const rules: readonly Rule[] = [
   {
     id: 'pod.registry-unreachable',
     title: 'ImagePullBackOff: registry unreachable',
+    summary: 'cannot pull its image because the registry is unreachable',
     errorKind: 'unreachable',
     confidence: 'confirmed',
     recommendations: ['escalate', 'workload.set-image'],
@@ -101,6 +105,7 @@ const rules: readonly Rule[] = [
   {
     id: 'pod.image-never-pulled',
     title: 'ErrImageNeverPull: image is not on the node',
+    summary: 'cannot start because its image is not on the node and may not be pulled',
     errorKind: 'never',
     confidence: 'confirmed',
     recommendations: ['workload.set-image'],
@@ -125,6 +130,7 @@ const rules: readonly Rule[] = [
   {
     id: 'pod.image-pull-disk-full',
     title: 'ImagePullBackOff: node disk is full',
+    summary: 'cannot pull its image because the disk of its node is full',
     errorKind: 'disk-full',
     confidence: 'confirmed',
     recommendations: ['escalate', 'node.cordon'],
@@ -140,6 +146,7 @@ const rules: readonly Rule[] = [
   {
     id: 'pod.image-pull-failed',
     title: 'ImagePullBackOff: image cannot be pulled, reason unknown',
+    summary: 'cannot pull its image, for an unknown reason',
     errorKind: 'unknown',
     category: 'symptom',
     // More specific than a bad revision or a stuck rollout, so it must rank higher.
@@ -187,6 +194,7 @@ function defineRuleCause(rule: Rule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     ...(rule.category && { category: rule.category }),
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

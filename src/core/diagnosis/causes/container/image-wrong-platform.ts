@@ -20,6 +20,7 @@ const execFormatError = /exec format error/i;
 export const imageWrongPlatform = defineCause({
   id: 'pod.image-wrong-platform',
   title: "Image does not match the node's architecture or OS",
+  summary: 'cannot start because its image was built for another platform',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), image: z.string() },

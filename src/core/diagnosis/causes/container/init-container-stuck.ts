@@ -16,6 +16,7 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 export const initContainerStuck = defineCause({
   id: 'pod.init-container-stuck',
   title: 'Init container does not complete',
+  summary: 'cannot start because an init container does not finish',
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],

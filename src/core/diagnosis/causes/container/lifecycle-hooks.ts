@@ -21,6 +21,7 @@ const postStartMaxAgeSeconds = 900;
 export const postStartHookFailed = defineCause({
   id: 'pod.post-start-hook-failed',
   title: 'FailedPostStartHook: postStart hook fails',
+  summary: 'cannot start because its postStart hook fails',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), hook: z.string() },
@@ -89,6 +90,7 @@ const hookKilled = /exited with (?:137|143)\b/;
 export const preStopHookFailed = defineCause({
   id: 'pod.pre-stop-hook-failed',
   title: 'FailedPreStopHook: preStop hook fails on every rollout',
+  summary: 'has a preStop hook that fails on every rollout',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {},

@@ -40,6 +40,7 @@ interface ListenMismatch {
 export const listenAddressMismatch = defineCause({
   id: 'pod.listen-address-mismatch',
   title: 'Application does not listen on the expected port or address',
+  summary: 'does not listen on the port or address at which it is called',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), expectedPort: z.number(), actualPort: z.number() },

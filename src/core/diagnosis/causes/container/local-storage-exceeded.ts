@@ -31,6 +31,7 @@ const requestExceeded =
 export const localStorageExceeded = defineCause({
   id: 'pod.local-storage-exceeded',
   title: 'Evicted: ephemeral storage exceeded',
+  summary: 'is evicted because it uses too much local storage',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { volume: z.string().optional(), container: z.string().optional(), bound: z.string() },

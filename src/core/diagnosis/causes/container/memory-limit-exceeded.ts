@@ -36,6 +36,7 @@ const isOomKill = (termination: Termination): boolean =>
 export const memoryLimitExceeded = defineCause({
   id: 'pod.memory-limit-exceeded',
   title: 'OOMKilled: memory limit exceeded',
+  summary: 'is killed because it uses more memory than its limit allows',
   version: 2,
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event', 'PodMetrics'],

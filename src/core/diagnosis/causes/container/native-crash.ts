@@ -26,6 +26,7 @@ const unhandledException = /\bunhandled exception\b/i;
 export const nativeCrash = defineCause({
   id: 'pod.native-crash',
   title: 'Process crashes with a fatal signal',
+  summary: 'crashes with a fatal signal',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), signal: z.string() },

@@ -32,6 +32,7 @@ interface OomKill {
 export const nodeOutOfMemory = defineCause({
   id: 'pod.node-out-of-memory',
   title: 'OOMKilled: node ran out of memory',
+  summary: 'is killed because its node has run out of memory',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string() },

@@ -13,6 +13,7 @@ import { rollBack, templateFields } from '../fixes/rollback.ts';
 export const portInUse = defineCause({
   id: 'pod.port-in-use',
   title: 'Listen port is already in use',
+  summary: 'cannot listen because its port is already in use',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { port: z.number().optional(), container: z.string() },

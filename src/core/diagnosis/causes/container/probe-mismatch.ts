@@ -167,6 +167,7 @@ interface Mismatch {
 export const probeMismatch = defineCause({
   id: 'pod.probe-mismatch',
   title: 'Unhealthy: probe does not match the application',
+  summary: 'fails its probe, which does not fit the application',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {

@@ -54,6 +54,7 @@ const undoResources = rollBack(['resources']);
 export const probeTooAggressive = defineCause({
   id: 'pod.probe-too-aggressive',
   title: 'Unhealthy: probe restarts the container before it can respond',
+  summary: 'is restarted by its probe before it can answer',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.enum(probeNames), needsLongerStart: z.literal(true).optional() },
@@ -136,6 +137,7 @@ export const probeTooAggressive = defineCause({
 export const probeNeverPassed = defineCause({
   id: 'pod.probe-never-passed',
   title: 'Unhealthy: probe restarts the container and was never seen to pass',
+  summary: 'is restarted by a probe that it was never seen to pass',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string(), probe: z.enum(probeNames) },

@@ -51,6 +51,7 @@ interface PortMismatch extends Correction {
 export const probeWrongPort = defineCause({
   id: 'pod.probe-wrong-port',
   title: 'Unhealthy: probe targets the wrong port',
+  summary: 'fails its probe, which checks the wrong port',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {

@@ -17,6 +17,7 @@ import { askForCommand } from '../fixes/settings.ts';
 export const processExits = defineCause({
   id: 'pod.process-exits',
   title: 'CrashLoopBackOff: process completes instead of staying up',
+  summary: 'keeps restarting because its process ends instead of staying up',
   kinds: [...longRunningKinds, 'Pod'],
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { container: z.string() },

@@ -23,6 +23,7 @@ const recent = { seconds: 300, entries: 20 };
 export const processKilled = defineCause({
   id: 'pod.process-killed',
   title: 'A process in the container is repeatedly killed, probably at the memory limit',
+  summary: 'has a process that is killed again and again, probably at the memory limit',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { ...memoryFacts, container: z.string() },

@@ -45,6 +45,7 @@ interface Transition {
 export const readinessFlapping = defineCause({
   id: 'pod.readiness-flapping',
   title: 'Pod readiness is flapping',
+  summary: 'keeps switching between ready and not ready',
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

@@ -42,6 +42,7 @@ interface MissingReference {
 export const referenceMissing = defineCause({
   id: 'pod.reference-missing',
   title: 'Referenced ConfigMap, Secret or key not found',
+  summary: 'cannot start because a ConfigMap, Secret or key that it needs is missing',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: {

@@ -62,6 +62,7 @@ const rules: readonly Rule[] = [
 export const sandboxFailed = defineCause({
   id: 'pod.sandbox-failed',
   title: 'FailedCreatePodSandBox: cannot set up the pod network or sandbox',
+  summary: 'cannot start because the network or sandbox of its pods cannot be set up',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts: { problem: z.enum(['addresses', 'network', 'runtime-class', 'runtime']) },
@@ -123,6 +124,7 @@ export const sandboxFailed = defineCause({
 export const podAddressesExhausted = defineCause({
   id: 'node.pod-addresses-exhausted',
   title: 'FailedCreatePodSandBox: network plugin has no IP addresses for the node',
+  summary: 'has no IP addresses left for new pods',
   kinds: ['Node'],
   requiredKinds: ['Pod', 'Event'],
   facts: { resource: z.string() },

@@ -23,6 +23,7 @@ const facts = { name: z.string().optional(), container: z.string() };
 export interface StartErrorRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
+  summary: string;
   /** The `name` capture group becomes a fact, so it must be stable across retries. */
   pattern: RegExp;
   confidence: Grade;
@@ -41,6 +42,7 @@ const startErrorRules: readonly StartErrorRule[] = [
   {
     id: 'pod.run-as-user-invalid',
     title: 'Image user conflicts with runAsNonRoot or runAsUser',
+    summary: 'cannot start because the user of its image does not fit its security context',
     pattern:
       /runAsNonRoot|breaks non-root policy|non-numeric user \((?<name>[^)]{1,100})\)|unable to find (?:user|group) (?<name2>[^\s:]{1,100})/i,
     confidence: 'confirmed',
@@ -72,6 +74,7 @@ const startErrorRules: readonly StartErrorRule[] = [
   {
     id: 'pod.arguments-too-long',
     title: 'Environment and argument list too long',
+    summary: 'cannot start because its variables and arguments are too long',
     includesShellErrors: true,
     pattern: /argument list too long|\bE2BIG\b/i,
     confidence: 'confirmed',
@@ -87,6 +90,7 @@ const startErrorRules: readonly StartErrorRule[] = [
   {
     id: 'pod.command-not-found',
     title: 'Command or script not found or not executable',
+    summary: 'cannot start because a command or script is missing or not executable',
     includesShellErrors: true,
     pattern:
       /exec: \\?"(?<name>[^"\\]{1,300})\\?": (?:executable file not found|stat |permission denied|is a directory|no such file|not a directory)|executable file `(?<name2>[^`]{1,300})` not found|exec (?<name3>\/\S{1,300}): (?:no such file|permission denied)|no command specified|chdir to cwd \(\\?"(?<name4>[^"\\]{1,300})|open executable/i,
@@ -106,6 +110,7 @@ const startErrorRules: readonly StartErrorRule[] = [
   {
     id: 'pod.runtime-stuck',
     title: 'CreateContainerError: container runtime is unresponsive',
+    summary: 'cannot start because the container runtime does not respond',
     pattern:
       /is reserved for|context deadline exceeded|failed to reserve container name|container runtime is (?:down|not ready)/i,
     confidence: 'likely',
@@ -138,6 +143,7 @@ function defineRuleCause(rule: StartErrorRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts,

@@ -42,6 +42,7 @@ const facts = {
 export const variableMissing = defineCause({
   id: 'pod.variable-missing',
   title: 'Required environment variable is not set',
+  summary: 'fails because an environment variable that it needs is not set',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts,

@@ -21,6 +21,7 @@ const graceSeconds = 60;
 export const apiUnavailable = defineCause({
   id: 'api.unavailable',
   title: 'APIService is unavailable',
+  summary: 'is unavailable, so requests to that API fail',
   kinds: ['APIService'],
   requiredKinds: ['Service'],
   facts: { reason: z.string() },

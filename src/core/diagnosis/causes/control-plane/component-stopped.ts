@@ -18,6 +18,7 @@ import { type Cause, defineCause } from '../cause.ts';
 interface ControlPlaneComponent {
   id: string;
   title: string;
+  summary: string;
   /** The name of its Lease in kube-system and of its host service, and the prefix of its pod names. */
   name: string;
   impact: string;
@@ -38,6 +39,7 @@ const controlPlaneComponents: readonly ControlPlaneComponent[] = [
   {
     id: 'scheduler.stopped',
     title: 'kube-scheduler is not running',
+    summary: 'shows that kube-scheduler is not running, so no pod is scheduled',
     name: 'kube-scheduler',
     impact: 'pods are not scheduled',
     getActivityTime: (pod) =>
@@ -48,6 +50,7 @@ const controlPlaneComponents: readonly ControlPlaneComponent[] = [
   {
     id: 'controller-manager.stopped',
     title: 'kube-controller-manager is not running',
+    summary: 'shows that kube-controller-manager is not running, so no pod is created or replaced',
     name: 'kube-controller-manager',
     impact: 'pods are not created or replaced, and node failures are not detected',
     getActivityTime: (pod) => (isControllerOwned(pod) ? pod.metadata.creationTimestamp : undefined),
@@ -73,10 +76,11 @@ interface Outage {
  * On a node, the evidence is a failed service check, or waiting pods while the component's pod is missing.
  */
 export const componentStoppedCauses: readonly Cause[] = controlPlaneComponents.map((component) => {
-  const { id, title, name, impact } = component;
+  const { id, title, summary, name, impact } = component;
   return defineCause({
     id,
     title,
+    summary,
     kinds: ['Lease', 'Node'],
     requiredKinds: ['Pod'],
     facts: { component: z.string() },

@@ -28,6 +28,7 @@ const minErrorsIfReady = 3;
 export const awsIdentityUnavailable = defineCause({
   id: 'pod.aws-identity-unavailable',
   title: 'Pod cannot use the IAM role of its ServiceAccount',
+  summary: 'cannot use the IAM role of its ServiceAccount',
   kinds: workloadKinds,
   requiredKinds: ['Pod'],
   facts: {

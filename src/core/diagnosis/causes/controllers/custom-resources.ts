@@ -36,6 +36,7 @@ const needsNode = [
 const reconcileFailed = defineCause({
   id: 'resource.reconcile-failed',
   title: 'Controller reports that a custom resource is failing',
+  summary: 'is failing, according to its controller',
   kinds: [],
   requiredKinds: ['Event'],
   facts: { reason: z.string() },
@@ -103,6 +104,7 @@ function listWaitingForNodes(cluster: ClusterState, { kind, metadata }: KubeObje
 const nodePoolAtLimit = defineCause({
   id: 'nodepool.limit-reached',
   title: 'Karpenter NodePool has reached its limits',
+  summary: 'cannot add nodes because it has reached its limits',
   kinds: [],
   requiredKinds: ['Event', 'Pod'],
   facts: { constraint: z.string() },
@@ -129,7 +131,7 @@ const nodePoolAtLimit = defineCause({
       facts: { constraint: 'spec.limits' },
       affects: blocked.map(({ workload }) => workload),
       recommendations: [
-        { id: 'escalate', message: `Raise spec.limits of NodePool ${name}, or scale down workloads that run on it` },
+        { id: 'escalate', message: `Raise the limits of NodePool ${name}, or scale down workloads that run on it` },
       ],
     });
   },

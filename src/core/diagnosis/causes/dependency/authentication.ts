@@ -70,6 +70,7 @@ function wasPreviouslyAvailable(cluster: ClusterState, { object, current }: Work
 export const databaseRejectsClients = defineServerCause({
   id: 'database.rejects-clients',
   title: 'Database rejects clients whose configuration has not changed',
+  summary: 'rejects clients whose configuration has not changed',
   recommendations: ['secret.rotate', 'role.grant'],
   kinds: ['authentication-failed'],
   confidence: 'likely',
@@ -128,6 +129,7 @@ function formatValueSource(valueFrom: unknown): string {
 export const authenticationFailed = defineClientCause({
   id: 'workload.authentication-failed',
   title: 'Authentication to a dependency fails',
+  summary: 'cannot log in to a dependency',
   facts: { user: z.string().optional() },
   recommendations: ['workload.set-env', 'secret.rotate', 'workload.restart', 'workload.roll-back'],
   kinds: ['authentication-failed'],
@@ -179,6 +181,7 @@ export const authenticationFailed = defineClientCause({
 export const dependencyAccessDenied = defineClientCause({
   id: 'workload.dependency-access-denied',
   title: 'Access denied by a dependency',
+  summary: 'is denied access by a dependency',
   facts: { permission: z.string().optional(), user: z.string().optional() },
   recommendations: ['role.grant', 'workload.set-env'],
   kinds: ['access-denied'],
@@ -200,7 +203,7 @@ export const dependencyAccessDenied = defineClientCause({
         },
         {
           id: 'workload.set-env',
-          message: `Alternatively, connect to ${dependency.name} as a user that has the permission`,
+          message: `Connect to ${dependency.name} as a user that has the permission`,
         },
       ],
     };

@@ -39,6 +39,7 @@ const established = /\b(?:read|write) tcp\b|\bclient\b.{0,20}timed out/;
 export const callsFailing = defineCause({
   id: 'workload.dependency-unreachable',
   title: 'Workload cannot resolve or reach a dependency',
+  summary: 'cannot resolve or reach a dependency',
   category: 'unknown',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],

@@ -17,6 +17,7 @@ const clientPoolError =
 export const connectionsExhausted = defineServerCause({
   id: 'database.connections-exhausted',
   title: 'Database connection limit reached',
+  summary: 'has reached its limit of connections',
   recommendations: ['workload.scale', 'configuration.set-value'],
   kinds: ['too-many-connections'],
   confidence: 'likely',
@@ -48,6 +49,7 @@ function formatRejectedClients(errors: readonly ClientError[]): string {
 export const databaseMissing = defineClientCause({
   id: 'workload.database-missing',
   title: 'Database, table, topic, queue or bucket does not exist',
+  summary: 'uses a database, table, topic, queue or bucket that does not exist',
   facts: { missing: z.string().optional() },
   recommendations: ['workload.set-env', 'escalate'],
   kinds: ['database-missing'],
@@ -76,6 +78,7 @@ export const databaseMissing = defineClientCause({
 export const databaseNoLeader = defineServerCause({
   id: 'database.no-leader',
   title: 'Database or broker cluster has no leader',
+  summary: 'has no leader',
   recommendations: ['escalate', 'workload.restart'],
   kinds: ['leader-missing'],
   confidence: 'likely',
@@ -89,6 +92,7 @@ export const databaseNoLeader = defineServerCause({
 export const migrationFailed = defineClientCause({
   id: 'workload.migration-failed',
   title: 'Database schema does not match the application',
+  summary: 'does not fit the schema of its database',
   facts: { name: z.string().optional() },
   recommendations: ['workload.roll-back', 'escalate'],
   kinds: ['migration-failed'],
@@ -123,6 +127,7 @@ const targetsReplica = ({ dependency }: ClientError): boolean => isReplicaName(d
 export const databaseReadOnly = defineServerCause({
   id: 'database.read-only',
   title: 'Database refuses writes',
+  summary: 'refuses writes',
   recommendations: ['escalate'],
   kinds: ['read-only'],
   confidence: 'likely',
@@ -152,6 +157,7 @@ export const databaseReadOnly = defineServerCause({
 export const writesToReplica = defineClientCause({
   id: 'workload.writes-to-replica',
   title: 'Workload writes to a read replica',
+  summary: 'sends writes to a read replica',
   recommendations: ['workload.set-env'],
   kinds: ['read-only'],
   diagnose({ dependency }) {
@@ -174,6 +180,7 @@ export const writesToReplica = defineClientCause({
 export const dataStoreFailing = defineClientCause({
   id: 'workload.database-rejects-requests',
   title: 'Database of the workload is read-only or has no free connections',
+  summary: 'uses a database that is read-only or has no free connections',
   category: 'symptom',
   facts: { error: z.string() },
   recommendations: ['escalate'],

@@ -29,7 +29,10 @@ import {
   type WithFacts,
 } from '../cause.ts';
 
-type Common<S extends FactSchemas> = Pick<CauseDefinition<S>, 'id' | 'title' | 'recommendations' | 'fixes'> &
+type Common<S extends FactSchemas> = Pick<
+  CauseDefinition<S>,
+  'id' | 'title' | 'summary' | 'recommendations' | 'fixes'
+> &
   RankingHints;
 
 interface ServerCauseDefinition extends Common<Record<never, never>> {

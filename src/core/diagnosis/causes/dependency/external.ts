@@ -7,6 +7,7 @@ import { defineClientCause } from './define.ts';
 export const externalDependencyDown = defineClientCause({
   id: 'workload.external-dependency-down',
   title: 'External dependency is unavailable',
+  summary: 'cannot reach a dependency outside the cluster',
   recommendations: ['escalate', 'workload.set-env'],
   kinds: ['connection-refused', 'timed-out', 'connection-lost', 'upstream-error', 'too-many-connections'],
   diagnose({ cluster, client, view, isHealthy, signal, dependency }) {
@@ -34,6 +35,7 @@ export const externalDependencyDown = defineClientCause({
 export const rateLimited = defineClientCause({
   id: 'workload.rate-limited',
   title: 'Workload is rate limited by a dependency',
+  summary: 'is rate limited by a dependency',
   recommendations: ['workload.scale', 'escalate'],
   kinds: ['rate-limited'],
   diagnose: ({ dependency }) => ({

@@ -11,6 +11,7 @@ const telemetryPorts: ReadonlySet<number> = new Set([4317, 4318, 6831, 8125, 812
 export const localhostRefused = defineClientCause({
   id: 'address.localhost-refused',
   title: 'Connection refused: dependency address is localhost',
+  summary: 'looks for a dependency on localhost, where nothing listens',
   facts: { port: z.number().optional() },
   recommendations: ['workload.set-env', 'workload.set-command'],
   kinds: ['connection-refused'],

@@ -21,6 +21,7 @@ import { type ProxyRoute, parseProxyRoutes } from './find-proxy-routes.ts';
 export const proxyRouteWrong = defineCause({
   id: 'proxy.route-wrong-backend',
   title: 'Proxy does not route a path to its Service',
+  summary: 'does not route a path to the Service that serves it',
   kinds: ['ConfigMap'],
   requiredKinds: ['ConfigMap', 'Service', 'Pod'],
   facts: { suggested: z.string(), path: z.string().optional(), host: z.string().optional() },

@@ -22,6 +22,7 @@ const minReadySeconds = 360;
 export const readyButFailing = defineServerCause({
   id: 'workload.ready-but-failing',
   title: 'Client requests fail although the pods are ready',
+  summary: 'fails requests although its pods are ready',
   category: 'symptom',
   recommendations: ['escalate', 'workload.restart', 'workload.set-probe'],
   kinds: failedCallKinds,

@@ -44,6 +44,7 @@ const getPodNode = ({ pods }: WorkloadView, name: string): Target[] =>
 export const certificateVerificationFailed = defineClientCause({
   id: 'workload.certificate-verification-failed',
   title: 'TLS certificate verification fails between the workload and a dependency',
+  summary: 'cannot connect to a dependency because a TLS certificate is not accepted',
   facts: { reason: z.string() },
   recommendations: ['secret.rotate', 'workload.set-volumes', 'workload.set-env'],
   kinds: ['certificate-refused'],
@@ -73,6 +74,7 @@ export const certificateVerificationFailed = defineClientCause({
 export const certificateExpired = defineServerCause({
   id: 'workload.certificate-expired',
   title: 'Server certificate has expired',
+  summary: 'serves a certificate that has expired',
   recommendations: ['secret.rotate'],
   kinds: ['certificate-refused'],
   confidence: 'confirmed',
@@ -91,6 +93,7 @@ export const certificateExpired = defineServerCause({
 export const protocolMismatch = defineClientCause({
   id: 'workload.protocol-mismatch',
   title: 'Workload and dependency use different protocols',
+  summary: 'speaks another protocol than its dependency',
   recommendations: ['workload.set-env'],
   kinds: ['protocol-mismatch'],
   diagnose({ cluster, view, signal, dependency }) {

@@ -18,6 +18,7 @@ const addressVariables: Readonly<Record<string, string>> = {
 export const dataStoreAddressSuspect = defineClientCause({
   id: 'address.data-store-not-reached',
   title: 'Host or port of a ready data store is probably wrong in this client',
+  summary: 'cannot reach a data store that is ready, so it probably has the wrong host or port',
   facts: { secrets: z.array(z.string()) },
   recommendations: ['workload.set-env'],
   kinds: ['connection-refused', 'timed-out', 'connection-lost'],

@@ -22,6 +22,7 @@ const cleanupGraceSeconds = 600;
 export const namespaceTerminating = defineCause({
   id: 'namespace.stuck-terminating',
   title: 'Namespace is stuck in Terminating',
+  summary: 'is being deleted, and the deletion does not finish',
   kinds: ['Namespace'],
   requiredKinds: [],
   facts: { conditions: z.array(z.string()) },

@@ -13,6 +13,7 @@ import { rollBack } from '../fixes/rollback.ts';
 export const readinessGateUnmet = defineCause({
   id: 'pod.readiness-gate-unmet',
   title: 'ReadinessGatesNotReady: readiness gate is not satisfied',
+  summary: 'is not ready because a readiness gate is not satisfied',
   kinds: longRunningKinds,
   requiredKinds: ['Pod'],
   facts: { gates: z.array(z.string()) },

@@ -22,6 +22,7 @@ const listTerminatingPods = memoizeByObject((pods: readonly Pod[]): readonly Pod
 export const stuckTerminating = defineCause({
   id: 'pod.stuck-terminating',
   title: 'Pod is stuck in Terminating',
+  summary: 'is stuck because the deletion of a pod does not finish',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Event'],
   facts: { finalizers: z.array(z.string()) },

@@ -12,6 +12,7 @@ import { defineCause } from '../cause.ts';
 export const connectionsExhausted = defineCause({
   id: 'workload.connections-exhausted',
   title: 'Connection pool is exhausted',
+  summary: 'has no free connections in its pool',
   canComeFromRelease: () => true,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],

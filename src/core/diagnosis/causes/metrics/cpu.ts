@@ -32,6 +32,7 @@ import { findDegradedNodes } from './node-degradation.ts';
 export const cpuSaturated = defineCause({
   id: 'workload.cpu-saturated',
   title: 'CPU usage is much higher than traffic explains',
+  summary: 'uses much more CPU than its traffic explains',
   canComeFromRelease: () => true,
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
@@ -76,6 +77,7 @@ const throttlingFacts = { container: z.string(), cpuLimit: z.string() };
 export const cpuThrottled = defineCause({
   id: 'workload.cpu-throttled',
   title: 'CPU throttling: CPU limit too low',
+  summary: 'is throttled because its CPU limit is too low',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: throttlingFacts,
@@ -201,6 +203,7 @@ const nodeSaturationPercent = 90;
 export const nodeCpuSaturated = defineCause({
   id: 'node.cpu-saturated',
   title: 'Node CPU is saturated',
+  summary: 'has no CPU to spare',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Service'],
   facts: {},

@@ -22,6 +22,7 @@ const maxHoursToLimit = 24;
 export const memoryLeak = defineCause({
   id: 'workload.memory-leak',
   title: 'Memory leak: usage is growing toward the limit',
+  summary: 'uses more and more memory, and is heading for its limit',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   facts: {},
@@ -138,6 +139,7 @@ const minUptimeSeconds = 3600;
 export const memoryNearLimit = defineCause({
   id: 'workload.memory-near-limit',
   title: 'Memory usage rose sharply and is near the limit',
+  summary: 'suddenly uses much more memory, and is close to its limit',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Service'],
   // Not reported: re-planning sets them to a limit that has been tried.

@@ -29,6 +29,7 @@ import { findDegradedNodes, type NodeDegradation } from './node-degradation.ts';
 export const networkDegraded = defineCause({
   id: 'workload.network-degraded',
   title: 'Network latency or packet loss on the workload',
+  summary: 'is slowed down by network latency or packet loss',
   category: 'inferred',
   // Below this grade, latency points to the network only by elimination.
   canComeFromRelease: (finding) => !reachesGrade(finding, 'likely'),
@@ -108,6 +109,7 @@ const minColocatedWorkloads = 3;
 export const nodeNetworkDegraded = defineCause({
   id: 'node.network-degraded',
   title: 'Network latency or packet loss on the node',
+  summary: 'has high network latency or loses packets',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Service'],
   facts: {},

@@ -31,6 +31,7 @@ const getDaemonName = ({ target }: ExternalCheck): string => target.service ?? d
 export const nodeDaemonStopped = defineCause({
   id: 'node.daemon-stopped',
   title: 'Required node daemon is not running',
+  summary: 'is missing a daemon that its pods need',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: { daemon: z.enum(['runtime', 'proxy', 'kubelet', 'network plugin']) },

@@ -14,6 +14,7 @@ import { defineCause } from '../cause.ts';
 export const serviceCheckFailing = defineCause({
   id: 'service.check-failing',
   title: 'Service fails connectivity checks',
+  summary: 'fails its connectivity checks',
   category: 'symptom',
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod', 'ReplicaSet'],

@@ -76,6 +76,7 @@ function findProxyErrors(cluster: ClusterState, pod: Pod): Evidence[] {
 export const servicesUnreachable = defineCause({
   id: 'node.services-unreachable',
   title: 'Services are unreachable from this node only',
+  summary: 'cannot reach Services that other nodes can reach',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: {},
@@ -146,6 +147,7 @@ function findNodeSpecificCheckFailures(
 export const serviceProxyFailing = defineCause({
   id: 'daemonset.service-proxy-failing',
   title: 'Service proxy or network plugin is failing on some nodes',
+  summary: 'fails on some nodes, whose pods need it for their network',
   category: 'inferred',
   kinds: ['DaemonSet'],
   requiredKinds: ['Pod'],

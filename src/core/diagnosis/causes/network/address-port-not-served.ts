@@ -59,6 +59,7 @@ const listBackends = (cluster: ClusterState, service: Service): KubeObject[] =>
 export const addressPortNotServed = defineCause({
   id: 'address.port-not-served',
   title: 'Configured address uses a port that the Service does not expose',
+  summary: 'is configured with a port that the called Service does not expose',
   kinds: [...workloadKinds, 'ConfigMap'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
   facts: { suggested: z.number().optional(), location: z.string(), host: z.string(), port: z.number() },

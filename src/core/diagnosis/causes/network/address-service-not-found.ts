@@ -57,6 +57,7 @@ const findSuspectAddresses = (cluster: ClusterState, definedIn: KubeObject): Sus
 export const addressServiceNotFound = defineCause({
   id: 'address.service-not-found',
   title: 'Configured address refers to a Service that does not exist',
+  summary: 'is configured with the address of a Service that does not exist',
   kinds: [...workloadKinds, 'ConfigMap'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
   facts: { suggested: z.string().optional(), location: z.string(), host: z.string() },
@@ -99,7 +100,7 @@ export const addressServiceNotFound = defineCause({
             ? `use an existing Service instead of ${edge.address.host}`
             : `use ${suggested} instead of ${edge.address.host}`,
         ),
-        { id: 'reference.create', message: `Alternatively, recreate ${missing} if it was deleted` },
+        { id: 'reference.create', message: `Recreate ${missing} if it was deleted` },
       ],
       // If the missing Service has its own finding, that is the root cause.
       causedBy: [

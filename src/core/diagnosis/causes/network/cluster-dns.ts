@@ -38,6 +38,7 @@ const minFailingWorkloads = 2;
 export const dnsScaledToZero = defineCause({
   id: 'cluster-dns.scaled-to-zero',
   title: 'CoreDNS is scaled to zero',
+  summary: 'is scaled to zero, so the cluster has no DNS',
   kinds: ['Deployment'],
   requiredKinds: ['Service', 'Pod', 'Event'],
   facts: { service: z.string() },
@@ -56,7 +57,7 @@ export const dnsScaledToZero = defineCause({
       view: candidate,
       confidence: 'confirmed',
       evidence: [
-        { from: citeObject(candidate), message: 'spec.replicas 0' },
+        { from: citeObject(candidate), message: 'has 0 replicas' },
         ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
         ...failures.slice(0, 2).map(({ evidence }) => evidence),
         { from: citeObject(service), message: 'is the cluster DNS Service and has no endpoints' },
@@ -75,6 +76,7 @@ export const dnsScaledToZero = defineCause({
 export const dnsLookupsFailing = defineCause({
   id: 'cluster-dns.lookups-failing',
   title: 'Cluster DNS lookups are failing',
+  summary: "fails to answer the cluster's DNS lookups",
   kinds: ['Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod'],
   facts: { loop: z.boolean() },

@@ -15,6 +15,7 @@ import { onWorkload } from '../fixes/workloads.ts';
 export const dnsMisconfigured = defineCause({
   id: 'workload.dns-misconfigured',
   title: 'Pod DNS settings cannot resolve cluster names',
+  summary: 'cannot resolve names in the cluster with its DNS settings',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],
   facts: { message: z.string() },

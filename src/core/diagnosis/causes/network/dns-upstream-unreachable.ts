@@ -40,6 +40,7 @@ interface UpstreamFailure {
 export const dnsUpstreamUnreachable = defineCause({
   id: 'cluster-dns.upstream-unreachable',
   title: 'Upstream DNS server is unreachable',
+  summary: 'forwards DNS lookups to a server that is unreachable',
   kinds: ['ConfigMap', 'Deployment', 'DaemonSet'],
   requiredKinds: ['Service', 'Pod', 'ConfigMap'],
   facts: { server: z.string() },
@@ -65,7 +66,7 @@ export const dnsUpstreamUnreachable = defineCause({
       affects: affected.map(toTarget),
       recommendations: [
         { id: 'configuration.set-value', message: `Forward to a reachable DNS server instead of ${server}` },
-        { id: 'escalate', message: `Alternatively, contact the owner of ${server}` },
+        { id: 'escalate', message: `Contact the owner of ${server}` },
       ],
     });
   },

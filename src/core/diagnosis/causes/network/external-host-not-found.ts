@@ -18,6 +18,7 @@ import { rollBack, templateFields, usesSameHost } from '../fixes/rollback.ts';
 export const externalHostNotFound = defineCause({
   id: 'workload.external-host-not-found',
   title: 'External hostname does not resolve',
+  summary: 'calls an external host whose name does not resolve',
   category: 'symptom',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'Service'],

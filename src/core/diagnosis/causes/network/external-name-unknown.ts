@@ -13,6 +13,7 @@ import { forService } from './service-helpers.ts';
 export const externalNameUnknown = defineCause({
   id: 'service.external-name-unknown',
   title: 'ExternalName points to a Service that does not exist',
+  summary: 'points to a Service that does not exist',
   kinds: ['Service'],
   requiredKinds: ['Service'],
   facts: { externalName: z.string() },

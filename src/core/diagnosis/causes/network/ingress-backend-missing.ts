@@ -55,6 +55,7 @@ const hasPort = ({ spec }: Service, port: RouteBackend['port']): boolean =>
 export const ingressBackendMissing = defineCause({
   id: 'ingress.backend-missing',
   title: 'Route backend Service does not exist',
+  summary: 'routes to a Service that does not exist',
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service'],
   facts: { suggested: z.string().optional(), service: z.string(), namespace: z.string() },
@@ -157,6 +158,7 @@ export const ingressBackendMissing = defineCause({
 export const ingressPortMissing = defineCause({
   id: 'ingress.backend-port-missing',
   title: 'Route uses a port that the Service does not expose',
+  summary: 'routes to a port that its Service does not expose',
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service'],
   facts: {

@@ -50,6 +50,7 @@ const failureKeywords =
 export const ingressCertificateInvalid = defineCause({
   id: 'ingress.certificate-invalid',
   title: 'Ingress certificate is missing, expired or issued for another host',
+  summary: 'has a certificate that is missing, expired or issued for another host',
   kinds: ['Ingress'],
   requiredKinds: ['Service', 'Pod'],
   facts: { expired: z.boolean() },

@@ -27,6 +27,7 @@ const hasAddress = ({ status }: KubeObject): boolean => {
 export const ingressClassMissing = defineCause({
   id: 'ingress.class-missing',
   title: 'IngressClass does not exist',
+  summary: 'is not served because its IngressClass does not exist',
   kinds: ['Ingress'],
   requiredKinds: [],
   facts: { suggested: z.string().optional(), class: z.string() },

@@ -21,6 +21,7 @@ interface ErrorRule {
   fixes?: readonly Fix[];
   id: `ingress.${string}`;
   title: string;
+  summary: string;
   pattern: RegExp;
   /** Fewer occurrences are treated as noise. */
   minOccurrences: number;
@@ -35,6 +36,7 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'ingress.protocol-mismatch',
     title: 'Ingress and backend use different protocols',
+    summary: 'speaks another protocol than its backend',
     pattern: protocolError,
     minOccurrences: 3,
     recommend: (name) =>
@@ -73,6 +75,7 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'ingress.response-headers-too-large',
     title: 'Response headers exceed the ingress controller buffer',
+    summary: "fails because the headers of responses do not fit in the controller's buffer",
     pattern: /upstream sent too big header/,
     minOccurrences: 3,
     recommend: (name) => `Increase proxy-buffer-size on ${name}, or reduce the cookies that the application sets`,
@@ -99,6 +102,7 @@ const rules: readonly ErrorRule[] = [
   {
     id: 'ingress.invalid-annotation',
     title: 'Ingress controller rejects an annotation',
+    summary: 'has an annotation that its controller rejects',
     pattern:
       /\b(?:middleware|serversTransport|TLS options?|entryPoint)\b.{1,200} (?:does(?: not|n't) exist|not found|unknown)|could not be resolved \(3: |\bannotation\b.{0,200}\b(?:risky|invalid|not allowed|cannot be used)\b/i,
     minOccurrences: 1,
@@ -112,6 +116,7 @@ export const ingressControllerErrorCauses: readonly Cause[] = rules.map((rule) =
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: ['Ingress'],
     requiredKinds: ['Service', 'Pod'],
     facts: {},

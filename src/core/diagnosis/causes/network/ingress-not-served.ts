@@ -9,6 +9,7 @@ import { defineCause } from '../cause.ts';
 export const ingressNotServed = defineCause({
   id: 'ingress.not-served',
   title: 'Ingress controller cannot provision the Ingress',
+  summary: 'is not served because its controller cannot provision it',
   category: 'symptom',
   kinds: ['Ingress'],
   requiredKinds: ['Event'],

@@ -31,6 +31,7 @@ function hasReadyPods(cluster: ClusterState, { namespace, service }: RouteBacken
 export const ingressPathConflict = defineCause({
   id: 'ingress.path-conflict',
   title: 'Ingress host and path conflict with an older Ingress',
+  summary: 'claims a host and path that an older Ingress already has',
   kinds: ['Ingress'],
   requiredKinds: ['Service'],
   facts: { path: z.string() },

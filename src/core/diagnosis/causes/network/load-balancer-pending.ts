@@ -25,6 +25,7 @@ const countAddresses = (status: unknown): number => {
 export const loadBalancerPending = defineCause({
   id: 'service.load-balancer-pending',
   title: 'Load balancer is pending or out of date',
+  summary: 'has no load balancer yet, or one that is out of date',
   isPeripheral: true,
   kinds: ['Service'],
   requiredKinds: ['Service', 'Event'],

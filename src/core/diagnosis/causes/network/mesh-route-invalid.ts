@@ -11,6 +11,7 @@ const minOccurrences = 3;
 export const meshRouteInvalid = defineCause({
   id: 'service.mesh-route-invalid',
   title: 'Service mesh routes to a host, port or subset that does not exist',
+  summary: 'has a mesh route to a host, port or subset that does not exist',
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod'],
   facts: { subset: z.string().optional() },

@@ -18,6 +18,7 @@ const maxQueriedPods = 3;
 export const noLocalEndpoints = defineCause({
   id: 'service.no-local-endpoints',
   title: 'Service with internalTrafficPolicy Local has no endpoints on a client node',
+  summary: 'only routes within a node, and has no pod on the node of a client',
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod'],
   facts: {},
@@ -56,7 +57,7 @@ export const noLocalEndpoints = defineCause({
         { id: 'service.set-traffic', message: `Set internalTrafficPolicy of ${name} to Cluster` },
         {
           id: 'workload.set-scheduling',
-          message: `Alternatively, run ${name} on every client node, for example as a DaemonSet`,
+          message: `Run ${name} on every client node, for example as a DaemonSet`,
         },
       ],
     });

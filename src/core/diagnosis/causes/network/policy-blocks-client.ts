@@ -101,6 +101,7 @@ function isAttributedTo(
 export const policyBlocksClient = defineCause({
   id: 'network-policy.blocks-client',
   title: 'NetworkPolicy blocks traffic from a workload to a Service',
+  summary: 'blocks a workload from a Service that it calls',
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Namespace', 'Service', 'Pod', 'APIService'],
   facts: { direction: z.enum(['ingress', 'egress']), service: z.string(), caller: z.string() },

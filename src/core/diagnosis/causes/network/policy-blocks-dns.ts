@@ -9,6 +9,7 @@ import { allowBlockedTraffic } from '../fixes/network-policies.ts';
 export const policyBlocksDns = defineCause({
   id: 'network-policy.blocks-dns',
   title: 'NetworkPolicy blocks DNS',
+  summary: 'blocks DNS lookups',
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Namespace', 'Service', 'Pod', 'APIService'],
   facts: { direction: z.string() },

@@ -30,6 +30,7 @@ interface BlockedEgress {
 export const policyBlocksExternalEgress = defineCause({
   id: 'network-policy.blocks-external-egress',
   title: 'NetworkPolicy blocks egress to an external address',
+  summary: 'blocks traffic to an external address',
   kinds: ['NetworkPolicy'],
   requiredKinds: ['NetworkPolicy', 'Service', 'Pod'],
   facts: { peer: z.string(), caller: z.string() },

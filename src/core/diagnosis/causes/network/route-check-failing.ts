@@ -18,6 +18,7 @@ import { findSubject } from '../fixes/objects.ts';
 export const routeCheckFailing = defineCause({
   id: 'route.check-failing',
   title: 'External check of a route fails although its backends are healthy',
+  summary: 'fails a check from outside although its backends are healthy',
   category: 'symptom',
   kinds: ['Ingress', 'HTTPRoute'],
   requiredKinds: ['Service', 'Pod', 'ReplicaSet'],

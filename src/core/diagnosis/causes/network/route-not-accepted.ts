@@ -95,6 +95,7 @@ const gatewayApiGroup = 'gateway.networking.k8s.io';
 export const routeNotAccepted = defineCause({
   id: 'route.not-accepted',
   title: 'Gateway or HTTPRoute is not accepted',
+  summary: 'has not been accepted by its controller',
   // A more specific finding, such as a missing backend, takes precedence.
   category: 'symptom',
   kinds: ['HTTPRoute', 'Gateway'],

@@ -34,6 +34,7 @@ import { isBlueGreenStandby } from './blue-green.ts';
 export const scaledToZero = defineCause({
   id: 'workload.scaled-to-zero',
   title: 'Workload is scaled to zero but still has clients',
+  summary: 'is scaled to zero although it still has clients',
   kinds: ['Deployment', 'StatefulSet'],
   requiredKinds: ['Service', 'Pod', 'Event'],
   facts: { service: z.string() },
@@ -77,7 +78,7 @@ export const scaledToZero = defineCause({
       evidence: [
         {
           from: citeObject(candidate),
-          message: `spec.replicas 0; Service ${service.metadata.name} has no other pods`,
+          message: `has 0 replicas, and Service ${service.metadata.name} has no other pods`,
         },
         ...(event === undefined ? [] : [{ from: event.from, message: event.message.slice(0, 300) }]),
         ...describeCallers(callers),

@@ -108,6 +108,7 @@ const hasOtherService = (cluster: ClusterState, workload: WorkloadSummary, servi
 export const selectorMatchesNothing = defineCause({
   id: 'service.selector-matches-nothing',
   title: 'Service selector does not match the pod labels',
+  summary: 'has no endpoints because its selector matches no pod',
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'EndpointSlice', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { selector: z.record(z.string(), z.string()), labels: z.record(z.string(), z.string()) },

@@ -58,6 +58,7 @@ function findUnrelatedWorkload(
 export const selectorTooBroad = defineCause({
   id: 'service.selector-too-broad',
   title: 'Service selector also matches an unrelated workload',
+  summary: 'also sends traffic to the pods of an unrelated workload',
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { intended: z.string(), unrelated: z.string() },

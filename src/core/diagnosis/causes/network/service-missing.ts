@@ -62,6 +62,7 @@ function findOrphanedWorkload(cluster: ClusterState, { metadata }: KubeObject): 
 export const serviceMissing = defineCause({
   id: 'service.missing',
   title: 'Service has clients but does not exist',
+  summary: 'does not exist, although clients call it',
   kinds: ['Service'],
   requiredKinds: ['Service', 'Pod', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { workload: z.string().nullable() },

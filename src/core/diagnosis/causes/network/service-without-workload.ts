@@ -33,6 +33,7 @@ const lacksBackends = (cluster: ClusterState, service: Service): boolean =>
 export const serviceWithoutWorkload = defineCause({
   id: 'service.no-workload',
   title: 'Service is in use but has no backing workload',
+  summary: 'has clients, but no workload behind it',
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service', 'EndpointSlice', 'Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   facts: { selector: z.record(z.string(), z.string()) },

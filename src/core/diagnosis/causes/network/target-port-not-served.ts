@@ -61,6 +61,7 @@ const facts = {
 export const targetPortNotServed = defineCause({
   id: 'service.target-port-not-served',
   title: 'Service targetPort does not match a container port',
+  summary: 'sends traffic to a port that its pods do not serve',
   kinds: ['Service'],
   requiredKinds: ['Pod', 'Service'],
   facts,

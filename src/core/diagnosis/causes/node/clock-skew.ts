@@ -28,6 +28,7 @@ interface Skew {
 export const clockSkewed = defineCause({
   id: 'node.clock-skewed',
   title: 'Node clock is skewed',
+  summary: 'has a clock that is wrong',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Event', 'Lease'],
   facts: { direction: z.string() },

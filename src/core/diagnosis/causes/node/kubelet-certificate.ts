@@ -21,6 +21,7 @@ const joiningSeconds = 300;
 export const kubeletCertificateInvalid = defineCause({
   id: 'node.kubelet-certificate-invalid',
   title: 'Kubelet certificate is expired or untrusted',
+  summary: 'has a kubelet certificate that is expired or not trusted',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: {},

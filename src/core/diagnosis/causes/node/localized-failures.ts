@@ -31,6 +31,7 @@ const manyWorkloads = 3;
 export const localizedPodFailures = defineCause({
   id: 'node.localized-pod-failures',
   title: 'Pods fail on this node but are healthy on other nodes',
+  summary: 'runs pods that fail there and work on other nodes',
   category: 'symptom',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],

@@ -27,6 +27,7 @@ import { getNotReadyReason, type NotReadyReason } from './readiness.ts';
 export const networkPluginNotReady = defineCause({
   id: 'node.network-plugin-not-ready',
   title: 'NetworkPluginNotReady: pod networking is unavailable on the node',
+  summary: 'has no working network for pods',
   category: 'symptom',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
@@ -112,6 +113,7 @@ const toEvidence = ({ pod, message }: PodProblem): Evidence => ({ from: citeObje
 export const nodeNotReady = defineCause({
   id: 'node.not-ready',
   title: 'NotReady: node cannot run pods',
+  summary: 'is not ready and cannot run pods',
   category: 'symptom',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
@@ -154,6 +156,7 @@ function detectFlapping(cluster: ClusterState, { candidate }: NodeView): NotRead
 export const runtimeDown = defineCause({
   id: 'node.runtime-down',
   title: 'NotReady: container runtime is not responding',
+  summary: 'is not ready because its container runtime does not respond',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Event'],
   facts: { condition: z.string() },

@@ -18,6 +18,7 @@ interface PressureRule {
   fixes?: readonly Fix[];
   id: string;
   title: string;
+  summary: string;
   condition: 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
   /** Matches the status message of a pod that was evicted for this resource. */
   resource: RegExp;
@@ -32,6 +33,7 @@ const rules: readonly PressureRule[] = [
   {
     id: 'node.memory-pressure',
     title: 'MemoryPressure: node is low on memory',
+    summary: 'is running out of memory',
     condition: 'MemoryPressure',
     resource: /low on resource: memory|MemoryPressure/,
     events: /^EvictionThresholdMet: .{0,60}memory/i,
@@ -47,6 +49,7 @@ const rules: readonly PressureRule[] = [
   {
     id: 'node.disk-pressure',
     title: 'DiskPressure: node is low on disk space',
+    summary: 'is running out of disk space',
     condition: 'DiskPressure',
     resource: /low on resource: (?:ephemeral-storage|inodes|nodefs|imagefs)|DiskPressure/,
     // ImageGCFailed also occurs during kubelet startup, so it counts only if space had to be freed.
@@ -64,6 +67,7 @@ const rules: readonly PressureRule[] = [
   {
     id: 'node.pid-pressure',
     title: 'PIDPressure: node is low on process IDs',
+    summary: 'is running out of process IDs',
     condition: 'PIDPressure',
     resource: /low on resource: pids|PIDPressure/,
     events: /^EvictionThresholdMet: .{0,60}pids/i,
@@ -85,10 +89,11 @@ const minEvictions = 2;
 
 /** Detects node-pressure conditions, with one analyzer each for memory, disk and process IDs. */
 export const pressureCauses: readonly Cause[] = rules.map((pressure) => {
-  const { id, title } = pressure;
+  const { id, title, summary } = pressure;
   return defineCause({
     id,
     title,
+    summary,
     kinds: ['Node'],
     requiredKinds: ['Node', 'Pod', 'Event'],
     facts: {},

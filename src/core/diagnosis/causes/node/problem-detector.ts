@@ -26,6 +26,7 @@ const facts = { conditions: z.array(z.string()) };
 export const nodeProblemReported = defineCause({
   id: 'node.problem-reported',
   title: 'Node monitoring agent reports a problem',
+  summary: 'has a problem that its monitoring agent reports',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Event'],
   facts,

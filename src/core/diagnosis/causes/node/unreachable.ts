@@ -69,6 +69,7 @@ function getStatusFromLeases(cluster: ClusterState, node: string): HostStatus | 
 export const hostDown = defineCause({
   id: 'node.host-down',
   title: 'NotReady: host is shut down',
+  summary: 'is not ready because its host is shut down',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod'],
   facts: {},
@@ -102,6 +103,7 @@ export const hostDown = defineCause({
 export const kubeletStopped = defineCause({
   id: 'node.kubelet-stopped',
   title: 'NotReady: kubelet stopped posting node status',
+  summary: 'is not ready because its kubelet has stopped reporting',
   kinds: ['Node'],
   requiredKinds: ['Node', 'Pod', 'Lease'],
   facts: {},

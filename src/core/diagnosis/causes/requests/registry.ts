@@ -23,6 +23,7 @@ const badState = 'The same pods worked before, so the fault is probably in their
 export const clientBlocksDependency = defineLocalizedCause({
   id: 'client.blocks-dependency',
   title: 'A client is holding up a shared dependency',
+  summary: 'is holding up a shared dependency',
   explains: ['database.connections-exhausted', 'workload.connections-exhausted', 'pod.probe-too-aggressive'],
   // `shouldStop` is set if the evidence identifies the client, and the failing requests do not need it.
   facts: { dependency, shouldStop: z.boolean() },
@@ -37,6 +38,7 @@ export const clientBlocksDependency = defineLocalizedCause({
 export const credentialsOutdated = defineLocalizedCause({
   id: 'workload.credentials-outdated',
   title: 'A server refuses the password from a Secret',
+  summary: 'has a password that its server refuses',
   explains: ['workload.authentication-failed', 'database.rejects-clients'],
   canComeFromRelease: () => true,
   facts: {
@@ -63,6 +65,7 @@ export const credentialsOutdated = defineLocalizedCause({
 export const overloaded = defineLocalizedCause({
   id: 'workload.overloaded',
   title: 'Demand is higher than the workload can serve',
+  summary: 'gets more work than it can do',
   explains: ['pod.probe-too-aggressive', 'workload.network-degraded'],
   facts: { demandFactor: z.number() },
   recommendations: ['workload.scale', 'escalate'],
@@ -73,6 +76,7 @@ export const overloaded = defineLocalizedCause({
 export const notAnswering = defineLocalizedCause({
   id: 'workload.not-answering',
   title: 'A ready workload has stopped answering or taking work',
+  summary: 'is ready, but has stopped answering or taking work',
   category: 'inferred',
   canComeFromRelease: () => true,
   facts: { dependency },
@@ -111,6 +115,7 @@ const replaceWith = (action: 'pod.delete' | 'pod.evict' | 'workload.restart'): F
 export const podsStuck = defineLocalizedCause({
   id: 'workload.pods-stuck',
   title: 'Running pod is probably stuck, for an unknown reason',
+  summary: 'has a pod that is running but probably stuck, for an unknown reason',
   category: 'inferred',
   // A replica that works has the same release.
   canComeFromRelease: ({ facts }) => facts.hasWorkingReplica !== true,
@@ -123,6 +128,7 @@ export const podsStuck = defineLocalizedCause({
 export const dependencyFailing = defineLocalizedCause({
   id: 'dependency.failing',
   title: 'An external dependency is failing, or a certificate is refused',
+  summary: 'calls a dependency that is failing',
   explains: ['workload.external-dependency-down', 'workload.certificate-verification-failed'],
   canComeFromRelease: () => true,
   facts: { dependency },
@@ -133,6 +139,7 @@ export const dependencyFailing = defineLocalizedCause({
 export const failureStartsHere = defineLocalizedCause({
   id: 'workload.failure-starts-here',
   title: 'Workload is failing for an unknown reason',
+  summary: 'is failing for an unknown reason',
   category: 'unknown',
   facts: {},
   recommendations: ['escalate'],

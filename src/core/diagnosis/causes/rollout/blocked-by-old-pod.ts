@@ -15,6 +15,7 @@ import { findSubjectView } from '../fixes/objects.ts';
 export const blockedByOldPod = defineCause({
   id: 'statefulset.blocked-by-old-pod',
   title: 'Unhealthy pod of an old revision blocks the StatefulSet rollout',
+  summary: 'cannot roll out while an unhealthy pod of an old revision remains',
   kinds: ['StatefulSet'],
   requiredKinds: ['Pod'],
   facts: { updateRevision: z.string() },

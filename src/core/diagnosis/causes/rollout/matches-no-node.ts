@@ -18,6 +18,7 @@ const readNodes = createListParser(Node);
 export const matchesNoNode = defineCause({
   id: 'daemonset.matches-no-node',
   title: 'DaemonSet nodeSelector no longer matches any node',
+  summary: 'runs nowhere because no node matches its node selector',
   kinds: ['DaemonSet'],
   requiredKinds: ['Node'],
   facts: { nodeSelector: z.string() },

@@ -16,6 +16,7 @@ const reconcileGraceSeconds = 120;
 export const notReconciled = defineCause({
   id: 'workload.not-reconciled',
   title: 'Controller is not reconciling the workload',
+  summary: 'is not being updated by its controller',
   category: 'symptom',
   kinds: longRunningKinds,
   requiredKinds: ['Pod', 'Event'],

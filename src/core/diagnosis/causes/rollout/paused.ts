@@ -19,6 +19,7 @@ const pauseGraceSeconds = 300;
 export const rolloutPaused = defineCause({
   id: 'rollout.paused',
   title: 'DeploymentPaused: rollout is paused with pending changes',
+  summary: 'has changes that are not rolled out because it is paused',
   kinds: ['Deployment'],
   requiredKinds: ['Deployment'],
   facts: {},
@@ -40,7 +41,7 @@ export const rolloutPaused = defineCause({
       evidence: [
         {
           from: citeObject({ ...view.object, kind: view.kind }),
-          message: `spec.paused is true, ${updated} of ${desired} pods run the newest template`,
+          message: `is paused, and ${updated} of ${desired} pods run the newest template`,
         },
       ],
       facts: {},

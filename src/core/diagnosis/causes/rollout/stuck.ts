@@ -26,6 +26,7 @@ const facts = { revision: z.number().optional() };
 export const rolloutStuck = defineCause({
   id: 'rollout.stuck',
   title: 'Rollout is not progressing',
+  summary: 'cannot finish its rollout',
   category: 'symptom',
   // Custom workloads, such as an Argo Rollout, use the rules for ReplicaSets.
   kinds: [...longRunningKinds, 'ReplicaSet'],

@@ -29,6 +29,7 @@ const facts = { container: z.string().optional(), symptom: z.string().optional()
 export const unknownCause = defineCause({
   id: 'workload.cause-unknown',
   title: 'Workload is unhealthy, cause unknown',
+  summary: 'is unhealthy, and the cause is not known',
   category: 'unknown',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],

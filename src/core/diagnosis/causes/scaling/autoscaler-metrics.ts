@@ -20,6 +20,7 @@ const metricsGraceSeconds = 180;
 export const autoscalerNoMetrics = defineCause({
   id: 'autoscaler.no-metrics',
   title: 'HPA cannot get metrics',
+  summary: 'cannot scale because it gets no metrics',
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: ['APIService', 'Service'],
   facts: { reason: z.string(), errorType: z.string() },
@@ -89,6 +90,7 @@ const listMetricProviders = (cluster: ClusterState, api: string, autoscaler: Aut
 export const requestsMissing = defineCause({
   id: 'workload.requests-missing',
   title: 'FailedGetResourceMetric: HPA target has no resource requests',
+  summary: 'cannot be autoscaled because it has no resource requests',
   kinds: longRunningKinds,
   requiredKinds: ['HorizontalPodAutoscaler'],
   facts: { missing: z.array(z.string()) },

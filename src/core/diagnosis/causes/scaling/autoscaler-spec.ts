@@ -20,6 +20,7 @@ const peakSeconds = 600;
 export const autoscalerAtMaximum = defineCause({
   id: 'autoscaler.at-maximum',
   title: 'TooManyReplicas: HPA is limited by maxReplicas',
+  summary: 'needs more replicas than its maximum allows',
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: [],
   facts: { maxReplicas: z.number() },
@@ -87,6 +88,7 @@ const targetGraceSeconds = 120;
 export const autoscalerTargetMissing = defineCause({
   id: 'autoscaler.target-missing',
   title: 'FailedGetScale: HPA target does not exist',
+  summary: 'is set to scale a workload that does not exist',
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: ['Deployment', 'StatefulSet'],
   facts: { target: z.string() },
@@ -187,6 +189,7 @@ export const autoscalerTargetMissing = defineCause({
 export const autoscalerTargetShared = defineCause({
   id: 'autoscaler.target-shared',
   title: 'Multiple HPAs target the same workload',
+  summary: 'scales the same workload as another autoscaler',
   kinds: ['HorizontalPodAutoscaler'],
   requiredKinds: [],
   facts: { target: z.string(), other: z.string() },

@@ -23,6 +23,7 @@ const readNodes = createListParser(Node);
 export const pdbBlocksDrain = defineCause({
   id: 'pdb.blocks-drain',
   title: 'PodDisruptionBudget blocks a node drain',
+  summary: 'allows no eviction, so a node cannot be drained',
   kinds: ['PodDisruptionBudget'],
   requiredKinds: ['Pod', 'Node', 'Event'],
   facts: { rule: z.string() },

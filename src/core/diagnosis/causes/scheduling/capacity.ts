@@ -30,6 +30,7 @@ export const capacityCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.requests-exceed-nodes',
     title: 'FailedScheduling: requests exceed the capacity of every node',
+    summary: 'cannot be scheduled because it requests more than any node has',
     blocker: 'exceeds-allocatable',
     facts: { resource: z.string(), request: z.string() },
     recommendations: ['workload.set-resources', 'escalate'],
@@ -67,6 +68,7 @@ export const capacityCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.insufficient-resources',
     title: 'FailedScheduling: insufficient free resources on eligible nodes',
+    summary: 'cannot be scheduled because no eligible node has enough free resources',
     blocker: 'insufficient-resources',
     facts: { resource: z.string(), request: z.string().nullable() },
     recommendations: ['escalate', 'workload.set-resources', 'workload.scale'],
@@ -105,6 +107,7 @@ export const capacityCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.node-pod-limit-reached',
     title: 'FailedScheduling: nodes have reached their pod limit',
+    summary: 'cannot be scheduled because the nodes run as many pods as they may',
     blocker: 'pod-limit',
     facts: { resource: z.string() },
     recommendations: ['escalate', 'workload.scale'],
@@ -122,6 +125,7 @@ export const capacityCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.node-volume-limit-reached',
     title: 'FailedScheduling: nodes have reached their volume attachment limit',
+    summary: 'cannot be scheduled because the nodes cannot attach more volumes',
     blocker: 'attachments',
     facts: { resource: z.string() },
     recommendations: ['escalate', 'workload.scale'],

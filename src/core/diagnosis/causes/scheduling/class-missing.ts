@@ -15,6 +15,7 @@ const facts = { name: z.string() };
 interface ClassRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
+  summary: string;
   field: 'priorityClassName' | 'runtimeClassName';
   kind: string;
   /** Matches the admission error and captures the class name. */
@@ -26,6 +27,7 @@ const rules: readonly ClassRule[] = [
   {
     id: 'pod.priority-class-missing',
     title: 'FailedCreate: PriorityClass does not exist',
+    summary: 'cannot create pods because its PriorityClass does not exist',
     field: 'priorityClassName',
     kind: 'PriorityClass',
     pattern: /no PriorityClass with name (\S{1,253}) was found/i,
@@ -54,6 +56,7 @@ const rules: readonly ClassRule[] = [
   {
     id: 'pod.runtime-class-missing',
     title: 'FailedCreate: RuntimeClass does not exist',
+    summary: 'cannot create pods because its RuntimeClass does not exist',
     field: 'runtimeClassName',
     kind: 'RuntimeClass',
     pattern: /RuntimeClass "?([^\s":]{1,253})"? not found/i,
@@ -66,6 +69,7 @@ export const missingClassCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts,

@@ -17,7 +17,8 @@ import { clearNodeName } from '../fixes/scheduling.ts';
  */
 export const nodeNameUnknown = defineCause({
   id: 'pod.node-name-unknown',
-  title: 'spec.nodeName refers to a node that does not exist',
+  title: 'Pods are assigned to a node that does not exist',
+  summary: 'is assigned to a node that does not exist',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { nodeName: z.string() },
@@ -41,7 +42,7 @@ export const nodeNameUnknown = defineCause({
     return createFinding({
       view,
       confidence: 'confirmed',
-      evidence: [{ from: citeObject(view.object), message: `spec.nodeName is ${nodeName}, and there is no such node` }],
+      evidence: [{ from: citeObject(view.object), message: `has the nodeName ${nodeName}, and there is no such node` }],
       facts: { nodeName },
       recommendations: [
         {
@@ -66,6 +67,7 @@ const rejectionReason =
 export const rejectedByKubelet = defineCause({
   id: 'pod.rejected-by-kubelet',
   title: 'Kubelet rejects the pods assigned to its node',
+  summary: 'is rejected by the kubelet of the node that it is assigned to',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { nodeName: z.string().optional(), reason: z.string() },
@@ -91,7 +93,7 @@ export const rejectedByKubelet = defineCause({
         },
         ...(nodeName === undefined
           ? []
-          : [{ from: citeObject(view.object), message: `spec.nodeName assigns all pods to ${nodeName}` }]),
+          : [{ from: citeObject(view.object), message: `has a nodeName that assigns all pods to ${nodeName}` }]),
       ],
       facts: { reason, nodeName },
       recommendations: [

@@ -39,6 +39,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.node-selector-matches-nothing',
     title: 'FailedScheduling: no node matches the node selector or affinity',
+    summary: 'cannot be scheduled because no node matches its node selector or affinity',
     blocker: 'node-affinity',
     facts: { where: z.enum(['nodeSelector', 'nodeAffinity']), required: z.string() },
     recommendations: ['workload.set-scheduling', 'escalate'],
@@ -64,6 +65,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.taint-not-tolerated',
     title: 'FailedScheduling: all eligible nodes have an untolerated taint',
+    summary: 'cannot be scheduled because it does not tolerate the taints of the eligible nodes',
     blocker: 'taint',
     facts: { taint: z.string().optional() },
     recommendations: ['workload.set-scheduling', 'escalate'],
@@ -128,6 +130,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.affinity-matches-no-pod',
     title: 'FailedScheduling: required pod affinity matches no pods',
+    summary: 'cannot be scheduled because no pod matches its pod affinity',
     blocker: 'pod-affinity',
     facts: { rule: z.string(), required: z.string() },
     recommendations: ['workload.set-scheduling'],
@@ -153,6 +156,7 @@ export const nodeConstraintCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.volume-node-affinity-conflict',
     title: 'FailedScheduling: volume node affinity conflict',
+    summary: 'cannot be scheduled on any node that can reach its volume',
     blocker: 'volume',
     facts: { claims: z.array(z.string()).optional(), volume: z.string().optional() },
     recommendations: ['workload.set-scheduling', 'escalate'],

@@ -20,6 +20,7 @@ import { hasRunWith } from '../fixes/workloads.ts';
 export const schedulingGated = defineCause({
   id: 'pod.scheduling-gated',
   title: 'SchedulingGated: scheduling gate has not been removed',
+  summary: 'waits for a scheduling gate that nothing has removed',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { gates: z.array(z.string()) },
@@ -65,6 +66,7 @@ const findUnprocessedPod = (cluster: ClusterState, view: WorkloadView): Pod | un
 export const schedulerUnresponsive = defineCause({
   id: 'pod.scheduler-unresponsive',
   title: 'Pending: no scheduler is processing the pods',
+  summary: 'stays pending because no scheduler picks it up',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet'],
   facts: { scheduler: z.string() },

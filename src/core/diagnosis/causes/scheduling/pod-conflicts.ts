@@ -20,6 +20,7 @@ export const podConflictCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.anti-affinity-unsatisfiable',
     title: 'FailedScheduling: required pod anti-affinity excludes all nodes',
+    summary: 'cannot be scheduled because its anti-affinity rules out every node',
     blocker: 'anti-affinity',
     facts: { topologyKey: z.string(), by: z.enum(['another', 'itself']) },
     recommendations: ['workload.scale', 'workload.set-scheduling', 'escalate'],
@@ -54,6 +55,7 @@ export const podConflictCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.topology-spread-unsatisfiable',
     title: 'FailedScheduling: topology spread constraint cannot be satisfied',
+    summary: 'cannot be scheduled without breaking its topology spread constraint',
     blocker: 'topology-spread',
     facts: { topologyKey: z.string(), maxSkew: z.number().nullable() },
     recommendations: ['workload.set-scheduling', 'escalate'],
@@ -105,6 +107,7 @@ export const podConflictCauses: readonly Cause[] = [
   defineSchedulingCause({
     id: 'pod.host-port-conflict',
     title: 'FailedScheduling: host port is in use on all eligible nodes',
+    summary: 'cannot be scheduled because its host port is taken on every eligible node',
     blocker: 'port',
     facts: { port: z.string() },
     recommendations: ['workload.set-scheduling', 'workload.scale'],

@@ -21,6 +21,7 @@ const facts = { priorityClass: z.string() };
 export const podsPreempted = defineCause({
   id: 'pod.preempted',
   title: 'Preempted: pods were evicted for higher-priority pods',
+  summary: 'was evicted to make room for pods with a higher priority',
   kinds: workloadKinds,
   requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
   facts,

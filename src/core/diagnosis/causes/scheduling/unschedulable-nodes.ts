@@ -56,6 +56,7 @@ function findPodBlockedByNode(cluster: ClusterState, node: string): BlockedPod |
 interface NodeRule {
   id: `node.${string}`;
   title: string;
+  summary: string;
   by: UnavailableNode['by'];
   confidence: Grade;
   recommendations: readonly RecommendedActionId[];
@@ -68,6 +69,7 @@ const rules: readonly NodeRule[] = [
   {
     id: 'node.cordoned',
     title: 'SchedulingDisabled: cordoned node blocks pending pods',
+    summary: 'is cordoned, so pods that need it stay pending',
     by: 'cordon',
     confidence: 'confirmed',
     recommendations: ['node.uncordon'],
@@ -79,6 +81,7 @@ const rules: readonly NodeRule[] = [
   {
     id: 'node.unexpected-taint',
     title: 'New node taint blocks pods that previously ran there',
+    summary: 'has a new taint that keeps away the pods that used to run there',
     by: 'taint',
     confidence: 'confirmed',
     recommendations: ['node.uncordon', 'workload.set-scheduling'],
@@ -101,6 +104,7 @@ function defineRuleCause(rule: NodeRule): Cause {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     blocksNewPodsOnly: true,
     kinds: ['Node'],
     requiredKinds: ['Node', 'Pod'],
@@ -163,6 +167,7 @@ const stateDescriptions = { cordon: 'is cordoned', taint: 'has a new taint', con
 export const nodesUnschedulable = defineSchedulingCause({
   id: 'pod.nodes-unschedulable',
   title: 'FailedScheduling: all matching nodes are cordoned or tainted',
+  summary: 'cannot be scheduled because every matching node is cordoned or tainted',
   category: 'symptom',
   blocker: 'nodes-unavailable',
   facts: { by: z.enum(['taint', 'cordon', 'condition']).optional() },

@@ -9,6 +9,7 @@ export const volumeBindingCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.volume-missing',
     title: 'PVC references a PersistentVolume that does not exist',
+    summary: 'asks for a PersistentVolume that does not exist',
     failure: 'volume-missing',
     confidence: 'confirmed',
     facts: { volume: z.string() },
@@ -25,6 +26,7 @@ export const volumeBindingCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.volume-already-bound',
     title: 'PersistentVolume is bound to another PVC',
+    summary: 'asks for a PersistentVolume that is bound to another PVC',
     failure: 'volume-already-bound',
     confidence: 'confirmed',
     facts: { volume: z.string(), claim: z.string() },
@@ -58,6 +60,7 @@ export const volumeBindingCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.no-matching-volume',
     title: 'FailedBinding: no PersistentVolume matches the PVC',
+    summary: 'is not bound because no PersistentVolume matches it',
     failure: 'no-matching-volume',
     confidence: 'confirmed',
     facts: {
@@ -96,6 +99,7 @@ export const volumeBindingCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.lost',
     title: 'ClaimLost: the bound PersistentVolume no longer exists',
+    summary: 'has lost its PersistentVolume',
     failure: 'lost',
     confidence: 'confirmed',
     facts: { volume: z.string() },

@@ -31,7 +31,7 @@ interface BindingExplanation<F> {
   groupKey?: string;
 }
 interface BindingRule<K extends BindingFailure['is'], S extends FactSchemas>
-  extends Pick<CauseDefinition<S>, 'id' | 'title' | 'facts' | 'recommendations' | 'fixes'> {
+  extends Pick<CauseDefinition<S>, 'id' | 'title' | 'summary' | 'facts' | 'recommendations' | 'fixes'> {
   failure: K;
   /** Report the StatefulSet instead of the PVC if the PVC comes from a volume claim template. */
   appliesToTemplate?: true;
@@ -50,6 +50,7 @@ export function defineBindingCause<K extends BindingFailure['is'], S extends Fac
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: rule.appliesToTemplate ? ['PersistentVolumeClaim', 'StatefulSet'] : ['PersistentVolumeClaim'],
     requiredKinds: ['PersistentVolumeClaim', 'Event'],
     facts: rule.facts,

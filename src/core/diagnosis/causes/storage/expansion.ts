@@ -28,6 +28,7 @@ interface ResizeBlocker {
 export const expansionIncomplete = defineCause({
   id: 'pvc.expansion-incomplete',
   title: 'Volume expansion did not complete',
+  summary: 'was enlarged, but its volume has not grown',
   kinds: ['PersistentVolumeClaim'],
   requiredKinds: ['PersistentVolumeClaim', 'Pod', 'Event'],
   facts: { requested: z.string(), by: z.enum(['storage', 'restart']) },

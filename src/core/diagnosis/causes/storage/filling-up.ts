@@ -27,6 +27,7 @@ interface UsageRule {
   fixes?: readonly Fix[];
   id: `pvc.${string}`;
   title: string;
+  summary: string;
   metric: MetricName;
   recommendations: readonly RecommendedActionId[];
   recommend(cluster: ClusterState, candidate: KubeObject): Recommendation[];
@@ -36,6 +37,7 @@ const rules: readonly UsageRule[] = [
   {
     id: 'pvc.filling-up',
     title: 'Volume is full, or will be within days',
+    summary: 'is full, or will be within days',
     metric: 'volume_used_percent',
     recommendations: ['pvc.expand', 'escalate'],
     recommend: (cluster, candidate) => [
@@ -64,6 +66,7 @@ const rules: readonly UsageRule[] = [
   {
     id: 'pvc.inodes-exhausted',
     title: 'Volume is out of inodes, or will be within days',
+    summary: 'has no inodes left, or will have none within days',
     metric: 'volume_inodes_used_percent',
     recommendations: ['escalate'],
     recommend: () => [
@@ -80,6 +83,7 @@ export const volumeUsageCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: ['PersistentVolumeClaim'],
     requiredKinds: ['PersistentVolumeClaim'],
     facts: {},

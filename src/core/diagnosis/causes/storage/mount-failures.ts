@@ -26,6 +26,7 @@ const facts = { volume: z.string().optional() };
 interface MountRule extends WithFixes<typeof facts> {
   id: `pod.${string}`;
   title: string;
+  summary: string;
   pattern: RegExp;
   confidence: Grade;
   recommendations: readonly RecommendedActionId[];
@@ -37,6 +38,7 @@ const rules: readonly MountRule[] = [
   {
     id: 'pod.volume-attached-elsewhere',
     title: 'FailedAttachVolume: volume is still attached to another node',
+    summary: 'cannot start because its volume is still attached to another node',
     pattern:
       /multi-attach error|already (?:exclusively )?attached to|volume is attached to another|RWO volume.{0,80}in use/i,
     confidence: 'confirmed',
@@ -61,6 +63,7 @@ const rules: readonly MountRule[] = [
   {
     id: 'pod.host-path-invalid',
     title: 'FailedMount: hostPath is missing or has the wrong type',
+    summary: 'cannot start because a host path is missing or has the wrong type',
     pattern: /hostPath type check failed/i,
     confidence: 'confirmed',
     recommendations: ['workload.set-volumes', 'escalate'],
@@ -76,6 +79,7 @@ const rules: readonly MountRule[] = [
   {
     id: 'pod.volume-not-mounted',
     title: 'FailedMount: volume cannot be attached or mounted',
+    summary: 'cannot start because a volume cannot be attached or mounted',
     pattern:
       /(?:Attach|Mount|Map|Unmount)Volume\.\w{1,40} failed|mount failed|failed to attach|driver name \S{1,200} not found/i,
     confidence: 'likely',
@@ -128,6 +132,7 @@ export const mountFailureCauses: readonly Cause[] = rules.map((rule) => {
   return defineCause({
     id: rule.id,
     title: rule.title,
+    summary: rule.summary,
     kinds: workloadKinds,
     requiredKinds: ['Pod', 'ReplicaSet', 'Event'],
     facts,

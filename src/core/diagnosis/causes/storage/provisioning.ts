@@ -15,6 +15,7 @@ export const provisioningCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.class-missing',
     title: 'ProvisioningFailed: StorageClass does not exist',
+    summary: 'gets no volume because its StorageClass does not exist',
     failure: 'class-missing',
     appliesToTemplate: true,
     confidence: 'confirmed',
@@ -55,6 +56,7 @@ export const provisioningCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.no-default-class',
     title: 'PVC has no StorageClass and the cluster has no default',
+    summary: 'gets no volume because it names no StorageClass and the cluster has no default',
     failure: 'no-default-class',
     appliesToTemplate: true,
     confidence: 'confirmed',
@@ -80,6 +82,7 @@ export const provisioningCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.provisioning-failed',
     title: 'ProvisioningFailed: provisioner cannot create the volume',
+    summary: 'gets no volume because the provisioner fails to create one',
     failure: 'provisioning-failed',
     confidence: 'confirmed',
     facts: { className: z.string() },
@@ -100,6 +103,7 @@ export const provisioningCauses: readonly Cause[] = [
   defineBindingCause({
     id: 'pvc.provisioner-unresponsive',
     title: 'ExternalProvisioning: provisioner is not responding',
+    summary: 'gets no volume because the provisioner does not respond',
     failure: 'provisioner-unresponsive',
     confidence: 'likely',
     facts: { provisioner: z.string() },

@@ -16,6 +16,7 @@ import { defineSchedulingCause } from '../scheduling/define.ts';
 export const pvcMissing = defineSchedulingCause({
   id: 'pod.pvc-missing',
   title: 'FailedScheduling: PVC does not exist',
+  summary: 'cannot be scheduled because its PVC does not exist',
   blocker: 'claim',
   facts: { claim: z.string() },
   recommendations: ['workload.set-volumes', 'reference.create'],
@@ -81,6 +82,7 @@ export const pvcMissing = defineSchedulingCause({
 export const pvcUnbound = defineSchedulingCause({
   id: 'pod.pvc-unbound',
   title: 'FailedScheduling: PVC is not bound',
+  summary: 'cannot be scheduled because its PVC has no volume',
   category: 'symptom',
   blocker: 'claim',
   facts: { claim: z.string() },
@@ -112,6 +114,7 @@ export const pvcUnbound = defineSchedulingCause({
 export const pvcInUse = defineSchedulingCause({
   id: 'pod.pvc-in-use',
   title: 'FailedScheduling: ReadWriteOncePod PVC is in use by another pod',
+  summary: 'cannot be scheduled while another pod uses its ReadWriteOncePod PVC',
   blocker: 'claim-in-use',
   facts: { claims: z.array(z.string()) },
   recommendations: ['workload.set-strategy', 'workload.scale', 'pod.delete'],

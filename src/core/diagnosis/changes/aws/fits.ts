@@ -1,9 +1,10 @@
 // How well each change to an AWS resource fits a failure.
 
-import { findResourceType, nameSetting } from '../../../../contracts/aws/resource-types/registry.ts';
-import { formatAwsRef } from '../../../../contracts/aws/resources.ts';
-import type { FieldDiff } from '../../../../contracts/changes/change.ts';
-import { describeFieldDiff, formatFieldName, summarizeDiff } from '../../../../contracts/changes/change.ts';
+import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
+import type { Change, FieldDiff } from '../../../../contracts/changes/change.ts';
+import { formatFieldName } from '../../../../contracts/changes/change.ts';
+import { labelField, labelFields } from '../../../../contracts/changes/field-label.ts';
+import { nameResource } from '../../../../contracts/common/resource.ts';
 import { addSeconds, type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
 import type { Observation } from '../../../../contracts/diagnosis/observation.ts';
 import { sum } from '../../../evidence/aws/metrics.ts';
@@ -128,11 +129,11 @@ function joinRelease(parts: PartFit[]): PartFit[] {
   const [best, ...rest] = parts.toSorted(compareFits);
   const others = rest.filter(({ risky }) => risky.length > 0).map(({ object, risky }) => ({ object, fields: risky }));
   if (best === undefined || others.length === 0) return best ? [best] : [];
-  const also = others.map(({ object, fields }) => `${formatAwsRef(object)}: ${summarizeDiff(fields)}`).join('; ');
+  const also = others.map(({ object, fields }) => `${labelFields(fields)} of ${nameResource(object)}`).join(' and ');
   return [
     {
       ...best,
-      describe: (verdict) => `${best.describe(verdict)}. The same update changed ${also}`,
+      describe: (verdict) => ({ ...best.describe(verdict), notes: [`the same update changed ${also}`] }),
       toSuspects: (verdict) => best.toSuspects(verdict).map((suspect) => ({ ...suspect, others })),
     },
   ];
@@ -162,7 +163,6 @@ function toFit(context: FitContext): PartFit {
   // Time alone does not say which of several settings is at fault.
   const count = best.signs.named || best.signs.isFailing ? 1 : fields.length;
   const setting = count > 1 ? `${count} settings` : best.field && formatFieldName(best.field.path);
-  const name = count <= 1 && best.field ? nameSetting(view.ref.kind, best.field.path) : setting;
   const isLate = (change.notBefore ?? at) > context.onset.latest;
   const place = findPlace(
     component,
@@ -178,8 +178,11 @@ function toFit(context: FitContext): PartFit {
     signs: best.signs,
     canBeUndone,
     risky: withDetails(listFields(fits.filter((fit) => !isSpared(fit)))),
-    title: `A change to ${name ? `${name} of ${view.ref.name}` : formatAwsRef(object)} probably caused the failure`,
-    describe: ({ why }) => describeChange(change, best.field, fields, why),
+    ...(count <= 1 &&
+      best.field && {
+        title: `A change to ${labelField(best.field.path)} of ${nameResource(object)} probably caused the failure`,
+      }),
+    describe: () => ({ change: toShownChange(change, object, best.field, fields), notes: [] }),
     toSuspects: ({ confidence, reason }) => [
       {
         object,
@@ -195,20 +198,15 @@ function toFit(context: FitContext): PartFit {
   };
 }
 
-function describeChange(
-  change: StandingChange,
-  field: FieldDiff | undefined,
+/** The field that fits best comes first. If it was published, the move of the alias is among the others. */
+function toShownChange(
+  { at, notBefore, by, revision, message }: StandingChange,
+  object: Change['object'],
+  best: FieldDiff | undefined,
   fields: readonly FieldDiff[],
-  why: string,
-): string {
-  const { at, notBefore, by, revision, message } = change;
-  const others = fields.filter(({ path }) => !isJsonEqual(path, field?.path));
-  const more = others.length > 0 ? `; ${summarizeDiff(others)}` : '';
-  const [move] = field && change.published?.includes(field) ? fields : [];
-  const rest = move ? `, and took effect when ${describeFieldDiff(move)}` : more;
-  const what = field ? `${describeFieldDiff(field)}${rest}` : message;
-  const when = notBefore ? `between ${notBefore.slice(0, 19)}Z and ${at.slice(0, 19)}Z` : `at ${at.slice(0, 19)}Z`;
-  return `${what} (${when}${by ? `, by ${by}` : ''}${revision ? `, ${revision}` : ''}; ${why})`;
+): Change {
+  const diff = best ? [best, ...fields.filter(({ path }) => !isJsonEqual(path, best.path))] : [];
+  return { object, at, notBefore, by, revision, message, diff };
 }
 
 function fitField(context: FitContext, field: FieldDiff): FieldFit {

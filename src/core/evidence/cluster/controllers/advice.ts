@@ -56,7 +56,7 @@ const knownErrors: readonly [RegExp, string][] = [
     /backoff after failed scale-up|FailedScaleUp/,
     "Check the node group's scaling activity to find out why new nodes fail to start",
   ],
-  [/exceed limits for provisioner|exceed limits for nodepool$/, 'Raise spec.limits of the Karpenter NodePool'],
+  [/exceed limits for provisioner|exceed limits for nodepool$/, 'Raise the limits of the Karpenter NodePool'],
   [
     /^(?!.{0,600}exceed limits).{0,600}Failed to schedule pod/,
     "Align the pod's requests, selectors and tolerations with a Karpenter NodePool: none can provide a node",

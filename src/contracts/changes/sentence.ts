@@ -1,0 +1,114 @@
+// Words a change as an engineer would say it. Whatever does not fit in a sentence is left to the diff.
+
+import { formatKind, nameResource } from '../common/resource.ts';
+import { formatCount } from '../common/text.ts';
+import type { Instant } from '../common/time.ts';
+import type { Change, FieldDiff } from './change.ts';
+import { isOpaqueId } from './field-label.ts';
+import {
+  type ChangedField,
+  type ChangeReport,
+  type ChangeView,
+  isMetadata,
+  listChangeFacts,
+  toChangeView,
+} from './report.ts';
+
+/** What a sentence about a change may leave out, because its reader knows it or must not see it. */
+export interface Wording {
+  /** Values can be configuration, which only users may read. */
+  omitsValues?: boolean;
+  /** Set if the sentence has already named the changed object. */
+  omitsObject?: boolean;
+  /** The date is left out if it is that of this time. */
+  today?: Instant | undefined;
+}
+
+const maxEdits = 2;
+const plainValue = /^[\w.:/@=+*-]{1,48}$/;
+const isReadable = (value: string): boolean => plainValue.test(value) && !isOpaqueId(value) && !/^secret:/.test(value);
+
+/** Returns the values of a field, or nothing if one is structured, long, masked or a digest. */
+function listReadableValues({ name, before, after }: ChangedField): string[] {
+  const values = [before, after].filter((value) => value !== undefined);
+  // The code of a Lambda function is known only by the start of its hash.
+  if (name === 'code') return [];
+  const repositories = values.map((value) => value.replace(/(?<=:)[^:/]*$/, ''));
+  const isNewTag = name.endsWith('.image') && repositories[0] === repositories[1];
+  const shown = isNewTag ? values.map((value) => value.slice(repositories[0]?.length)) : values;
+  return shown.every(isReadable) ? shown : [];
+}
+
+function describeEdit(field: ChangedField, object: string | undefined, { omitsValues }: Wording): string {
+  const { label = field.name, before, after, isExcerpt } = field;
+  const withObject = (preposition: string) => (object === undefined ? label : `${label} ${preposition} ${object}`);
+  const values = omitsValues || isExcerpt ? [] : listReadableValues(field).toReversed();
+  if (!isExcerpt && before !== undefined && after === undefined) return `removed ${withObject('from')}`;
+  if (values.length > 0) return `set ${withObject('of')} to ${values.join(' instead of ')}`;
+  return !isExcerpt && before === undefined && after !== undefined
+    ? `added ${withObject('to')}`
+    : `edited ${withObject('of')}`;
+}
+
+function describeEdits(change: ChangeView, wording: Wording = {}): string {
+  const { type, fields, omittedFields = 0 } = change;
+  const object = wording.omitsObject ? undefined : nameResource(change.object);
+  if (fields.length === 0)
+    return `${type ?? 'updated'} ${object ? `${formatKind(change.object.kind)} ${change.object.name}` : 'it'}`;
+  const distinct = [...new Map(fields.toReversed().map((field) => [field.label ?? field.name, field])).values()];
+  const shown = fields.filter((field) => distinct.includes(field)).slice(0, maxEdits);
+  const edits = shown.map((field, index) => describeEdit(field, index === 0 ? object : undefined, wording));
+  const others = distinct.length - shown.length + omittedFields;
+  return others > 0 ? `${edits.join(', ')} and edited ${formatCount(others, 'other setting')}` : edits.join(' and ');
+}
+
+/** Says what some differences do to an object, as in `removed the variable DATABASE_URL from orders`. */
+export const describeDiff = (object: Change['object'], diff: readonly FieldDiff[], wording?: Wording): string =>
+  describeEdits(toChangeView({ object, diff: [...diff], at: '', message: '' }), wording);
+
+function describeTime({ at, notBefore = at }: ChangeView, today: Instant | undefined): string {
+  const format = (instant: Instant, known?: Instant) =>
+    instant.slice(known?.slice(0, 10) === instant.slice(0, 10) ? 11 : 0, 16).replace('T', ' ');
+  return format(notBefore) === format(at)
+    ? `at ${format(at, today)} UTC`
+    : `between ${format(notBefore, today)} and ${format(at, notBefore)} UTC`;
+}
+
+/** Says when a change was made and what it did, as in `a change at 22:10 UTC removed the variable DATABASE_URL from orders`. */
+export const describeChange = (change: ChangeView, wording: Wording = {}): string =>
+  `a change ${describeTime(change, wording.today)} ${describeEdits(change, wording)}`;
+
+/** Describes a change in a sentence that stands by itself. */
+export function summarizeChange(change: ChangeView, wording: Wording = {}): string {
+  const details = [
+    // A source that does not compare objects has its own words, such as the name of an API call.
+    ...(change.fields.length === 0 && !change.type && !wording.omitsValues ? [change.message] : []),
+    ...listChangeFacts(change),
+  ].filter(Boolean);
+  const sentence = describeChange(change, wording).replace(/^a/, 'A');
+  return details.length > 0 ? `${sentence} (${details.join(', ')}).` : `${sentence}.`;
+}
+
+/** Says that nothing was found. Use it only for a report without changes and gaps. */
+export const noChangesMessage = 'No changes were recorded.';
+
+const maxSummaryChanges = 3;
+
+/** A Helm release relabels all of its objects, which would fill a summary. */
+const isIncidental = ({ fields, isInFinding }: ChangeView): boolean =>
+  !isInFinding && fields.length > 0 && fields.every(isMetadata);
+
+/** Summarizes a report in at most four lines. */
+export function summarizeChanges({ items, omitted, gaps, until }: ChangeReport, wording: Wording = {}): string[] {
+  const lines = items
+    .toSorted((a, b) => Number(isIncidental(a)) - Number(isIncidental(b)))
+    .slice(0, maxSummaryChanges)
+    .map((change) => summarizeChange(change, { ...wording, today: until }));
+  const others = items.length - lines.length + omitted;
+  const note = [
+    ...(others > 0 ? [`${formatCount(others, 'more change')}.`] : []),
+    ...(gaps[0] === undefined ? [] : [`Changes may be missing: ${gaps[0]}`]),
+  ].join(' ');
+  if (note !== '') return [...lines, note];
+  return lines.length > 0 ? lines : [noChangesMessage];
+}
