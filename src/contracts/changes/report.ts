@@ -107,8 +107,8 @@ const Variable = z.strictObject({ name: z.string(), value: z.string() });
 /** The path of a variable already has its name. */
 const toVariableValue = (value: Json | undefined): Json | undefined => Variable.safeParse(value).data?.value ?? value;
 
-/** Two long values that are cut before their first difference would look the same. */
-function findExcerptStart(a: string, b: string, visibleLength = maxTextLength): number {
+/** Returns where to start two long values. If they were cut before their first difference, they would look the same. */
+export function findExcerptStart(a: string, b: string, visibleLength = maxTextLength): number {
   if (Math.max(a.length, b.length) <= visibleLength) return 0;
   let common = 0;
   while (common < a.length && a[common] === b[common]) common += 1;

@@ -1,14 +1,14 @@
-// Words a change as an engineer would say it. Whatever does not fit in a sentence is left to the diff.
+// Words a change as an engineer would say it.
 
 import { formatKind, nameResource } from '../common/resource.ts';
-import { formatCount } from '../common/text.ts';
+import { formatCount, normalizeLine } from '../common/text.ts';
 import type { Instant } from '../common/time.ts';
 import type { Change, FieldDiff } from './change.ts';
 import { isOpaqueId } from './field-label.ts';
 import {
   type ChangedField,
   type ChangeReport,
-  type ChangeView,
+  type ChangeView, findExcerptStart,
   isMetadata,
   listChangeFacts,
   toChangeView,
@@ -16,8 +16,11 @@ import {
 
 /** What a sentence about a change may leave out, because its reader knows it or must not see it. */
 export interface Wording {
-  /** Values can be configuration, which only users may read. */
-  omitsValues?: boolean;
+  /**
+   * `plain` states only values that read as one word, and is for a sentence that a diff follows. `none` is for readers
+   * who need not be users, because values are configuration. By default, other values are quoted and cut.
+   */
+  values?: 'plain' | 'none' | undefined;
   /** Set if the sentence has already named the changed object. */
   omitsObject?: boolean;
   /** The date is left out if it is that of this time. */
@@ -25,29 +28,37 @@ export interface Wording {
 }
 
 const maxEdits = 2;
+const maxValueLength = 60;
 const plainValue = /^[\w.:/@=+*-]{1,48}$/;
-const isReadable = (value: string): boolean => plainValue.test(value) && !isOpaqueId(value) && !/^secret:/.test(value);
+const isPlain = (value: string): boolean => plainValue.test(value) && !isOpaqueId(value);
 
-/** Returns the values of a field, or nothing if one is structured, long, masked or a digest. */
-function listReadableValues({ name, before, after }: ChangedField): string[] {
-  const values = [before, after].filter((value) => value !== undefined);
+/** Returns the values of a field as a sentence has them, the new one first. Empty if they are masked or not wanted. */
+function formatValues({ name, before, after }: ChangedField, { values: wanted }: Wording): string[] {
+  const values = [after, before].filter((value) => value !== undefined);
   // The code of a Lambda function is known only by the start of its hash.
-  if (name === 'code') return [];
-  const repositories = values.map((value) => value.replace(/(?<=:)[^:/]*$/, ''));
-  const isNewTag = name.endsWith('.image') && repositories[0] === repositories[1];
-  const shown = isNewTag ? values.map((value) => value.slice(repositories[0]?.length)) : values;
-  return shown.every(isReadable) ? shown : [];
+  if (wanted === 'none' || name === 'code' || values.some((value) => value.startsWith('secret:'))) return [];
+  const [repository = '', ...others] = values.map((value) => value.replace(/(?<=:)[^:/]*$/, ''));
+  const isNewTag = name.endsWith('.image') && others.includes(repository);
+  const shown = isNewTag ? values.map((value) => value.slice(repository.length)) : values;
+  if (shown.every(isPlain)) return shown;
+  const start = findExcerptStart(before ?? '', after ?? '', maxValueLength);
+  const quote = (value: string) =>
+    `“${start > 0 ? '…' : ''}${normalizeLine(value.slice(start).replace(/\s+/g, ' '), maxValueLength)}”`;
+  return wanted === 'plain' ? [] : values.map(quote);
 }
 
-function describeEdit(field: ChangedField, object: string | undefined, { omitsValues }: Wording): string {
+function describeEdit(field: ChangedField, object: string | undefined, wording: Wording): string {
   const { label = field.name, before, after, isExcerpt } = field;
   const withObject = (preposition: string) => (object === undefined ? label : `${label} ${preposition} ${object}`);
-  const values = omitsValues || isExcerpt ? [] : listReadableValues(field).toReversed();
-  if (!isExcerpt && before !== undefined && after === undefined) return `removed ${withObject('from')}`;
+  const values = formatValues(field, wording);
+  const [isAdded, isRemoved] = [before === undefined && after !== undefined, before !== undefined && after === undefined];
+  if (isExcerpt && values.length > 0) {
+    const edit = isAdded ? `added ${values[0]} to` : isRemoved ? `removed ${values[0]} from` : `put ${values.join(' instead of ')} in`;
+    return `${edit} ${withObject('of')}`;
+  }
+  if (isRemoved && !isExcerpt) return `removed ${withObject('from')}`;
   if (values.length > 0) return `set ${withObject('of')} to ${values.join(' instead of ')}`;
-  return !isExcerpt && before === undefined && after !== undefined
-    ? `added ${withObject('to')}`
-    : `edited ${withObject('of')}`;
+  return isAdded && !isExcerpt ? `added ${withObject('to')}` : `edited ${withObject('of')}`;
 }
 
 function describeEdits(change: ChangeView, wording: Wording = {}): string {
@@ -82,7 +93,7 @@ export const describeChange = (change: ChangeView, wording: Wording = {}): strin
 export function summarizeChange(change: ChangeView, wording: Wording = {}): string {
   const details = [
     // A source that does not compare objects has its own words, such as the name of an API call.
-    ...(change.fields.length === 0 && !change.type && !wording.omitsValues ? [change.message] : []),
+    ...(change.fields.length === 0 && !change.type && wording.values !== 'none' ? [change.message] : []),
     ...listChangeFacts(change),
   ].filter(Boolean);
   const sentence = describeChange(change, wording).replace(/^a/, 'A');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
 import { describeGaps } from '../../../src/contracts/changes/history.ts';
 import { buildChangeReport, toChangeView } from '../../../src/contracts/changes/report.ts';
-import { summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
+import { describeDiff, summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
 const edit = (...diff: FieldDiff[]): Change => ({ at, object: { kind: 'ConfigMap', name: 'a' }, message: '', diff });
@@ -38,7 +38,7 @@ test('gaps with the same period and reason share a line', () => {
 test.each([80, 5000])('shows the part of two values of %i characters that differs', (length) => {
   const prefix = 'x'.repeat(length);
   const [line] = summarizeChanges(report([edit({ path: ['image'], before: `${prefix}:v1`, after: `${prefix}:v2` })]));
-  expect(line).toMatch(/image: …x+:v1 → …x+:v2 /);
+  expect(line).toMatch(/to “…x+:v2” instead of “…x+:v1”/);
 });
 
 test('tells added lines and removed fields from empty values', () => {
@@ -49,7 +49,7 @@ test('tells added lines and removed fields from empty values', () => {
       { path: ['c'], before: 'on', after: '' },
     ),
   );
-  expect(fields).toEqual([
+  expect(fields).toMatchObject([
     { name: 'a', after: 'debug = true' },
     { name: 'b', before: '{"port":80}' },
     { name: 'c', before: 'on', after: '""' },
@@ -67,5 +67,32 @@ test("summarizes a release by its image and not by its chart's label", () => {
   const label = { path: ['metadata', 'labels', 'helm.sh/chart'], before: 'shop-1', after: 'shop-2' };
   const release = edit(label, { path: ['image'], before: 'a:1', after: 'a:2' });
   const [line] = summarizeChanges(report([edit(label), release]));
-  expect(line).toContain('image: a:1 → a:2 and 1 more');
+  expect(line).toContain('set the image of ConfigMap a to a:2 instead of a:1 and');
+});
+
+const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }];
+const named = (value: string) => ({ key: 'name', value });
+const lines = { above: '', below: '' };
+
+test.for<[FieldDiff, string]>([
+  [{ path: [...container, 'env', named('URL')], before: { name: 'URL', value: 'a' } }, 'removed the variable URL from cart'],
+  [{ path: [...container, 'env', named('N')], after: { name: 'N', value: '4' } }, 'set the variable N of cart to 4'],
+  [{ path: [...container, 'env', named('KEY'), 'value'], before: 'secret:0a1b2c3d', after: 'x' }, 'edited the variable KEY of cart'],
+  [
+    { path: [...container, 'env', named('KEY'), 'valueFrom', 'secretKeyRef', 'name'], before: 'a', after: 'b' },
+    'set the source of the variable KEY of cart to b instead of a',
+  ],
+  [{ path: [...container, 'image'], before: 'r:5000/cart:1', after: 'r:5000/cart:2' }, 'set the image of cart to 2 instead of 1'],
+  [{ path: [...container, 'command'], after: ['/bin/search'] }, 'added the command to cart'],
+  [{ path: [...container, 'resources', 'limits', 'memory'], after: '1Gi' }, 'set the memory limit of cart to 1Gi'],
+  [{ path: [...container, 'readinessProbe', 'httpGet', 'port'], after: 81 }, 'set the port of the readiness probe of cart to 81'],
+  [{ path: ['spec', 'template', 'spec', 'initContainers', named('wait')], after: {} }, 'added init container wait to cart'],
+  [{ path: ['data', 'app.ini'], before: 'a = 1\n', after: 'a = 2\n', context: lines }, 'edited the key app.ini of cart'],
+  [{ path: ['spec', 'constructor', 'toString'], before: {} }, 'removed the to string of the constructor from cart'],
+  [
+    { path: ['eventSources', named('c3d96823-c137-4f3d-8491-27af262fe430'), 'batchSize'], after: 5 },
+    'set the batch size of one event source of cart to 5',
+  ],
+])('words a change without its path: %$', ([field, sentence]) => {
+  expect(describeDiff({ kind: 'Deployment', name: 'cart' }, [field], { values: 'plain' })).toBe(sentence);
 });

@@ -116,7 +116,7 @@ export const formatReleaseTitle = (names: readonly string[]): string =>
 
 /** Says which change a plan undoes. Its diff has the values that do not fit in a sentence. */
 export const describeUndo = (object: Target, diff: readonly FieldDiff[]): string =>
-  `Undo the change that ${describeDiff(object, listMainFields(diff))}.`;
+  `Undo the change that ${describeDiff(object, listMainFields(diff), { values: 'plain' })}.`;
 
 /** Describes the main fields of a change precisely enough to undo it by hand. */
 function describeFields(all: readonly FieldDiff[]): string {

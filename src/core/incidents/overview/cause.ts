@@ -44,7 +44,7 @@ export function describeCause(facts: OverviewFacts): Cause | undefined {
   }
   const evidence = facts.canQuote ? selectEvidence(finding, availability) : [];
   return {
-    why: explain(finding, { omitsValues: !facts.canQuote, today: openedAt }),
+    why: explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
     ...(finding.origin === 'llm' && { isFromLlm: true }),
     evidence: evidence.map((line) => toExhibit(line, finding, openedAt)),
     also: others
@@ -99,7 +99,7 @@ function toExhibit(line: EvidenceLine, { object }: Finding, today: Instant): Exh
     const origin = [`Change to ${nameResource(change.object)}`, ...listChangeFacts(change)]
       .join(', ')
       .replace(commit, '$1');
-    const caption = role === 'suspect' ? origin : toSentence(describeChange(change, { today })).slice(0, -1);
+    const caption = role === 'suspect' ? origin : toSentence(describeChange(change, { today, values: 'plain' })).slice(0, -1);
     return {
       type: 'change',
       caption: withNote(caption),

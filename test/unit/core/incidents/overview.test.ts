@@ -1,3 +1,4 @@
+import { toChangeView } from '../../../../src/contracts/changes/report.ts';
 import { describe, expect, test } from 'vitest';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
 import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
@@ -69,6 +70,15 @@ const lambdaFinding = {
   ],
   actions: [],
 };
+const orders = { kind: 'Deployment', name: 'orders' };
+const diff = [{ path: ['env', { key: 'name', value: 'DB' }], before: 'db-1', after: 'db-2' }];
+const change = toChangeView({ at, by: 'ada', object: orders, message: '', diff });
+const missingVariable = {
+  object: orders,
+  cause: { id: 'pod.variable-missing', title: 'Required environment variable is not set' },
+  evidence: [{ role: 'suspect', message: 'a change', change }],
+  actions: [{ message: 'Roll orders back', executable: true }],
+};
 const explainedBy = (...evidence: object[]) =>
   escalated({ diagnosis: { evidenceGaps: [], findings: [{ ...lambdaFinding, evidence }] } });
 
@@ -103,63 +113,45 @@ test.for<[string, Parts, object]>([
     { what: 'The median was 6. Alert Errors fired.' },
   ],
   [
-    'a change whose second field is long',
-    explainedBy({
-      from: 'api',
-      role: 'suspect',
-      message: `LEVEL changed; URL changed from "${'a'.repeat(99)}" to "${'b'.repeat(99)}" (at ${at}, by ada, with helm)`,
-    }),
-    { why: expect.stringMatching(/to "b{99}" \(at 2026-03-01 12:00 UTC …\)\.$/) },
+    'a known cause that followed a change',
+    escalated({ openedAt: at, diagnosis: { evidenceGaps: [], findings: [missingVariable] } }),
+    {
+      why: 'orders fails because an environment variable that it needs is not set, after a change at 12:00 UTC set the variable DB to db-2 instead of db-1.',
+      evidence: [{ type: 'change', caption: 'Change to orders, by ada', lines: [' env[DB]', '- db-1', '+ db-2'] }],
+    },
+  ],
+  [
+    'a change to a channel, without its values',
+    escalated({ diagnosis: { evidenceGaps: [], findings: [missingVariable] } }, { canQuote: false }),
+    { why: expect.stringMatching(/a change at 2026-03-01 12:00 UTC edited the variable DB\.$/), evidence: [] },
   ],
   [
     'an error that Lambda has logged',
     escalated({ diagnosis: { evidenceGaps: [], findings: [lambdaFinding] } }),
-    { why: 'Calls fail. Log: ERROR Invoke Error Error: POST /v1 returned 503.' },
+    {
+      why: 'Calls fail.',
+      evidence: [{ type: 'log', caption: 'Log of api', lines: ['ERROR Invoke Error Error: POST /v1 returned 503'] }],
+    },
+  ],
+  [
+    'a stack that Lambda has logged as a list of frames',
+    explainedBy({ ref: { type: 'log', name: 'api' }, message: `ERROR ${JSON.stringify(thrown)}` }),
+    { evidence: [{ lines: ['ERROR Error: POST /v1 returned 503'] }] },
   ],
   [
     'two replicas with one error',
     explainedBy({ message: '3 restarts' }, { message: '4 restarts' }),
-    { why: 'Calls fail. 3 restarts.' },
+    { evidence: [{ caption: '3 restarts.' }] },
   ],
   [
-    'a long change and a second problem',
+    'a second problem',
     escalated({
       diagnosis: {
         evidenceGaps: [],
-        findings: [
-          {
-            ...lambdaFinding,
-            evidence: [{ from: 'api', role: 'suspect', message: `port changed (by ada, ${'a'.repeat(200)})` }],
-          },
-          { object: { name: 'db' }, cause: { title: 'Disk is full' } },
-        ],
+        findings: [lambdaFinding, { object: { name: 'db' }, cause: { title: 'Disk is full' } }],
       },
     }),
-    { why: 'Calls fail. Suspected change to api: port changed (by ada …). Also found: "Disk is full" in db.' },
-  ],
-  [
-    'a new tag of an image, within one minute',
-    escalated({
-      diagnosis: {
-        evidenceGaps: [],
-        findings: [
-          {
-            ...lambdaFinding,
-            evidence: [
-              { role: 'context', message: 'began with revision 2' },
-              {
-                from: 'api',
-                role: 'suspect',
-                message: `image changed from "example.com:5000/api:1" to "example.com:5000/api:2" (between ${at} and ${at})`,
-              },
-            ],
-          },
-        ],
-      },
-    }),
-    {
-      why: 'Calls fail. Began with revision 2. Suspected change to api: image changed from tag "1" to "2" (at 2026-03-01 12:00 UTC).',
-    },
+    { why: 'Calls fail.', also: ['db: Disk is full'] },
   ],
   [
     'an error whose end was cut off',
@@ -167,17 +159,25 @@ test.for<[string, Parts, object]>([
       ref: { type: 'log', name: 'api' },
       message: 'GET /maps/fares was denied: '.padEnd(maxMessageChars, 'detail '),
     }),
-    { why: expect.stringMatching(/^Calls fail\. Log: GET \/maps\/fares was denied: (detail ){24}\w*…$/) },
+    { evidence: [{ lines: [expect.stringMatching(/^GET \/maps\/fares was denied: (detail ){24}\w*…$/)] }] },
   ],
   [
     'an error beside a change that may have caused it',
-    explainedBy({ message: 'denied' }, { from: 'api', role: 'weak-suspect', message: 'args changed' }),
-    { why: 'Calls fail. Denied. Recent change to api: args changed.' },
+    explainedBy({ message: 'denied' }, { role: 'weak-suspect', change, note: 'it may be unrelated' }),
+    { why: 'Calls fail.', evidence: [{}, { caption: expect.stringMatching(/^A change at .* \(it may be unrelated\)$/) }] },
   ],
   [
     'an error beside a change that nothing links to it',
-    explainedBy({ message: 'denied' }, { from: 'api', role: 'other-change', message: 'args changed' }),
-    { why: 'Calls fail. Denied.' },
+    explainedBy({ message: 'denied' }, { role: 'other-change', change }),
+    { evidence: [{ caption: 'Denied.' }] },
+  ],
+  [
+    'the remedy, and not a draft',
+    escalated(
+      { diagnosis: { evidenceGaps: [], findings: [missingVariable] } },
+      { draft: { status: 'drafted', runbook: { name: 'orders-down' } } },
+    ),
+    { next: { text: 'To fix it yourself, roll orders back.' }, draft: 'orders-down' },
   ],
   [
     'an alarm whose metric stopped',
@@ -294,7 +294,7 @@ test.for<[string, Parts, object]>([
       { reason: `after another investigation: ${gap.reason}`, diagnosis: { findings: [], evidenceGaps: [gap] } },
       { canQuote: false },
     ),
-    { why: 'No cause was found. Pod shop/cart is unhealthy.' },
+    { why: 'Pod cart is unhealthy, and no cause was found.' },
   ],
   [
     'an ECS service',
@@ -349,7 +349,7 @@ describe('what was seen', () => {
     summarize(
       escalated({ resource: cart, diagnosis: { findings, observations, evidenceGaps: [] }, ...incident }, facts),
     ).seen;
-  const since = '(logged 3 times since 11:50Z)';
+  const since = '(logged 3 times since 11:50 UTC)';
 
   test('has room for a signal among many errors, and puts usual errors last', () => {
     const errors = ['disk', 'lock', 'queue', 'index', 'cache'].map((word) => error(`${word} failed`));
@@ -369,7 +369,7 @@ describe('what was seen', () => {
   test('adds to a likely cause only what its evidence lacks and what is part of the failure', () => {
     const observations = [error('order 17 is locked'), event('Unhealthy', '11:40'), event('Evicted', '11:55'), latency];
     const evidence = 'order 4 is locked (logged once)';
-    expect(show(observations, [finding(0.9, evidence)])).toEqual(['Evicted (at 11:55Z)', 'latency is 9 s']);
+    expect(show(observations, [finding(0.9, evidence)])).toEqual(['Evicted (at 11:55 UTC)', 'latency is 9 s']);
     expect(show(observations, [finding(0.3, evidence)])).toHaveLength(3);
   });
 
@@ -383,8 +383,8 @@ describe('what was seen', () => {
     ];
     expect(show(observations, [], { canQuote: false })).toEqual([
       `an error ${since}`,
-      'an event (at 11:55Z)',
-      'a change (at 12:00Z)',
+      'an event (at 11:55 UTC)',
+      'a change (at 12:00 UTC)',
       'latency is 9 s',
     ]);
   });
