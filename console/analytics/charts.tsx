@@ -5,6 +5,7 @@ import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import LineChart from '@cloudscape-design/components/line-chart';
 import type { ReactNode } from 'react';
 import { type MetricsReport, Phase } from '../../src/contracts/api/analytics.ts';
+import { attemptLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatRate, formatSeconds, type KeyMetric } from '../../src/contracts/learning/format.ts';
 import { useLlmUsage } from '../api/llm.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
@@ -46,12 +47,12 @@ export function KeyMetrics({ metrics }: { metrics: readonly KeyMetric[] }): Reac
 }
 
 const outcomes = [
-  { key: 'successes', title: 'Worked', color: '#2ea597' },
-  { key: 'mitigations', title: 'Mitigated', color: '#8456ce' },
-  { key: 'failures', title: 'Failed', color: '#d63f38' },
-  { key: 'unknown', title: 'Unknown', color: '#b2911c' },
-  { key: 'notRun', title: 'Not run', color: '#8c8c94' },
-  { key: 'manualFixes', title: 'Manual', color: '#688ae8' },
+  { key: 'successes', title: attemptLabels.success.name, color: '#2ea597' },
+  { key: 'mitigations', title: attemptLabels.mitigated.name, color: '#8456ce' },
+  { key: 'failures', title: attemptLabels.failure.name, color: '#d63f38' },
+  { key: 'unknown', title: attemptLabels.unknown.name, color: '#b2911c' },
+  { key: 'notRun', title: attemptLabels.not_run.name, color: '#8c8c94' },
+  { key: 'manualFixes', title: 'manual fix', color: '#688ae8' },
 ] as const;
 
 /** Charts how the attempted fixes ended. */
@@ -99,12 +100,12 @@ export const RecoveryChart = ({ report }: ChartProps): ReactNode => (
 );
 
 const trends = [
-  { key: 'successRate', title: 'Success rate' },
+  { key: 'successRate', title: 'Recovery rate' },
   { key: 'meanConfidence', title: 'Confidence' },
-  { key: 'reflectionQuality', title: 'Reflection quality' },
+  { key: 'reflectionQuality', title: 'Review quality' },
 ] as const;
 
-/** Charts the success rate, confidence and reflection quality over time. */
+/** Charts the recovery rate, confidence and review quality over time. */
 export function TrendChart({ report }: ChartProps): ReactNode {
   const series = trends.map(({ key, title }) => ({
     type: 'line' as const,

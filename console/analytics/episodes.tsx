@@ -1,31 +1,24 @@
 import Box from '@cloudscape-design/components/box';
 import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { type ReactNode, useState } from 'react';
+import { attemptLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Dataset, Episode } from '../../src/contracts/learning/episode.ts';
 import { formatRate } from '../../src/contracts/learning/format.ts';
 import { usePagedReport } from '../api/analytics.ts';
 import { listItems } from '../api/queries.ts';
 import { DataTable } from '../components/data-table.tsx';
+import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, LoadMore, QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Paragraph } from '../components/untrusted-text.tsx';
 import { formatTarget } from '../view-models/format.ts';
 
-const outcomes = {
-  success: { type: 'success', label: 'Worked' },
-  mitigated: { type: 'info', label: 'Mitigated' },
-  failure: { type: 'error', label: 'Failed' },
-  recurred: { type: 'error', label: 'Recurred' },
-  unknown: { type: 'warning', label: 'Unknown' },
-  not_run: { type: 'stopped', label: 'Not run' },
-} as const;
 const outcomeOptions = [
   { value: '', label: 'Any outcome' },
-  ...Object.entries(outcomes).map(([value, { label }]) => ({ value, label })),
+  ...Object.entries(attemptLabels).map(([value, { name }]) => ({ value, label: name })),
 ];
 
 /** Lists attempted fixes, with what was observed and concluded. */
@@ -48,13 +41,13 @@ export function Episodes({ dataset }: { dataset: Dataset }): ReactNode {
           onChange={({ detail }) => update({ outcome: detail.selectedOption.value ?? '' })}
         />
       </SpaceBetween>
-      <QueryContent query={query} label="Episodes" lines={8}>
+      <QueryContent query={query} label="Attempts" lines={8}>
         {(data) => (
           <DataTable
-            title="Episodes"
-            description="One attempt at one problem, newest first."
+            title="Attempts"
+            description="Newest first."
             items={listItems(data)}
-            empty={activeFilters.length > 0 ? 'No matching episodes' : 'No episodes yet'}
+            empty={activeFilters.length > 0 ? 'No matching attempts' : 'No attempts yet'}
             columns={{
               Time: ({ at, incident }) => (
                 <RouterLink href={`/incidents/${encodeURIComponent(incident)}`}>
@@ -66,11 +59,7 @@ export function Episodes({ dataset }: { dataset: Dataset }): ReactNode {
               Attempt: ({ attempt }) => attempt,
               Confidence: ({ confidence }) => formatRate(confidence),
               Decision: ({ decision }) => decision.replace('_', '-'),
-              Outcome: ({ outcome }) => (
-                <StatusIndicator type={outcomes[outcome].type} wrapText={false}>
-                  {outcomes[outcome].label}
-                </StatusIndicator>
-              ),
+              Outcome: ({ outcome }) => <Status label={attemptLabels[outcome]} />,
             }}
           />
         )}

@@ -80,7 +80,7 @@ export function Patterns({ dataset, days }: { dataset: Dataset; days: string }):
               Cause: ({ cause }) => cause,
               Strategy: ({ first }) => renderResult(first),
               'Compared with': ({ second }) => renderResult(second),
-              'Difference in success rate': renderTest,
+              'Difference in recovery rate': renderTest,
             }}
           />
         </SpaceBetween>
@@ -90,7 +90,7 @@ export function Patterns({ dataset, days }: { dataset: Dataset; days: string }):
 }
 
 const describeMethod = ({ isTruncated, episodes, tests, significanceLevel }: PatternReport): string =>
-  `From ${isTruncated ? 'the latest ' : ''}${pluralize(episodes, 'episode')}, corrected for ${pluralize(tests, 'test')}. ` +
+  `From ${isTruncated ? 'the latest ' : ''}${pluralize(episodes, 'attempt')}, corrected for ${pluralize(tests, 'test')}. ` +
   `Random history shows a pattern at most ${formatRate(significanceLevel)} of the time.`;
 
 const renderTest = ({ isSignificant, adjustedPValue }: Pattern): ReactNode => (
@@ -103,7 +103,7 @@ const renderResult = (result: StrategyResult): ReactNode => (
   <>
     <InlineText text={formatFix(result.name)} />
     <Box variant="small" display="block">
-      Worked {formatRecord(result)}
+      Recovered {formatRecord(result)}
       {result.medianSeconds !== null && `, median ${formatSeconds(result.medianSeconds)}`}
     </Box>
   </>

@@ -53,7 +53,7 @@ export function Strategies({ dataset }: { dataset: Dataset }): ReactNode {
               Fix: ({ name }) => formatFix(name),
               ...(level !== 'cause' && { Scope: ({ scope }: StrategyView) => formatScope(scope) }),
               Confidence: ({ confidence }) => formatRate(confidence),
-              Worked: ({ counts }) => formatCounts(counts),
+              Recovered: ({ counts }) => formatCounts(counts),
               'Rejected or edited': ({ counts }) => counts.rejections + counts.edits,
               'Median duration': ({ medianSeconds }) => formatSeconds(medianSeconds),
               ...(level === 'cause' && { History: renderVersion }),
@@ -73,7 +73,7 @@ function VersionsDialog({ strategy, onClose }: { strategy: StrategyView; onClose
   const [target, setTarget] = useState<number>();
   const query = usePagedReport('list-strategy-versions', { params: { strategy: strategy.id } });
   const versions = listItems(query.data);
-  const title = toDisplayLine(`${strategy.name} for ${strategy.causeTitle}`);
+  const title = toDisplayLine(`${formatFix(strategy.name)} for ${strategy.causeTitle}`);
   const rollBack = (version: number) =>
     api.call('roll-back-strategy', { params: { strategy: strategy.id }, body: { version } }).then(refresh);
   const renderAction = (item: StrategyVersion) =>
@@ -92,7 +92,7 @@ function VersionsDialog({ strategy, onClose }: { strategy: StrategyView; onClose
         submit={() => rollBack(target)}
         onClose={() => setTarget(undefined)}
       >
-        <p>Later outcomes will no longer affect the confidence of {title}. Their episodes are kept.</p>
+        <p>Later outcomes will no longer affect the confidence of {title}. The attempts stay in the history.</p>
       </FormDialog>
     );
   return (

@@ -1,7 +1,7 @@
 import { type QueryClient, useInfiniteQuery, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useCallback, useRef } from 'react';
 import type { IncidentDetails, IncidentList } from '../../src/contracts/api/incidents.ts';
-import { hasEnded } from '../../src/contracts/incidents/filter.ts';
+import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { emptyIncidentList, type LoadedIncidents, mergePage, toIncidentRow } from '../view-models/incident-rows.ts';
 import { api } from './client.ts';
 import { buildPagedQuery, queryKeys } from './queries.ts';

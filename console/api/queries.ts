@@ -2,6 +2,7 @@ import { type QueryClient, useQuery, useQueryClient } from '@tanstack/react-quer
 import type { Page, PagedRouteId, RequestQuery, RouteRequest } from '../../src/contracts/api/client.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
+import { isSettled } from '../../src/contracts/incidents/lifecycle.ts';
 import { api } from './client.ts';
 
 /** React Query cache keys. */
@@ -67,7 +68,7 @@ export const useIncident = (id: string, pollIntervalMs: number) =>
 const isSummaryExpected = (details: IncidentDetails | undefined): boolean =>
   details !== undefined &&
   details.summary === undefined &&
-  ['recovered', 'escalated', 'closed'].includes(details.incident.status) &&
+  isSettled(details.incident.status) &&
   Date.now() - Date.parse(details.incident.updatedAt) < 60_000;
 
 /** Polls an incident's audit log. The log is append-only, so only new entries are fetched. */

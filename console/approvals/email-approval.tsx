@@ -7,9 +7,11 @@ import type { ReactNode } from 'react';
 import type { OpenLinkResponse } from '../../src/contracts/api/links.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { CurrentUser } from '../../src/contracts/api/users.ts';
-import type { ApprovalStatus } from '../../src/contracts/remediation/remediation.ts';
+import { capitalize } from '../../src/contracts/common/text.ts';
+import { getPlanLabel, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { canApprove } from '../app/session.ts';
 import { EvidenceIncident } from '../components/evidence-lines.tsx';
+import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
@@ -20,7 +22,6 @@ import { RequestNotes } from '../review/request-notes.tsx';
 import { SignInButtons } from '../sign-in/sign-in-prompt.tsx';
 import { isBarredAuthor } from '../view-models/approvals.ts';
 import { formatTarget } from '../view-models/format.ts';
-import { describeOutcome } from '../view-models/outcomes.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 interface EmailApprovalProps {
@@ -85,27 +86,21 @@ export function EmailApproval(props: EmailApprovalProps): ReactNode {
   );
 }
 
-const closedHeaders: Partial<Record<ApprovalStatus, string>> = {
-  approved: 'Approved',
-  rejected: 'Rejected',
-  expired: 'Expired without a decision',
-  superseded: 'Replaced by another plan',
-  withdrawn: 'No longer needed',
-};
-
 function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
   const { approvalRequest, open, ended, remediation } = details;
   const status = ended?.status ?? approvalRequest.status;
   if (!open)
     return (
-      <Alert type={status === 'approved' ? 'success' : 'info'} header={closedHeaders[status] ?? 'Closed'}>
+      <Alert type={status === 'approved' ? 'success' : 'info'} header={capitalize(planLabels[status].name)}>
         {ended !== null &&
           ended.by.length > 0 &&
           `By ${ended.by.map(({ name }) => toDisplayLine(name, 80)).join(', ')}. `}
         {ended?.at != null && <Time at={ended.at} />}{' '}
         {ended?.reason != null && <InlineText text={ended.reason} maxLength={2000} />}
         <Box>
-          <InlineText text={describeOutcome(remediation)} maxLength={2000} />
+          Plan: <Status label={getPlanLabel(remediation)} />{' '}
+          {/* The reason of an unfinished plan can still describe the request. */}
+          {remediation.outcome !== 'pending' && <InlineText text={remediation.reason} maxLength={2000} />}
         </Box>
       </Alert>
     );

@@ -1,8 +1,10 @@
 import Badge, { type BadgeProps } from '@cloudscape-design/components/badge';
 import Icon from '@cloudscape-design/components/icon';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Risk } from '../../src/contracts/remediation/plan.ts';
 
 const severityColors = {
@@ -22,6 +24,12 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
 /** Badge for an action's risk level. */
 export const RiskLabel = ({ risk }: { risk: Risk }): ReactNode => (
   <Badge color={severityColors[risk]}>{risk} risk</Badge>
+);
+/** Shows a status with its color and icon. `children` replace its name. */
+export const Status = ({ label, children = label.name }: { label: StatusLabel; children?: ReactNode }): ReactNode => (
+  <StatusIndicator type={label.tone} {...(label.tone === 'pending' && { colorOverride: 'yellow' })}>
+    {children}
+  </StatusIndicator>
 );
 /** Badge that marks data from the demo cluster. */
 export const DemoLabel = (): ReactNode => <Badge color="green">demo cluster</Badge>;

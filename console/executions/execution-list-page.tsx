@@ -1,13 +1,13 @@
 import Box from '@cloudscape-design/components/box';
 import Container from '@cloudscape-design/components/container';
 import Header from '@cloudscape-design/components/header';
-import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useSearch } from 'wouter';
-import { formatExecutionStatus } from '../../src/contracts/api/executions.ts';
+import { getPlanLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
 import { buildPagedQuery, listItems } from '../api/queries.ts';
+import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { EmptyState, LoadMore, QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
@@ -59,21 +59,11 @@ function ExecutionRow({ remediation }: { remediation: Remediation }): ReactNode 
         {runbook?.name}, version {runbook?.version}
       </RouterLink>
       <span>
-        <ExecutionStatus remediation={remediation} /> <Message text={reason} maxLength={300} />
+        <Status label={getPlanLabel(remediation)} /> <Message text={reason} maxLength={300} />
       </span>
       <Box color="text-body-secondary" variant="small">
         <Time at={openedAt} />
       </Box>
     </li>
-  );
-}
-
-/** Shows the progress or the outcome of an execution. */
-export function ExecutionStatus({ remediation }: { remediation: Remediation }): ReactNode {
-  const endType = remediation.outcome === 'recovered' ? 'success' : 'warning';
-  return (
-    <StatusIndicator type={remediation.status === 'ended' ? endType : 'in-progress'}>
-      {formatExecutionStatus(remediation)}
-    </StatusIndicator>
   );
 }

@@ -3,39 +3,22 @@ import Container from '@cloudscape-design/components/container';
 import Header from '@cloudscape-design/components/header';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useParams } from 'wouter';
-import {
-  type Execution,
-  type ExecutionStep,
-  formatStepTitle,
-  outcomeLabels,
-} from '../../src/contracts/api/executions.ts';
+import { type Execution, type ExecutionStep, formatStepTitle } from '../../src/contracts/api/executions.ts';
+import { getPlanLabel, stepLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { api } from '../api/client.ts';
 import { queryKeys, useIncident } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
+import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
 import { listPendingApprovals } from '../view-models/approvals.ts';
-import { ExecutionStatus } from './execution-list-page.tsx';
 
-const indicators: Record<ExecutionStep['outcome'], StatusIndicatorProps.Type> = {
-  not_started: 'pending',
-  started: 'in-progress',
-  pending: 'in-progress',
-  done: 'success',
-  already_done: 'success',
-  not_needed: 'stopped',
-  skipped: 'stopped',
-  refused: 'error',
-  failed: 'error',
-  unknown: 'warning',
-};
 const modeLabels = { checkpoints: 'At checkpoints', plan_approval: 'Once, for the plan', automatic: 'Automatic' };
 
 /** Shows one run of a runbook: its pending decision, and each step with its command and live output. */
@@ -81,7 +64,7 @@ function Summary({ execution: { remediation, title, params, mode } }: { executio
         <KeyValuePairs
           columns={3}
           items={[
-            { label: 'Status', value: <ExecutionStatus remediation={remediation} /> },
+            { label: 'Status', value: <Status label={getPlanLabel(remediation)} /> },
             {
               label: 'Runbook',
               value: runbook && (
@@ -123,7 +106,7 @@ function StepCard({ step }: { step: ExecutionStep }): ReactNode {
     >
       <SpaceBetween size="xs">
         <span className="mg-metadata">
-          <StatusIndicator type={indicators[outcome]}>{outcomeLabels[outcome]}</StatusIndicator>
+          <Status label={stepLabels[outcome]} />
           <InlineText text={notes.join(' · ')} maxLength={2000} />
           {completedAt && <Time at={completedAt} />}
         </span>

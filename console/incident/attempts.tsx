@@ -1,21 +1,15 @@
 import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
+import { attemptLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode, Reflection } from '../../src/contracts/learning/episode.ts';
+import { listLessons } from '../../src/contracts/learning/format.ts';
+import { Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
-
-const outcomes = {
-  success: ['success', 'worked'],
-  mitigated: ['info', 'mitigated'],
-  failure: ['error', 'failed'],
-  recurred: ['warning', 'did not last'],
-  unknown: ['warning', 'result unknown'],
-  not_run: ['stopped', 'not run'],
-} as const satisfies Record<Episode['outcome'], readonly [StatusIndicatorProps.Type, string]>;
 
 /** Lists what was tried for an incident, and what was concluded from each attempt. */
 export function Attempts({ episodes }: { episodes: readonly Episode[] }): ReactNode {
@@ -32,14 +26,13 @@ export function Attempts({ episodes }: { episodes: readonly Episode[] }): ReactN
 
 function Attempt({ number, episode }: { number: number; episode: Episode }): ReactNode {
   const { fix, decision, observation, reflection, recurrence } = episode;
-  const [icon, label] = outcomes[episode.outcome];
   return (
     <SpaceBetween size="xxs">
       <Box variant="h3" fontSize="heading-s">
         <InlineText text={`${number}. ${fix.title}`} maxLength={200} />
       </Box>
       <div>
-        <StatusIndicator type={icon}>{label}</StatusIndicator> · {decision.replace('_', '-')} · <Time at={episode.at} />
+        <Status label={attemptLabels[episode.outcome]} /> · {decision.replace('_', '-')} · <Time at={episode.at} />
       </div>
       <Box color="text-body-secondary">
         <Message text={observation.message} maxLength={1000} />
@@ -63,13 +56,12 @@ function Attempt({ number, episode }: { number: number; episode: Episode }): Rea
 }
 
 function ReflectionView({ reflection }: { reflection: Reflection }): ReactNode {
-  const { origin, insights, suggestions, note } = reflection;
-  const advice = suggestions.map(({ kind, strategy, reason }) => `Next, ${kind} ${strategy}. ${reason}`);
+  const { origin, note } = reflection;
   return (
     <div>
       <Box variant="strong">Reflection</Box> by {origin === 'llm' ? 'rules and an LLM' : 'rules'}
       <ul>
-        {[...new Set([...insights, ...advice, ...(note ? [note] : [])])].map((line) => (
+        {[...new Set([...listLessons(reflection), ...(note ? [note] : [])])].map((line) => (
           <li key={line}>
             <Message text={line} maxLength={800} />
           </li>

@@ -2,14 +2,13 @@ import Button from '@cloudscape-design/components/button';
 import Container from '@cloudscape-design/components/container';
 import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
 import Link from '@cloudscape-design/components/link';
-import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
-import { getStatusName } from '../../src/contracts/incidents/incident.ts';
+import { getStatusName, incidentLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatStatus, type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
-import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
+import { LlmLabel, SeverityLabel, Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
@@ -20,17 +19,6 @@ import { formatPercent, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { Controls } from './controls.tsx';
 import { IncidentActions } from './incident-actions.tsx';
-
-const icons = {
-  investigating: 'in-progress',
-  pending: 'pending',
-  running: 'in-progress',
-  verifying: 'in-progress',
-  recovered: 'success',
-  escalated: 'error',
-  unexplained: 'error',
-  closed: 'stopped',
-} as const satisfies Record<IncidentOverview['state'], StatusIndicatorProps.Type>;
 
 /** More entries would push the next step off a phone's first screen. */
 const maxDone = 3;
@@ -52,9 +40,7 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
         </h1>
         <div className="mg-metadata mg-incident-status">
           {incident.erasedAt === undefined && <SeverityLabel severity={incident.triage?.severity} />}
-          <StatusIndicator type={getStatusName(incident) === 'mitigated' ? 'info' : icons[overview.state]}>
-            {formatStatus(incident, overview)}
-          </StatusIndicator>
+          <Status label={incidentLabels[getStatusName(incident)]}>{formatStatus(incident, overview)}</Status>
           <span className="mg-secondary">
             opened <Time at={incident.openedAt} />
             {incident.flapping && ', flapping'}

@@ -2,18 +2,18 @@ import Box from '@cloudscape-design/components/box';
 import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import Link from '@cloudscape-design/components/link';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { getPlanLabel, stepLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import {
   compareOperations,
   getAnswer,
-  getOutcomeName,
   type OperationRecord,
   type Proposal,
   type Remediation,
 } from '../../src/contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../src/contracts/remediation/step.ts';
+import { Status } from '../components/labels.tsx';
 import { EmptyState, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
@@ -21,7 +21,6 @@ import { ManualSteps } from '../llm/reasoning.tsx';
 import { PlanView } from '../plan/plan-view.tsx';
 import { GeneratePlanButton } from '../review/incident-cards.tsx';
 import { IncidentDraftSection } from '../runbooks/incident-draft.tsx';
-import { outcomeLabels } from '../view-models/outcomes.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { Attempts } from './attempts.tsx';
 
@@ -65,13 +64,12 @@ function RemediationSection({
   const proposals = details.proposals.filter((item) => item.remediation === remediation.id);
   const current = proposals.find(({ id }) => id === remediation.proposal) ?? proposals.at(-1);
   const earlier = proposals.filter((item) => item !== current);
-  const [icon, label] = outcomeLabels[getOutcomeName(remediation)];
   return (
     <Section
       title={current === undefined ? 'Remediation' : toDisplayLine(current.plan.title, 160)}
       description={
         <SpaceBetween direction="horizontal" size="xs">
-          <StatusIndicator type={icon}>{label}</StatusIndicator>
+          <Status label={getPlanLabel(remediation)} />
           <Message text={remediation.reason} maxLength={2000} />
         </SpaceBetween>
       }
@@ -151,18 +149,6 @@ function Decisions({ details, proposal }: { details: IncidentDetails; proposal: 
   );
 }
 
-const results = {
-  started: ['in-progress', 'in progress'],
-  pending: ['in-progress', 'waiting'],
-  skipped: ['stopped', 'skipped'],
-  failed: ['error', 'failed'],
-  unknown: ['warning', 'result unknown'],
-  done: ['success', 'applied'],
-  not_needed: ['stopped', 'skipped'],
-  already_done: ['success', 'already applied'],
-  refused: ['error', 'refused'],
-} as const satisfies Record<OperationRecord['outcome'], readonly [StatusIndicatorProps.Type, string]>;
-
 function PullRequestLink({ record }: { record: OperationRecord }): ReactNode {
   const url = getPullRequestUrl(record.output);
   return (
@@ -183,10 +169,10 @@ function Operations({ operations }: { operations: readonly OperationRecord[] }):
         {operations.toSorted(compareOperations).map((record) => (
           <li key={record.id}>
             <span>
-              <StatusIndicator type={results[record.outcome][0]}>
+              <Status label={stepLabels[record.outcome]}>
                 {record.direction === 'rollback' ? 'rollback: ' : ''}
-                {results[record.outcome][1]}
-              </StatusIndicator>{' '}
+                {stepLabels[record.outcome].name}
+              </Status>{' '}
               {toDisplayLine(`${record.step + 1}. ${record.title}`, 200)} ·{' '}
               <Time at={record.completedAt ?? record.startedAt} />
             </span>

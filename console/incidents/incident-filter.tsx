@@ -2,15 +2,15 @@ import type { SelectProps } from '@cloudscape-design/components/select';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { type ReactNode, useMemo } from 'react';
 import { Alert, Severity } from '../../src/contracts/alerts/alert.ts';
-import { IncidentStatus, statusMeanings } from '../../src/contracts/incidents/incident.ts';
+import { incidentLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import { FilterSelect } from '../components/filter-select.tsx';
 import { type Filter, filterFields, type LoadedIncidents, type SortOrder } from '../view-models/incident-rows.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 const statusOptions: SelectProps.Option[] = [
   { value: 'all', label: 'Any status' },
-  { value: 'active', label: 'Active', description: 'Neither recovered nor closed' },
-  ...IncidentStatus.options.map((value) => ({ value, label: value, description: statusMeanings[value] })),
+  { value: 'active', label: 'Active', description: 'Not recovered, mitigated or closed' },
+  ...Object.entries(incidentLabels).map(([value, { name, meaning }]) => ({ value, label: name, description: meaning })),
 ];
 const severityOptions: SelectProps.Option[] = [
   { value: 'all', label: 'Any severity' },

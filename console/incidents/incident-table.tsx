@@ -5,7 +5,8 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type KeyboardEvent, memo, type ReactNode, useEffect, useRef } from 'react';
 import { navigate } from 'wouter/use-browser-location';
-import { getStatusName } from '../../src/contracts/incidents/incident.ts';
+import { getStatusName, incidentLabels } from '../../src/contracts/incidents/lifecycle.ts';
+import { Status } from '../components/labels.tsx';
 import { useNow } from '../components/time.tsx';
 import { formatAge, formatTimestamp, pluralize } from '../view-models/format.ts';
 import type { IncidentRow } from '../view-models/incident-rows.ts';
@@ -152,7 +153,7 @@ const Row = memo(function Row({ row, pendingPlan, isSelected, onToggle, index, t
         </small>
       </span>
       <span className="mg-cell mg-cell-status" role="cell">
-        <span className={`mg-status mg-status-${getStatusName(row)}`}>{getStatusName(row)}</span>
+        <Status label={incidentLabels[getStatusName(row)]} />
         {pendingPlan === undefined && row.fields.assignee && (
           <small>Assigned to {toDisplayLine(row.fields.assignee, 40)}</small>
         )}

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { hasEnded } from '../../src/contracts/incidents/filter.ts';
+import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
 import { maxPolledApprovals, useApprovalRequests } from '../api/queries.ts';
@@ -66,11 +66,7 @@ function OutcomeCards(): ReactNode {
   const shared = { href: '/analytics', note: isError ? 'Update failed' : `Last ${periodDays} days` };
   return (
     <>
-      <Card
-        {...shared}
-        label="Fixes that worked"
-        value={successRate === null ? undefined : formatPercent(successRate)}
-      />
+      <Card {...shared} label="Recovery rate" value={successRate === null ? undefined : formatPercent(successRate)} />
       <Card
         {...shared}
         label="Mean time to recovery"

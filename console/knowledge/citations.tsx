@@ -2,6 +2,7 @@ import Badge from '@cloudscape-design/components/badge';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import type { ReactNode } from 'react';
 import { useRoute } from 'wouter';
+import { attemptLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
 import { RouterLink } from '../components/router-link.tsx';
@@ -66,7 +67,7 @@ export const SolutionList = ({ solutions }: { solutions: readonly Solution[] }):
             <RouterLink href={`/incidents/${encodeURIComponent(incident)}/resolution`} variant="primary">
               {formatTarget(resource)}
             </RouterLink>{' '}
-            in <InlineText text={cluster} /> · {outcome === 'recovered' ? 'recovered' : 'did not recover'} ·{' '}
+            in <InlineText text={cluster} /> · {attemptLabels[outcome === 'recovered' ? 'success' : 'failure'].name} ·{' '}
             <Time at={at} />
           </span>
         ))}

@@ -1,7 +1,8 @@
 import { Alert, Severity } from '../../src/contracts/alerts/alert.ts';
 import { formatLocation } from '../../src/contracts/aws/resources.ts';
-import { getSearchText, hasEnded } from '../../src/contracts/incidents/filter.ts';
-import { type Incident, IncidentStatus } from '../../src/contracts/incidents/incident.ts';
+import { getSearchText, matchesStatus } from '../../src/contracts/incidents/filter.ts';
+import type { Incident } from '../../src/contracts/incidents/incident.ts';
+import { hasEnded, type IncidentStatus, StatusName } from '../../src/contracts/incidents/lifecycle.ts';
 import { formatIncidentTitle } from '../../src/contracts/incidents/overview.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
 import { toDisplayLine } from './text.ts';
@@ -102,10 +103,10 @@ const hasChanged = (a: IncidentRow, b: IncidentRow): boolean => a.searchText !==
 export const sortOrders = ['priority', 'newest', 'oldest', 'severity', 'updated'] as const;
 /** A sort order for the incident list. */
 export type SortOrder = (typeof sortOrders)[number];
-/** Criteria for the incident list. `active` matches incidents that are neither recovered nor closed. */
+/** Criteria for the incident list. `active` matches incidents that have not ended. */
 export interface Filter extends FilterFields {
   text: string;
-  status: IncidentStatus | 'all' | 'active';
+  status: StatusName | 'all' | 'active';
   severity: Severity | 'all';
   source?: Incident['source'] | undefined;
 }
@@ -139,8 +140,7 @@ export function selectRows(rows: Iterable<IncidentRow>, filter: Filter, sorting:
     if (filter.source !== undefined && row.source !== filter.source) continue;
     if (filterFields.some((name) => filter[name] !== undefined && row.fields[name] !== filter[name])) continue;
     if (filter.severity !== 'all' && row.severity !== filter.severity) continue;
-    if (filter.status === 'active' ? hasEnded(row.status) : filter.status !== 'all' && row.status !== filter.status)
-      continue;
+    if (filter.status !== 'all' && !matchesStatus(row, filter.status)) continue;
     if (terms.every((word) => row.searchText.includes(word))) matches.push(row);
   }
   return matches.sort(comparators[sorting]);
@@ -154,7 +154,7 @@ export function parseFilter(params: URLSearchParams): Filter {
   const status = params.get('status');
   return {
     text: (params.get('q') ?? '').slice(0, 200),
-    status: status === 'active' ? status : (IncidentStatus.safeParse(status).data ?? noFilter.status),
+    status: status === 'active' ? status : (StatusName.safeParse(status).data ?? noFilter.status),
     severity: Severity.safeParse(params.get('severity')).data ?? noFilter.severity,
     source: Alert.shape.source.safeParse(params.get('source')).data,
     ...pickFields((name) => params.get(name)),

@@ -1,5 +1,5 @@
 import type { ChannelMessage, ThreadRefs } from '../../contracts/channels/delivery.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { type Driver, parseSecureUrl, postJson } from './driver.ts';
 
 type Action = 'trigger' | 'acknowledge' | 'resolve';

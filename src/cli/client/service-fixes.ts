@@ -3,6 +3,7 @@ import pLimit from 'p-limit';
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { getPlanLabel } from '../../contracts/incidents/lifecycle.ts';
 import { listDependencies, type ServiceManifest } from '../../contracts/probes/manifest.ts';
 import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
@@ -90,12 +91,7 @@ async function applyAction(run: ApplyRun, action: ApprovedAction): Promise<Outco
         outcome,
         reason: body.opened || shown ? reason : `Not run again. The earlier result: ${reason}`,
       };
-    const progress = {
-      planning: 'checking the plan',
-      waiting: reason,
-      running: 'running',
-      verifying: 'waiting for the probes to pass and stay healthy',
-    }[status];
+    const progress = status === 'waiting' ? reason : getPlanLabel(remediation).name;
     if (progress !== shown) await useTerminal(printStderr, `${action.fix.title}: ${progress}`);
     shown = progress;
     const open = details.approvalRequests.find(

@@ -4,6 +4,7 @@ import type { RequestQuery } from '../../contracts/api/client.ts';
 import { Dataset } from '../../contracts/learning/episode.ts';
 import {
   datasetNotices,
+  formatFix,
   formatPValue,
   formatRate,
   formatRecord,
@@ -34,7 +35,7 @@ export const analyticsCommand = defineCommand({
   commands: [
     defineCommand({
       usage: 'metrics',
-      description: 'Show the success rate, MTTR, calibration and learning trends',
+      description: 'Show the recovery rate, MTTR, calibration and learning trends',
       isDefault: true,
       options: reportOptions,
       examples: ['learning analytics metrics --days 90'],
@@ -49,11 +50,11 @@ export const analyticsCommand = defineCommand({
           Phase.options.map((phase) => [phase, formatSeconds(report.phaseSeconds[phase])]),
         );
         printSection(
-          ['CAUSE', 'EPISODES', 'RECURRENCES'],
+          ['CAUSE', 'ATTEMPTS', 'RECURRENCES'],
           report.causes.map(({ cause, episodes, recurrences }) => [cause, String(episodes), String(recurrences)]),
         );
         printSection(
-          ['STATED CONFIDENCE', 'WORKED', 'ATTEMPTS'],
+          ['STATED CONFIDENCE', 'SYMPTOM ENDED', 'ATTEMPTS'],
           report.calibration.map((bucket) => [
             formatRate(bucket.meanConfidence),
             formatRate(bucket.successRate),
@@ -88,7 +89,7 @@ export const analyticsCommand = defineCommand({
           report.library.map(({ cause, incidents, bestFix }) => [
             cause,
             String(incidents),
-            bestFix ? `${bestFix.name}: ${formatRecord(bestFix)}` : 'none yet',
+            bestFix ? `${formatFix(bestFix.name)}: ${formatRecord(bestFix)}` : 'none yet',
           ]),
         );
       },

@@ -1,6 +1,7 @@
 import { Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
+import { planLabels } from '../../contracts/incidents/lifecycle.ts';
 import { readMaxReportAge, readVariables } from '../../runtime/local/probes/offline.ts';
 import { readApprovedManifest, type SavedReport } from '../../runtime/local/probes/reports.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
@@ -51,9 +52,9 @@ export const applyCommand = defineCommand({
   },
   print({ results, after }, session) {
     for (const result of results) {
-      printLine(
-        `\n${colorize(isFixed(result) ? 'green' : 'yellow', result.outcome)}: ${result.title}\n  ${result.reason}`,
-      );
+      const { outcome, title, reason } = result;
+      const name = outcome === 'skipped' || outcome === 'error' ? outcome : planLabels[outcome].name;
+      printLine(`\n${colorize(isFixed(result) ? 'green' : 'yellow', name)}: ${title}\n  ${reason}`);
       if (result.incident !== undefined) printLine(`  Audit log: incident ${result.incident}`);
     }
     printLine();

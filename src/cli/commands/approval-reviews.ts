@@ -6,6 +6,7 @@ import { type IncidentDetails, listWaitingPlans } from '../../contracts/api/inci
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { isSettled } from '../../contracts/incidents/lifecycle.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findApprovalRequest, findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
@@ -125,7 +126,7 @@ function listPlans({ incident, remediations, proposals, approvalRequests }: Inci
 }
 
 function isDecided(details: IncidentDetails): boolean {
-  if (['recovered', 'escalated', 'closed'].includes(details.incident.status)) return true;
+  if (isSettled(details.incident.status)) return true;
   const plans = listPlans(details);
   return (
     plans.length > 0 &&

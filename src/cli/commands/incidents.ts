@@ -3,7 +3,7 @@ import { Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { type EvidenceType, formatEvidence } from '../../contracts/incidents/evidence.ts';
-import { getStatusName } from '../../contracts/incidents/incident.ts';
+import { getStatusName, incidentLabels, StatusName } from '../../contracts/incidents/lifecycle.ts';
 import { formatIncidentTitle, shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import { isInProgress } from '../../contracts/llm/question.ts';
 import { followSteps } from '../client/follow-steps.ts';
@@ -13,7 +13,7 @@ import { defineCommand } from '../define-command.ts';
 import { printSnapshotWarning } from '../output/diagnosis.ts';
 import { formatIncident, formatWholeIncident } from '../output/incident.ts';
 import { formatAnswer } from '../output/reasoning.ts';
-import { colorize, printLine, printTable, statusStyle } from '../output/terminal.ts';
+import { colorizeStatus, printLine, printTable } from '../output/terminal.ts';
 import { formatAge } from '../output/time.ts';
 import { lifecycleCommands } from './incident-lifecycle.ts';
 
@@ -34,7 +34,7 @@ export const incidentsCommand = defineCommand({
       description: 'List incidents, newest first',
       isDefault: true,
       options: [
-        new Option('--status <status>', 'active, open, waiting, running, escalated, recovered or closed'),
+        new Option('--status <status>', `active, ${StatusName.options.join(', ')}`),
         new Option('--severity <level>', 'low, medium, high or critical'),
         new Option('--source <name>', 'Alert source'),
         new Option('--cluster <id>', 'Cluster'),
@@ -54,7 +54,7 @@ export const incidentsCommand = defineCommand({
           ['INCIDENT', 'STATUS', 'AGE', 'CLUSTER/NAMESPACE', 'SEVERITY', 'TITLE'],
           page.items.map((incident) => [
             shortenIncidentId(incident.id),
-            colorize(statusStyle[getStatusName(incident)] ?? 'reset', getStatusName(incident)),
+            colorizeStatus(incidentLabels[getStatusName(incident)]),
             formatAge(incident.openedAt, now),
             incident.cluster
               ? `${incident.cluster}/${incident.namespace ?? '-'}`

@@ -96,7 +96,7 @@ const listBlockers = (proposals: SubmissionStatus['proposals']): Set<string> =>
 function printStatus({ incident, proposals, done }: SubmissionStatus, { commandPrefix }: Session): void {
   printTable(
     ['STATUS', 'RISK', 'PLAN', 'DETAIL'],
-    proposals.map(({ status, risk, title, question, reason }) => [status, risk, title, question ?? reason]),
+    proposals.map(({ label, risk, title, question, reason }) => [label, risk, title, question ?? reason]),
   );
   if (!done) printLine(`\nWait for the result: ${commandPrefix} approvals status ${incident} --wait`);
 }
@@ -104,8 +104,8 @@ function printStatus({ incident, proposals, done }: SubmissionStatus, { commandP
 function createProgressPrinter(): (status: SubmissionStatus) => void {
   const printed = new Map<string, string>();
   return ({ proposals }) => {
-    for (const { id, title, status, question } of proposals) {
-      const line = `${title}: ${status}${question ? ` (${question})` : ''}`;
+    for (const { id, title, label, question } of proposals) {
+      const line = `${title}: ${label}${question ? ` (${question})` : ''}`;
       if (printed.get(id) !== line) printStderr(line);
       printed.set(id, line);
     }

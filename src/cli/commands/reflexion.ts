@@ -1,6 +1,8 @@
 import { Option } from 'commander';
 import type { LoopStatus } from '../../contracts/api/reflexion.ts';
+import { attemptLabels } from '../../contracts/incidents/lifecycle.ts';
 import type { Reflection } from '../../contracts/learning/episode.ts';
+import { listLessons } from '../../contracts/learning/format.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
@@ -112,15 +114,15 @@ function printStatus({ id, status, reason, strategy, stages, episodes }: LoopSta
   if (stages.length > 0)
     printLine(`Stages: ${stages.map(({ stage, seconds }) => `${stage} ${Math.round(seconds)}s`).join(', ')}`);
   for (const [index, { fix, outcome, decision, reflection }] of episodes.entries()) {
-    printLine(`${index + 1}. ${fix.title}: ${outcome === 'not_run' ? decision : outcome}`);
+    printLine(`${index + 1}. ${fix.title}: ${outcome === 'not_run' ? decision : attemptLabels[outcome].name}`);
     if (reflection) printReflection(reflection);
   }
 }
 
-function printReflection({ origin, quality, insights, suggestions }: Reflection): void {
+function printReflection(reflection: Reflection): void {
+  const { origin, quality } = reflection;
   printLine(`Reflection by ${origin === 'llm' ? 'rules and an LLM' : 'rules'}, quality ${quality.toFixed(2)}:`);
-  for (const insight of insights) printLine(`- ${insight}`);
-  for (const { kind, strategy, reason } of suggestions) printLine(`- Next, ${kind} ${strategy}. ${reason}`);
+  for (const lesson of listLessons(reflection)) printLine(`- ${lesson}`);
 }
 
 function printAutonomy({ autonomy, name, cause, scope }: Strategy): void {

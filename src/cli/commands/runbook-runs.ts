@@ -2,14 +2,10 @@ import { globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
-import {
-  type Execution,
-  formatExecutionStatus,
-  formatStepTitle,
-  outcomeLabels,
-} from '../../contracts/api/executions.ts';
+import { type Execution, formatStepTitle } from '../../contracts/api/executions.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { getPlanLabel, stepLabels } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { buildRunbookJsonSchema } from '../../contracts/runbooks/definition.ts';
 import { loadCommandGuard } from '../../runtime/local/guard.ts';
@@ -110,7 +106,7 @@ export const runbookRunCommands = [
           item.runbook?.name ?? '',
           String(item.runbook?.version),
           formatTimestamp(item.openedAt),
-          formatExecutionStatus(item),
+          getPlanLabel(item).name,
         ]),
       );
     },
@@ -192,7 +188,7 @@ async function printExecution(
     }
     if (follow && !['pending', 'recovered', 'unverified'].includes(remediation.outcome)) process.exitCode = 1;
     if (session.format === 'json') return printJson(execution);
-    printLine(`Status: ${formatExecutionStatus(remediation)} (${sanitizeLine(remediation.reason)})`);
+    printLine(`Status: ${getPlanLabel(remediation).name} (${sanitizeLine(remediation.reason)})`);
     if (pending) printLine(`Review it with \`mendgate approvals show ${pending.code}\`.`);
     return;
   }
@@ -209,7 +205,7 @@ function printNewLines({ steps }: Execution, printed: Set<string>): void {
   for (const step of steps.filter(({ startedAt }) => startedAt !== undefined)) {
     const title = sanitizeLine(formatStepTitle(step));
     const lines = [colorize('bold', title), ...indent('>', step.command), ...indent('|', step.log)];
-    if (step.completedAt) lines.push(`   ${outcomeLabels[step.outcome]}: ${sanitizeLine(step.message)}`);
+    if (step.completedAt) lines.push(`   ${stepLabels[step.outcome].name}: ${sanitizeLine(step.message)}`);
     for (const [position, line] of lines.entries()) {
       const key = `${title} ${position} ${line}`;
       if (!printed.has(key)) printLine(line);

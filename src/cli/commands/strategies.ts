@@ -1,5 +1,6 @@
 import { Option } from 'commander';
 import { formatResource } from '../../contracts/common/resource.ts';
+import { attemptLabels } from '../../contracts/incidents/lifecycle.ts';
 import { formatCounts, formatRate, formatSeconds } from '../../contracts/learning/format.ts';
 import { formatScope } from '../../contracts/learning/strategy.ts';
 import { fetchMatches, type ListOptions } from '../client/lookup.ts';
@@ -15,6 +16,8 @@ const listOptions = [
   new Option('--cursor <cursor>', 'Continue from the cursor of an earlier JSON result'),
   new Option('--limit <n>', 'Maximum number of results').default('50'),
 ];
+
+const outcomesByName = new Map(Object.entries(attemptLabels).map(([outcome, { name }]) => [name, outcome]));
 
 /** The `strategies` commands. */
 export const strategiesCommand = defineCommand({
@@ -32,7 +35,7 @@ export const strategiesCommand = defineCommand({
         if (page.items[0] === undefined) return printLine('No strategies found.');
         printDatasetNotice(page.items[0].dataset);
         printTable(
-          ['CAUSE', 'STRATEGY', 'SCOPE', 'CONFIDENCE', 'WORKED', 'VERSION', 'ID'],
+          ['CAUSE', 'STRATEGY', 'SCOPE', 'CONFIDENCE', 'RECOVERED', 'VERSION', 'ID'],
           page.items.map(({ cause, name, scope, confidence, counts, version, id }) => [
             cause,
             name,
@@ -62,7 +65,7 @@ export const strategiesCommand = defineCommand({
           Object.keys(counts).map((key) => key.toUpperCase()),
           [Object.values(counts).map(String)],
         );
-        for (const fix of strategy.fixes) printLine(`${fix.title}: worked ${formatCounts(fix.counts)}`);
+        for (const fix of strategy.fixes) printLine(`${fix.title}: recovered ${formatCounts(fix.counts)}`);
       },
     }),
     ...versionCommands,
@@ -82,9 +85,11 @@ export const episodesCommand = defineCommand({
         ...listOptions,
         new Option('-n, --namespace <name>', 'Namespace'),
         new Option('--strategy <name>', 'Strategy name, such as workload.roll-back'),
-        new Option('--outcome <outcome>', 'success, mitigated, failure, recurred, unknown or not_run'),
+        new Option('--outcome <outcome>', [...outcomesByName.keys()].join(', ')).argParser(
+          (name) => outcomesByName.get(name) ?? name,
+        ),
       ],
-      examples: ['learning episodes list --namespace shop --outcome failure'],
+      examples: ['learning episodes list --namespace shop --outcome failed'],
       run: ({ client }, options: ListOptions<'list-episodes'>) => fetchMatches(client, 'list-episodes', options),
       print(page) {
         if (page.items[0] === undefined) return printLine('No episodes found.');
@@ -98,7 +103,7 @@ export const episodesCommand = defineCommand({
             cause,
             strategy,
             decision,
-            outcome,
+            attemptLabels[outcome].name,
           ]),
         );
       },

@@ -1,5 +1,6 @@
 import { type AuditEntry, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { isSettled } from '../../contracts/incidents/lifecycle.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { createLogReader, fetchLogPage, type LogReader } from '../client/log-reader.ts';
@@ -11,7 +12,6 @@ import { formatLogEntry } from '../output/log-entry.ts';
 import { colorize, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 
-const terminalStatuses = new Set(['recovered', 'escalated', 'closed']);
 /** How long to wait for the server to close the connection after Ctrl+C. */
 const shutdownTimeoutMs = 1_000;
 
@@ -57,7 +57,7 @@ function createIncidentSync(session: Session, id: string): WatchOptions['sync'] 
     // Read the status first, so that the log of a finished incident includes its final entries.
     const details = await client.call('get-incident', { params: { incident: id } });
     await log.readNew(client, id);
-    const hasEnded = terminalStatuses.has(details.incident.status);
+    const hasEnded = isSettled(details.incident.status);
     if (hasEnded && session.format !== 'json') printLine(`\n${formatOverview(details, session.commandPrefix)}`);
     return hasEnded;
   };
@@ -91,11 +91,11 @@ const listIncidents = async (client: ApiClient): Promise<Incident[]> =>
  */
 async function initializePositions(client: ApiClient, log: LogReader): Promise<Set<string>> {
   const [newest, ...others] = await listIncidents(client);
-  const running = others.filter(({ status }) => !terminalStatuses.has(status)).map(({ id }) => id);
+  const running = others.filter(({ status }) => !isSettled(status)).map(({ id }) => id);
   for (const id of [...running, tenantLogId]) log.skipTo(id, (await fetchLogPage(client, id, 0, 1)).seq);
   return new Set(
     [newest, ...others]
-      .filter((incident) => incident !== undefined && terminalStatuses.has(incident.status))
+      .filter((incident) => incident !== undefined && isSettled(incident.status))
       .map((incident) => incident?.id ?? ''),
   );
 }
@@ -104,7 +104,7 @@ async function readAllLogs(client: ApiClient, log: LogReader, finished: Set<stri
   for (const { id, status } of await listIncidents(client)) {
     if (finished.has(id)) continue;
     await log.readNew(client, id);
-    if (terminalStatuses.has(status)) finished.add(id);
+    if (isSettled(status)) finished.add(id);
   }
   await log.readNew(client, tenantLogId);
 }

@@ -5,7 +5,7 @@ import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/report.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
-import { getStatusName } from '../../contracts/incidents/incident.ts';
+import { getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import {
   formatStatus,
   listExternalLinks,
@@ -20,7 +20,7 @@ import { type FormatOptions, formatEvidence, formatFinding, formatTarget, getFor
 import { formatChoices, listOperationBlocks, listPlanBlocks } from './plan.ts';
 import { formatReasoning } from './reasoning.ts';
 import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
-import { colorize, statusStyle } from './terminal.ts';
+import { colorize, colorizeStatus } from './terminal.ts';
 import { formatTimestamp } from './time.ts';
 
 /** What is shown if there is room, most important first. */
@@ -52,7 +52,7 @@ function listOverviewBlocks(
   options: FormatOptions,
 ): Block[] {
   const { id, triage, openedAt, assignee, acknowledged } = incident;
-  const title = `${colorize('bold', sanitizeLine(overview.title))}  ${colorize(statusStyle[getStatusName(incident)] ?? 'reset', formatStatus(incident, overview))}`;
+  const title = `${colorize('bold', sanitizeLine(overview.title))}  ${colorizeStatus(incidentLabels[getStatusName(incident)], formatStatus(incident, overview))}`;
   const identity = [shortenIncidentId(id), triage?.severity, `opened ${formatTimestamp(openedAt)}`];
   const guess = alerts.find(({ alert }) => alert.guess)?.alert.guess;
   // A wrapped command or URL cannot be copied.

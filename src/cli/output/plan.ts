@@ -1,6 +1,7 @@
 import type { ApprovalDetails } from '../../contracts/api/approvals.ts';
 import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
+import { stepLabels } from '../../contracts/incidents/lifecycle.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
 import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
@@ -75,7 +76,7 @@ export const toConfirmQuestion = (text: string): string => `${sanitizeLine(text)
 export function listOperationBlocks(operations: readonly OperationRecord[], options: FormatOptions): Block[] {
   const lines = operations.toSorted(compareOperations).map(({ step, title, direction, outcome, message }) => {
     const prefix = direction === 'rollback' ? 'Rollback of ' : '';
-    return `${prefix}${step + 1}. ${title}: ${outcome.replace('_', ' ')} (${message})`;
+    return `${prefix}${step + 1}. ${title}: ${stepLabels[outcome].name} (${message})`;
   });
   return toBlocks('Progress', lines, options);
 }

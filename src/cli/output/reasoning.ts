@@ -45,7 +45,9 @@ export function formatReasoning({ reasoning, summary }: IncidentDetails): string
     ...section('Related', related.map(formatPassage)),
     ...section(
       'History',
-      solutions.map(({ cause, action, successes, uses }) => `${action} fixed ${cause} in ${successes} of ${uses} uses`),
+      solutions.map(
+        ({ cause, action, successes, uses }) => `${action} for ${cause}: recovered ${successes} of ${uses}`,
+      ),
     ),
     ...notes.flatMap(({ level, message }) => section(level === 'warning' ? 'Warning' : 'Note', [message])),
   ];

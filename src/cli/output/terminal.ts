@@ -4,6 +4,7 @@ import Table from 'cli-table3';
 import wrapAnsi from 'wrap-ansi';
 import type { Json } from '../../contracts/common/json.ts';
 import { controlCharacters } from '../../contracts/common/text.ts';
+import type { StatusLabel } from '../../contracts/incidents/lifecycle.ts';
 
 type Style = Parameters<typeof styleText>[0];
 
@@ -71,15 +72,19 @@ export const riskStyle: Record<string, Style> = {
   high: 'red',
   critical: ['bold', 'red'],
 };
-export const statusStyle: Record<string, Style> = {
-  open: 'cyan',
-  waiting: 'yellow',
-  running: 'cyan',
-  recovered: 'green',
-  mitigated: 'cyan',
-  escalated: 'red',
-  closed: 'gray',
-};
+
+const toneStyles = {
+  'in-progress': 'cyan',
+  pending: 'yellow',
+  success: 'green',
+  info: 'cyan',
+  warning: 'yellow',
+  error: 'red',
+  stopped: 'gray',
+} satisfies Record<StatusLabel['tone'], Style>;
+
+/** Colors the name of a status, or a text that stands for it. */
+export const colorizeStatus = ({ name, tone }: StatusLabel, text = name): string => colorize(toneStyles[tone], text);
 
 /** Indents a unified diff and colors its added and removed lines. */
 export function colorizeDiff(diff: string, indent: string): string {

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { Json } from '../common/json.ts';
 import { nameSchema } from '../common/schema-names.ts';
-import { ApprovalRequest, getOutcomeName, OperationRecord, Remediation } from '../remediation/remediation.ts';
+import { ApprovalRequest, OperationRecord, Remediation } from '../remediation/remediation.ts';
 import { RunbookName } from '../runbooks/definition.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -58,20 +58,6 @@ export const ExecutionStep = z.strictObject({
 });
 export type ExecutionStep = z.infer<typeof ExecutionStep>;
 
-/** How each outcome is shown to users. */
-export const outcomeLabels: Readonly<Record<ExecutionStep['outcome'], string>> = {
-  not_started: 'not started',
-  started: 'running',
-  pending: 'waiting',
-  done: 'succeeded',
-  already_done: 'already applied',
-  not_needed: 'skipped',
-  skipped: 'canceled',
-  refused: 'failed, nothing changed',
-  failed: 'failed',
-  unknown: 'result unknown',
-};
-
 /** One run of a runbook. */
 export const Execution = z.strictObject({
   remediation: Remediation,
@@ -83,10 +69,6 @@ export const Execution = z.strictObject({
 });
 export type Execution = z.infer<typeof Execution>;
 nameSchema({ Execution }, 'One run of a runbook, with the output of each step.');
-
-/** Returns an execution's status or, once it has ended, its outcome. */
-export const formatExecutionStatus = (remediation: Remediation): string =>
-  remediation.status === 'ended' ? getOutcomeName(remediation).replace('_', ' ') : remediation.status;
 
 /** Formats a step as `2. Restart` or `Rollback of 2. Restart`. */
 export const formatStepTitle = ({ direction, number, title }: ExecutionStep): string =>

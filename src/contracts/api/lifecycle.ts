@@ -3,7 +3,8 @@ import { Alert, Severity } from '../alerts/alert.ts';
 import { AlertMatcher, Silence, SuppressedAlert } from '../alerts/suppression.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
-import { Incident, IncidentStatus, TriageCorrection } from '../incidents/incident.ts';
+import { Incident, TriageCorrection } from '../incidents/incident.ts';
+import { StatusName } from '../incidents/lifecycle.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
 import { defineRoutes } from './routes/route.ts';
@@ -14,10 +15,10 @@ const Note = z.string().trim().min(1).max(4000);
 /** A page of a list with a text search. Every word of `q` must occur, in any case. */
 const SearchQuery = PageQuery.extend({ q: z.string().max(200).optional() });
 
-/** Filters for the incident list. `active` selects incidents that are neither recovered nor closed. */
+/** Filters for the incident list. `active` selects incidents that are not recovered, mitigated or closed. */
 export const IncidentQuery = z.strictObject({
   ...SearchQuery.shape,
-  status: z.enum([...IncidentStatus.options, 'active']).optional(),
+  status: z.enum([...StatusName.options, 'active']).optional(),
   severity: Severity.optional(),
   source: Alert.shape.source.optional(),
   cluster: Id.optional(),

@@ -53,7 +53,7 @@ export const OpenLinkResponse = z.strictObject({
     })
     .nullable(),
   /** The progress of the remediation. */
-  remediation: Remediation.pick({ status: true, outcome: true, reason: true, attempt: true }),
+  remediation: Remediation.pick({ status: true, outcome: true, recovery: true, reason: true, attempt: true }),
 });
 export type OpenLinkResponse = z.infer<typeof OpenLinkResponse>;
 nameSchema({ OpenLinkResponse }, 'The plan and status of the approval request for an email link.');

@@ -30,6 +30,8 @@ export const ProposalProgress = z.strictObject({
   diff: z.string(),
   /** `checking` covers the dry run and policy, and `pending` the wait for approval. */
   status: z.enum(['checking', 'info_needed', 'approved', 'running', 'verifying', ...RemediationOutcome.options]),
+  /** The name of the status that users see. Unlike `status`, it tells `mitigated` from `recovered`. */
+  label: z.string(),
   reason: z.string(),
   approvalRequest: z.string().optional(),
   approvedBy: z.array(z.string()),

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { ClusterInfo, clusterIdentities } from '../deployment/clusters.ts';
-import { IncidentStatus } from '../incidents/incident.ts';
+import { IncidentStatus } from '../incidents/lifecycle.ts';
 import { ApprovalStatus, Proposal } from '../remediation/remediation.ts';
 import { NamespaceName, Project, ProjectId, ProjectScope } from '../tenancy/project.ts';
 import { Tenant } from '../tenancy/tenant.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Severity } from '../alerts/alert.ts';
 import { Instant } from '../common/time.ts';
-import type { IncidentStatus } from '../incidents/incident.ts';
+import type { IncidentStatus } from '../incidents/lifecycle.ts';
 import type { ApprovalStatus } from '../remediation/remediation.ts';
 import { ChannelEvent } from './channel.ts';
 
@@ -73,6 +73,7 @@ export interface ChannelMessage {
     location: string;
     severity: Severity;
     status: IncidentStatus;
+    isMitigated?: true;
     isAcknowledged: boolean;
     needsDecision: boolean;
     mergedInto?: string;

@@ -86,6 +86,9 @@ export function normalizeText(text: string, maxLength: number): string {
 export const addPeriod = (text: string): string =>
   /[.!?…]$/.test(text.trimEnd()) ? text.trimEnd() : `${text.trimEnd()}.`;
 
+/** Makes the first letter uppercase. */
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
 /** Turns a clause into a sentence. A first word that looks like a name, such as `web-1` or `pod/cart`, keeps its case. */
 export const toSentence = (text: string): string =>
   addPeriod(text.replace(/^[a-z](?=[a-z]*(?:[,:]? |$))/, (letter) => letter.toUpperCase()));

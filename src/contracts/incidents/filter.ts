@@ -1,8 +1,6 @@
 import type { IncidentQuery } from '../api/lifecycle.ts';
-import type { Incident, IncidentStatus } from './incident.ts';
-
-/** Whether an incident with this status needs no more work. An escalated incident still does. */
-export const hasEnded = (status: IncidentStatus): boolean => status === 'closed' || status === 'recovered';
+import type { Incident } from './incident.ts';
+import { getStatusName, hasEnded } from './lifecycle.ts';
 
 /** Whether the text contains every word of the query, in any case. */
 export function containsWords(text: string, query = ''): boolean {
@@ -15,7 +13,7 @@ export function containsWords(text: string, query = ''): boolean {
 
 /** Returns the text that a search of the incident list looks at. */
 export function getSearchText(incident: Incident): string {
-  const { id, title, cluster, namespace, workload, reason, status, assignee, triage, diagnosis } = incident;
+  const { id, title, cluster, namespace, workload, reason, assignee, triage, diagnosis } = incident;
   const cause = diagnosis?.findings[0]?.cause;
   const location = [cluster, namespace, workload].join('/');
   return [
@@ -24,7 +22,7 @@ export function getSearchText(incident: Incident): string {
     incident.project,
     location,
     reason,
-    status,
+    getStatusName(incident),
     assignee,
     triage?.severity,
     cause?.id,
@@ -32,10 +30,14 @@ export function getSearchText(incident: Incident): string {
   ].join(' ');
 }
 
+/** Whether an incident has the status that a user filters by. */
+export const matchesStatus = (incident: Pick<Incident, 'status' | 'isMitigated'>, status: IncidentQuery['status']) =>
+  status === 'active' ? !hasEnded(incident.status) : status === getStatusName(incident);
+
 /** Whether an incident passes every filter of the query. */
 export function matchesQuery(incident: Incident, query: IncidentQuery): boolean {
-  const { status = incident.status, severity } = query;
-  if (status === 'active' ? hasEnded(incident.status) : status !== incident.status) return false;
+  const { status, severity } = query;
+  if (status !== undefined && !matchesStatus(incident, status)) return false;
   if (severity !== undefined && severity !== incident.triage?.severity) return false;
   const fields = ['source', 'project', 'cluster', 'namespace', 'assignee'] as const;
   if (fields.some((field) => query[field] !== undefined && query[field] !== incident[field])) return false;

@@ -8,21 +8,7 @@ import { AnalysisResult, Diagnosis, Finding, HealthStatus } from '../diagnosis/d
 import { DependencyGraph, MetricChart } from '../diagnosis/impact.ts';
 import { SourcedCall } from '../remediation/plan.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
-
-/** The lifecycle status of an incident. `getStatusName` returns the name that users see. */
-export const IncidentStatus = z.enum(['open', 'waiting', 'running', 'recovered', 'escalated', 'closed']);
-export type IncidentStatus = z.infer<typeof IncidentStatus>;
-nameSchema({ IncidentStatus }, 'The lifecycle status of an incident.');
-
-/** What each status means. */
-export const statusMeanings: Record<IncidentStatus, string> = {
-  open: 'Mendgate is investigating or preparing a fix',
-  waiting: 'Needs a decision, or an approved fix has not started',
-  running: 'A fix is being applied or verified',
-  recovered: 'The symptom ended after a fix or a mitigation',
-  escalated: 'A user has to take over',
-  closed: 'Ended without a verified fix',
-};
+import { IncidentStatus } from './lifecycle.ts';
 
 /** The area that triage assigns an incident to. */
 export const IncidentCategory = z.enum(['database', 'network', 'application', 'infrastructure', 'security', 'other']);
@@ -151,10 +137,6 @@ export const Incident = z.strictObject({
 });
 export type Incident = z.infer<typeof Incident>;
 nameSchema({ Incident }, 'The main record of an incident.');
-
-/** Returns the status that users see. A recovered incident whose cause remains is `mitigated`. */
-export const getStatusName = ({ status, isMitigated }: Pick<Incident, 'status' | 'isMitigated'>) =>
-  status === 'recovered' && isMitigated ? 'mitigated' : status;
 
 /** A stored alert with a reference to the original request body. */
 export const AlertRecord = z.strictObject({

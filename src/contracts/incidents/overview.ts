@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Citation } from '../knowledge/citation.ts';
-import { getStatusName, type Incident } from './incident.ts';
+import type { Incident } from './incident.ts';
+import { getStatusName } from './lifecycle.ts';
 
 /**
  * What is broken and where, why, what was done, and what to do now. The console, the CLI and all notifications lay out

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
-import { IncidentStatus } from './incident.ts';
+import { IncidentStatus } from './lifecycle.ts';
 
 /** The steps of an incident, in order. Steps that do not apply are skipped, and each further plan repeats some. */
 export const StateStep = z.enum([

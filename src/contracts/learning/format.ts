@@ -1,7 +1,7 @@
 import type { MetricsReport, StrategyResult } from '../api/analytics.ts';
 import { formatDuration } from '../common/time.ts';
 import { type RecommendedActionId, recommendedActions } from '../diagnosis/recommended-actions.ts';
-import type { Dataset } from './episode.ts';
+import type { Dataset, Reflection } from './episode.ts';
 import type { StrategyCounts } from './strategy.ts';
 
 const missing = '–';
@@ -18,9 +18,18 @@ export const formatRate = (rate: number | null): string => (rate === null ? miss
 /** Formats a duration that may be unknown. */
 export const formatSeconds = (seconds: number | null): string => (seconds === null ? missing : formatDuration(seconds));
 
-/** Returns the title of a strategy's action, or its name if it has none, as a runbook does. */
-export const formatFix = (name: string): string =>
-  Object.hasOwn(recommendedActions, name) ? recommendedActions[name as RecommendedActionId].title : name;
+/** Names a strategy as users know it: by the title of its action, or by its runbook. */
+export function formatFix(name: string): string {
+  if (name.startsWith('llm:')) return `${formatFix(name.slice('llm:'.length))} (proposed by the LLM)`;
+  if (Object.hasOwn(recommendedActions, name)) return recommendedActions[name as RecommendedActionId].title;
+  return name.replace(/^runbook:(.+)@(\d+)$/, 'Runbook $1, version $2');
+}
+
+/** Lists what was concluded from an attempt, as sentences. */
+export const listLessons = ({ insights, suggestions }: Reflection): string[] => [
+  ...insights,
+  ...suggestions.map(({ kind, strategy, reason }) => `Next time, ${kind} "${formatFix(strategy)}". ${reason}`),
+];
 
 /** Formats a p-value, such as `p = 0.031`. */
 export const formatPValue = (p: number): string => (p < 0.001 ? 'p < 0.001' : `p = ${p.toFixed(3)}`);
@@ -48,28 +57,23 @@ export type KeyMetric = [label: string, value: string, note: string];
 /** Lists whether fixes work, how fast, and whether they last. */
 export const listOutcomeMetrics = (report: MetricsReport): KeyMetric[] => [
   [
-    'Success rate',
+    'Recovery rate',
     formatRate(report.successRate),
-    `${report.successes} worked, ${report.mitigations} mitigated, ${report.failures} failed, ${report.unknown} unknown`,
+    `${report.successes} recovered, ${report.mitigations} mitigated, ${report.failures} failed, ${report.unknown} unknown`,
   ],
   ['Time to recovery', formatSeconds(report.mttrSeconds), 'Mean time from the alert to a verified fix (MTTR)'],
-  ['Problems that returned', String(report.recurrences), 'Soon after a fix had worked'],
+  ['Problems that returned', String(report.recurrences), 'Soon after a recovery'],
 ];
 
 /** Lists how well Mendgate learns and estimates its own success. */
 export const listLearningMetrics = (report: MetricsReport): KeyMetric[] => [
   [
-    'Episodes',
+    'Attempts',
     String(report.episodes),
     `${report.autoApproved} auto-approved, ${report.notRun} not run, ${report.manualFixes} manual`,
   ],
-  ['Learning velocity', formatPoints(report.learningVelocity), describeTrend(report.learningVelocityPValue)],
-  ['Mean confidence', formatRate(report.meanConfidence), `Calibration error ${formatRate(report.calibrationError)}`],
-  ['Self-awareness', formatRate(report.selfAwareness), 'Reflection quality and calibration'],
-  [
-    'Reflection quality',
-    formatRate(report.reflectionQuality),
-    `Meta-learning gain ${formatPoints(report.metaLearningGain)}`,
-  ],
-  ['Strategies learned', String(report.strategiesLearned), 'Worked for the first time'],
+  ['Recovery rate trend', formatPoints(report.learningVelocity), describeTrend(report.learningVelocityPValue)],
+  ['Mean confidence', formatRate(report.meanConfidence), `Off by ${formatRate(report.calibrationError)} on average`],
+  ['Review quality', formatRate(report.reflectionQuality), "How complete Mendgate's reviews of its attempts are"],
+  ['New fixes', String(report.strategiesLearned), 'Led to a recovery for the first time'],
 ];

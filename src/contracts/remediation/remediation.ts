@@ -65,10 +65,6 @@ export const PlanSource = z.discriminatedUnion('type', [
 ]);
 export type PlanSource = z.infer<typeof PlanSource>;
 
-/** Returns the outcome that users see. A recovery that leaves the cause in place is `mitigated`. */
-export const getOutcomeName = ({ outcome, recovery }: Pick<Remediation, 'outcome' | 'recovery'>) =>
-  outcome === 'recovered' && recovery === 'mitigated' ? recovery : outcome;
-
 /** Whether the symptoms of a fix have ended, and another fault keeps its incident from recovering. */
 export const awaitsOtherFault = ({ outcome, recovery }: Pick<Remediation, 'outcome' | 'recovery'>): boolean =>
   outcome === 'kept' && recovery !== undefined;

@@ -99,10 +99,6 @@ export const IngestResult = [
 ] as const;
 export type IngestResult = (typeof IngestResult)[number];
 
-/** Whether new alerts can still join the incident. This includes escalated incidents. */
-export const isUnresolved = (incident: Incident): boolean =>
-  incident.status !== 'closed' && incident.status !== 'recovered';
-
 /** Marks the incident's diagnosis as out of date, so that it is repeated before approval is requested. */
 export const markDirty = (incident: Incident): Incident => ({
   ...incident,

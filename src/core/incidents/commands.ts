@@ -2,8 +2,8 @@ import type { IncidentCommand, TriageFeedback } from '../../contracts/api/lifecy
 import { MendgateError } from '../../contracts/common/errors.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { sanitizeLine, sanitizeText, truncateText } from '../../contracts/common/text.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident, TriageCorrection } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { canAccessProject } from '../../contracts/tenancy/project.ts';
 import { canApprove } from '../approvals/approvers.ts';
 import { redactText } from '../platform/common/redaction.ts';

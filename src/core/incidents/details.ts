@@ -1,6 +1,6 @@
 import type { IncidentDetails, IncidentRecords } from '../../contracts/api/incidents.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../contracts/incidents/overview.ts';
 import { loadRoster } from '../approvals/quorum.ts';
 import { isOpen } from '../approvals/requests.ts';

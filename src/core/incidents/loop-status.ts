@@ -1,8 +1,7 @@
 import type { LoopStage, LoopStatus } from '../../contracts/api/reflexion.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
-import type { Incident } from '../../contracts/incidents/incident.ts';
+import { statusViews } from '../../contracts/incidents/lifecycle.ts';
 import { readMetrics } from '../learning/metrics.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
@@ -25,12 +24,6 @@ function listStages(log: readonly AuditEntry[], openedAt: Instant): LoopStatus['
   return ends.map((end, index) => ({ ...end, seconds: secondsBetween(ends[index - 1]?.at ?? openedAt, end.at) }));
 }
 
-/** Returns whether the attempts are running, waiting for an approval or complete. */
-export function getLoopState(status: Incident['status']): LoopStatus['status'] {
-  if (hasEnded(status) || status === 'escalated') return 'complete';
-  return status === 'waiting' ? 'waiting' : 'running';
-}
-
 /** Summarizes an incident's attempts, or throws `NotFound`. */
 export async function loadLoopStatus(store: Store, tenant: string, id: string, now: Instant): Promise<LoopStatus> {
   const incident = (await requireIncident(store, { tenant, incident: id })).value;
@@ -46,17 +39,17 @@ export async function loadLoopStatus(store: Store, tenant: string, id: string, n
     { tenant, dataset: demo ? 'demo' : 'live' },
     now,
   );
-  const state = getLoopState(status);
+  const { loop, success, requiresHuman } = statusViews[status];
   return {
     id,
     link: `/api/v1/reflexion/workflows/${id}`,
-    status: state,
+    status: loop,
     reason,
-    success: state === 'complete' ? status === 'recovered' : null,
+    success,
     pod: alerts[0]?.alert.labels.pod ?? null,
     strategy: plan?.strategy ? { ...plan.strategy, confidence: plan.confidence, basis: plan.basis } : null,
     resolutionSeconds: closedAt === undefined ? null : secondsBetween(openedAt, closedAt),
-    requiresHuman: status === 'waiting' || status === 'escalated',
+    requiresHuman,
     stages: listStages(log, openedAt),
     episodes,
     summary: {

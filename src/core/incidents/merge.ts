@@ -4,13 +4,8 @@ import { formatCount } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
 import type { Actor, AuditEntryDraft } from '../../contracts/incidents/audit-log.ts';
 import type { AlertRecord, Incident, Triage } from '../../contracts/incidents/incident.ts';
-import {
-  isUnresolved,
-  markDirty,
-  markGuessedAlerts,
-  maxAlertsPerTransaction,
-  takeAlertBatch,
-} from '../alerts/incoming.ts';
+import { getStatusName, hasEnded } from '../../contracts/incidents/lifecycle.ts';
+import { markDirty, markGuessedAlerts, maxAlertsPerTransaction, takeAlertBatch } from '../alerts/incoming.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { buildLogWrites, commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
@@ -78,9 +73,9 @@ function assertMovable({ source: { value: source }, target: { value: target } }:
       `the alerts of incident ${source.id} cannot be moved to incident ${target.id}`,
       'Choose two different incidents of the same cluster and project.',
     );
-  const ended = [source, target].find((incident) => !isUnresolved(incident));
+  const ended = [source, target].find((incident) => hasEnded(incident.status));
   if (ended !== undefined)
-    throw new MendgateError('Conflict', `incident ${ended.id} is ${ended.status}`, 'Reopen it first.');
+    throw new MendgateError('Conflict', `incident ${ended.id} is ${getStatusName(ended)}`, 'Reopen it first.');
   if (source.status === 'running')
     throw new MendgateError('Conflict', `incident ${source.id} is running a fix`, 'Wait until verification has ended.');
 }

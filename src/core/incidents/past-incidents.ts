@@ -1,6 +1,7 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
-import { getStatusName, type Incident } from '../../contracts/incidents/incident.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import { getPlanLabel, getStatusName } from '../../contracts/incidents/lifecycle.ts';
 import { listAuthors } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { enqueueDocument } from '../knowledge/ingestion/jobs.ts';
@@ -46,14 +47,15 @@ export async function indexIncident(
 function toDocument({ incident, remediations, proposals, decisions }: IncidentDetails) {
   const { id, cluster, namespace, workload, status } = incident;
   const location = [cluster, namespace, workload].filter(Boolean).join('/');
-  const fixes = remediations.map(({ proposal: proposalId, outcome, reason }) => {
-    const proposal = proposals.find((candidate) => candidate.id === proposalId);
+  const fixes = remediations.map((remediation) => {
+    const { reason } = remediation;
+    const proposal = proposals.find((candidate) => candidate.id === remediation.proposal);
     if (proposal === undefined) return `Not fixed: ${reason}`;
     const { plan, planHash } = proposal;
     return [
       `Cause (${plan.pattern}): ${plan.rootCause}`,
       `Proposed fix (${plan.action.id}): ${plan.title}`,
-      `Outcome (${outcome}): ${reason}`,
+      `Outcome (${getPlanLabel(remediation).name}): ${reason}`,
       ...decisions
         .filter((decision) => decision.planHash === planHash && decision.reason)
         .map((decision) => `Reviewer's comment (${decision.verdict}): ${decision.reason}`),

@@ -1,8 +1,8 @@
 import { isMoreSevere } from '../../contracts/alerts/alert.ts';
 import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';

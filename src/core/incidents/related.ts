@@ -1,6 +1,6 @@
 import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
-import { isUnresolved } from '../alerts/incoming.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { hashJson } from '../platform/store/hash.ts';
@@ -36,7 +36,7 @@ export async function findOwner(store: Store, incident: Incident, finding: Findi
     const key = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hash));
     const other = key && (await loadItem(store, schemas.incident, keys.incident(tenant, key.value.incident)))?.value;
     if (other === undefined || other.id === id || (other.source === 'manual' && other.status === 'escalated')) continue;
-    if (isUnresolved(other) && hasFinding(other, finding)) return other;
+    if (!hasEnded(other.status) && hasFinding(other, finding)) return other;
   }
   return undefined;
 }
@@ -80,5 +80,5 @@ export async function listNeighbors(
   return parseList(schemas.incident, items)
     .map(({ value }) => value)
     .filter((other) => other.project === project && other.cluster === cluster && other.namespace === namespace)
-    .filter((other) => other.id !== id && isUnresolved(other));
+    .filter((other) => other.id !== id && !hasEnded(other.status));
 }

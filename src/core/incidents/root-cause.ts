@@ -4,8 +4,9 @@ import { formatResource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
 import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
-import { hasFiringAlerts, isUnresolved } from '../alerts/incoming.ts';
+import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { listResourceWorkloads } from '../diagnosis/subjects.ts';
 import { getAlertResource } from '../diagnosis/symptoms.ts';
 import { toTarget } from '../evidence/finding.ts';
@@ -46,7 +47,10 @@ export async function findRootCauseOwner(
     const other = (await loadItem(store, schemas.incident, keys.incident(tenant, stored.value.incident)))?.value;
     // An old escalated incident must not absorb a new outage: nobody would be notified.
     const isCurrent = other?.status !== 'escalated' || stored.value.until > now;
-    return { claim, other: other && isCurrent && isUnresolved(other) && hasFiringAlerts(other) ? other : undefined };
+    return {
+      claim,
+      other: other && isCurrent && !hasEnded(other.status) && hasFiringAlerts(other) ? other : undefined,
+    };
   };
 
   const writes: Write[] = [];

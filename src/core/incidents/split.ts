@@ -1,6 +1,6 @@
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';

@@ -1,7 +1,7 @@
 import { normalizeLine } from '../../contracts/common/text.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { statusViews } from '../../contracts/incidents/lifecycle.ts';
 import { IncidentState, type PendingAction, StateStep } from '../../contracts/incidents/state.ts';
 import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
 import { formatApprovalName, isOpen } from '../approvals/requests.ts';
@@ -55,7 +55,9 @@ export async function loadIncidentState(store: Store, tenant: string, id: string
 
 function buildState(incident: Incident, log: readonly AuditEntry[], pendingActions: PendingAction[]): IncidentState {
   const history = log.flatMap(({ event, seq, at }) => (stepsByEvent[event] ?? []).map((step) => ({ step, seq, at })));
-  const step = getIdleStep(incident, pendingActions) ?? history.at(-1)?.step ?? 'initialized';
+  // The last event is not enough: one plan can end while another still waits.
+  const current = pendingActions.length > 0 ? 'paused_for_review' : history.at(-1)?.step;
+  const step = statusViews[incident.status].step ?? current ?? 'initialized';
   const policy = log.findLast(({ event }) => event === 'policy_evaluated')?.detail;
   return {
     incident: incident.id,
@@ -71,13 +73,6 @@ function buildState(incident: Incident, log: readonly AuditEntry[], pendingActio
     log: log.slice(-limits.logLines).map(toLogLine),
     error: step === 'error' ? normalizeLine(incident.reason, limits.errorLength) : null,
   };
-}
-
-/** The last event is not enough: one plan can end while another still waits. */
-function getIdleStep({ status }: Incident, pendingActions: readonly PendingAction[]): StateStep | undefined {
-  if (status === 'escalated') return 'error';
-  if (hasEnded(status)) return 'completed';
-  return pendingActions.length > 0 ? 'paused_for_review' : undefined;
 }
 
 function getProgress(step: StateStep): number {

@@ -1,6 +1,7 @@
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
-import type { Incident, IncidentStatus } from '../../contracts/incidents/incident.ts';
-import { awaitsOtherFault, getOutcomeName, type Remediation } from '../../contracts/remediation/remediation.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { IncidentStatus } from '../../contracts/incidents/lifecycle.ts';
+import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
 
 /**
  * Derives an incident's final status from its remediations: `recovered` if all were verified, `closed` if the rest were
@@ -34,7 +35,7 @@ export function deriveFinalStatus(
 
 /** Whether any of an incident's current remediations has ended its symptom and left the cause in place. */
 export const hasMitigation = (remediations: readonly Remediation[]): boolean =>
-  remediations.some((remediation) => getOutcomeName(remediation) === 'mitigated');
+  remediations.some(({ outcome, recovery }) => recovery === 'mitigated' && outcome !== 'recurred');
 
 const joinReasons = (remediations: readonly Remediation[]): string =>
   [...new Set(remediations.map(({ reason }) => reason))].join('; ');

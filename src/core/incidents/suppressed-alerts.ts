@@ -1,6 +1,6 @@
 import type { SuppressedAlert } from '../../contracts/alerts/suppression.ts';
 import type { Instant } from '../../contracts/common/time.ts';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import { pruneSilences } from '../alerts/silences.ts';
 import {
   findSuppression,

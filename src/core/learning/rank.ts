@@ -163,7 +163,7 @@ function describeRecord({ cause, namespace, resource, fix }: Records): string | 
   const { successes, mitigations, failures, rejections, edits } = record.counts;
   const runs = formatTimes(successes + mitigations + failures);
   const parts = [
-    ...(successes > 0 || (failures > 0 && mitigations === 0) ? [`worked ${successes} of ${runs}`] : []),
+    ...(successes > 0 || (failures > 0 && mitigations === 0) ? [`recovered ${successes} of ${runs}`] : []),
     ...(mitigations > 0 ? [`mitigated ${mitigations} of ${runs}`] : []),
     ...(rejections + edits > 0 ? [`declined ${formatTimes(rejections + edits)}`] : []),
   ];

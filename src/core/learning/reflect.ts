@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { truncateText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { type Episode, type FailureMode, hasEndedSymptom, type Reflection } from '../../contracts/learning/episode.ts';
+import { formatFix } from '../../contracts/learning/format.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import { callLlm, type LlmPorts } from '../llm/client.ts';
@@ -37,7 +38,7 @@ export function reflectByRules(subject: Subject, strategies: readonly Strategy[]
     explainOutcome(subject),
     ...observation.anomalies,
     ...(comment ? [`The approver wrote: ${comment}`] : []),
-    ...(records.length === 0 ? [`There was no earlier record of ${strategy}.`] : describeRecords(records)),
+    ...(records.length === 0 ? [`There was no earlier record of "${formatFix(strategy)}".`] : describeRecords(records)),
   ].slice(0, insightsByDepth[depth]);
   const isKnown = hasEndedSymptom(subject) || outcome === 'failure';
   const isExplained = isKnown ? observation.failureMode !== 'unhealthy' : Boolean(comment);
@@ -57,8 +58,7 @@ function explainOutcome({ outcome, decision, observation: { failureMode = 'unhea
   if (outcome === 'failure') return explanations[failureMode];
   if (outcome === 'unknown') return 'There is no evidence of recovery or failure, so the attempt counts as neither.';
   if (outcome === 'mitigated') return 'The symptom ended, but its cause remains.';
-  if (outcome === 'success')
-    return `The fix worked, ${Math.round(seconds.total ?? 0)} seconds after the incident opened.`;
+  if (outcome === 'success') return `The incident recovered ${Math.round(seconds.total ?? 0)} seconds after it opened.`;
   if (decision === 'replaced')
     return 'An approver selected an alternative, which does not lower the rank of this plan.';
   return decision === 'expired'
@@ -72,7 +72,7 @@ const describeRecords = (records: readonly Strategy[]): string[] =>
     .filter(({ counts }, index) => counts.attempts > (records[index - 1]?.counts.attempts ?? 0))
     .map(
       ({ name, counts, scope }) =>
-        `Before this, ${name} ended the symptom in ${countRecoveries(counts)} of ${counts.attempts} attempts for ${formatScope(scope)}.`,
+        `Before this, "${formatFix(name)}" ended the symptom in ${countRecoveries(counts)} of ${counts.attempts} attempts for ${formatScope(scope)}.`,
     );
 
 function suggest({ outcome, strategy, observation }: Subject): Reflection['suggestions'] {

@@ -55,7 +55,7 @@ function recallFixes({ strategies }: History, derived: readonly Plan[], options:
           ...call,
           // Someone may have chosen these values for that incident alone.
           source: 'earlier',
-          reason: `The same change ${isMitigation ? 'mitigated' : 'fixed'} incident ${last?.incident}.`,
+          reason: `Incident ${last?.incident} ${isMitigation ? 'was mitigated' : 'recovered'} after the same change.`,
         };
         const result = buildPlan({ ...options, analysis, affected, otherFaults, action });
         const isSame =

@@ -1,4 +1,5 @@
 import type { Instant } from '../../contracts/common/time.ts';
+import { attemptLabels } from '../../contracts/incidents/lifecycle.ts';
 import { type Episode, hasEndedSymptom, hasFailed, type Problem } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import {
@@ -209,14 +210,5 @@ function updateAutonomy(
 }
 
 /** Summarizes an episode in one line. */
-export function describeEpisode({ fix, outcome, decision, incident }: Episode): string {
-  const result = {
-    success: 'worked',
-    mitigated: 'mitigated the problem',
-    failure: 'failed',
-    recurred: 'did not last',
-    unknown: 'had an unknown result',
-    not_run: `was ${decision}`,
-  }[outcome];
-  return `"${fix.title}" ${result} in incident ${incident}`;
-}
+export const describeEpisode = ({ fix, outcome, decision, incident }: Episode): string =>
+  `"${fix.title}" in incident ${incident}: ${outcome === 'not_run' ? decision : attemptLabels[outcome].name}`;

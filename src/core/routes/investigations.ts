@@ -2,13 +2,14 @@ import type { CreateIncidentRequest } from '../../contracts/api/incidents.ts';
 import { normalizeLine, normalizeText } from '../../contracts/common/text.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { statusViews } from '../../contracts/incidents/lifecycle.ts';
 import { resolveClusters } from '../alerts/clusters.ts';
 import { extractAlertContext } from '../alerts/labels.ts';
 import { alertLimits } from '../alerts/normalize.ts';
 import { redactAlert, redactPayload } from '../alerts/parse-delivery.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
 import { ingestAlerts } from '../incidents/ingest.ts';
-import { getLoopState, loadLoopStatus } from '../incidents/loop-status.ts';
+import { loadLoopStatus } from '../incidents/loop-status.ts';
 import { inferCluster, summarizeInvestigation } from '../incidents/namespace-investigation.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { assertTenantCluster } from '../platform/access/tenancy/clusters.ts';
@@ -55,7 +56,7 @@ export const investigationHandlers = defineHandlers('investigations', {
         const stored = await requireIncident(store, { tenant, incident });
         return { output: null, writes: [updateItem(schemas.incident, stored, { ...stored.value, thread })] };
       });
-    await waitForIncident(ports, { tenant, incident }, wait, ({ status }) => getLoopState(status) !== 'running');
+    await waitForIncident(ports, { tenant, incident }, wait, ({ status }) => statusViews[status].loop !== 'running');
     const body = await loadLoopStatus(store, tenant, incident, clock.now());
     return body.status === 'complete' ? ok(body) : { status: 202, body, headers: { location: body.link } };
   },

@@ -83,7 +83,7 @@ async function loadLinkDetails(
     .filter((item) => item.approvalRequest === approvalRequest.id);
   const open = isOpen(approvalRequest) && approvalRequest.expiresAt > now;
   const { id, title, status, reason, cluster, namespace, workload, openedAt, triage } = storedIncident.value;
-  const { status: remediationStatus, outcome, reason: remediationReason, attempt } = remediation.value;
+  const { status: remediationStatus, outcome, recovery, reason: remediationReason, attempt } = remediation.value;
   const { what, why } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
@@ -106,7 +106,7 @@ async function loadLinkDetails(
     usedAt: notification?.value.usedAt ?? null,
     open,
     ended: open ? null : await loadOutcome(store, approvalRequest, requestDecisions),
-    remediation: { status: remediationStatus, outcome, reason: remediationReason, attempt },
+    remediation: { status: remediationStatus, outcome, recovery, reason: remediationReason, attempt },
   });
   const canEmail = site.sendSignInEmail !== undefined && !requiresSso(site, recipient);
   return { ...response, ...(canEmail && { signInEmail: recipient.email }) };

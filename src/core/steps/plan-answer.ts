@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { hasEnded } from '../../contracts/incidents/filter.ts';
 import type { FindingRecord, Incident } from '../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { QuestionOrigin, QuestionPlan } from '../../contracts/llm/question.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import { openResource } from '../incidents/collect/readers.ts';

@@ -26,11 +26,11 @@ test('an owner explores the history, rolls back a strategy, grants autonomy and 
   await addHistory(server);
   await page.reload();
   const { successes, mitigations, failures } = MetricsReport.parse(await server.get('/api/v1/analytics/metrics'));
-  await expectScreen('overview', `${successes} worked, ${mitigations} mitigated, ${failures} failed`);
+  await expectScreen('overview', `${successes} recovered, ${mitigations} mitigated, ${failures} failed`);
   await page.getByRole('table', { name: 'Recurring causes' }).getByText('between 02:00 and 02:59').waitFor();
-  expect(await page.getByRole('main').textContent()).not.toMatch(/Self-awareness|Episodes|pod\.image/);
+  expect(await page.getByRole('main').textContent()).not.toMatch(/Review quality|pod\.image/);
   await click('tab', 'Details');
-  await page.getByText('Self-awareness').waitFor();
+  await page.getByText('Recovery rate trend').waitFor();
   await expectScreen('details', 'Nightly workload');
 
   await click('tab', 'Fixes');

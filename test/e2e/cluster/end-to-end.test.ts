@@ -265,7 +265,7 @@ describe('end to end on a real control plane', () => {
     await submit();
     const { plan } = await waitForApprovalRequest(namespace);
     expect(plan.action.params).toMatchObject({ memoryLimit: '256Mi' });
-    expect(plan.basis).toContain('worked 1 of 1 time here, where other values failed 1 time;');
+    expect(plan.basis).toContain('recovered 1 of 1 time here, where other values failed 1 time;');
   });
 
   test('the API server denies real writes from the dry-run identity', async () => {

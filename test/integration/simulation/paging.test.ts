@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';
-import type { IncidentStatus } from '../../../src/contracts/incidents/incident.ts';
+import type { IncidentStatus } from '../../../src/contracts/incidents/lifecycle.ts';
 import type { RemediationOutcome } from '../../../src/contracts/remediation/remediation.ts';
 import type { PlanStep } from '../../../src/contracts/remediation/step.ts';
 import type { Wait } from '../../../src/core/incidents/waits.ts';

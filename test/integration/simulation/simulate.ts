@@ -31,6 +31,7 @@ import { createIntermittentFault } from '../../support/server/intermittent.ts';
 import { listPendingApprovals } from '../../support/server/pending-approvals.ts';
 import { allowPreparation } from '../../support/server/plans.ts';
 import { reduceScenario } from '../../support/server/reduce-scenario.ts';
+import { watchTransitions } from '../../support/server/transitions.ts';
 import { type CrashInjector, createCrashInjector } from './crash-injector.ts';
 import { createDisturbances, type DisturbanceKind } from './disturbances.ts';
 import { formatWrite, type LastStep, listExpectedWrites, withMultiStepPlan } from './multi-step.ts';
@@ -158,6 +159,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   }
   const tokens: string[] = [];
   const violations = new Set<string>();
+  const listForbiddenTransitions = watchTransitions(database);
   const errors: string[] = [];
   const emails: EmailMessage[] = [];
   let crashes = 0;
@@ -443,6 +445,7 @@ export async function simulate(seed: number, config: SimulationOptions): Promise
   for (const message of (end && pager?.findViolations(end)) ?? []) violations.add(message);
   const appliedWrites = listAppliedWrites(demo).length;
   const events = end ? [...new Set((await loadAuditLog(store, end.id)).map(({ event }) => event))] : [];
+  for (const change of listForbiddenTransitions()) violations.add(`the lifecycle does not allow ${change}`);
   // Hundreds of seeds run in one process.
   database.close();
   demo.close();

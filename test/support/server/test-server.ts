@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import {
   type DemoCluster,
   openDemoCluster,
@@ -28,6 +28,7 @@ import { composeServer, type ServerComponents, type ServerDependencies } from '.
 import type { ServerTelemetry } from '../../../src/runtime/local/telemetry/prometheus.ts';
 import type { Worker } from '../../../src/runtime/local/worker.ts';
 import { listPendingApprovals } from './pending-approvals.ts';
+import { watchTransitions } from './transitions.ts';
 
 export const tenant = defaultTenant;
 export const webhookSecret = 'a-secret-of-these-tests';
@@ -103,9 +104,13 @@ export async function createTestServer(options: TestServerOptions = {}): Promise
   const clock = { now: () => now };
   const database = openDatabase(':memory:');
   const demo = openDemoCluster({ path: ':memory:', clock, scenarios: [scenario] });
+  const listForbiddenTransitions = watchTransitions(database);
   onTestFinished(() => {
+    // A test can store an incident in any status to begin with.
+    const forbidden = listForbiddenTransitions().filter((change) => !change.startsWith('new '));
     demo.close();
     database.close();
+    expect(forbidden, 'changes of status that the lifecycle does not allow').toEqual([]);
   });
   now = addSeconds(now, 60);
   const defaults = structuredClone(defaultConfig);

@@ -1,4 +1,5 @@
 import type { Resource } from '../../../contracts/common/resource.ts';
+import { capitalize } from '../../../contracts/common/text.ts';
 import type { SafetyRuleId, SafetyWarning } from '../../../contracts/remediation/safety.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import { computeEffect, type PlanInIncident } from './effect.ts';
@@ -112,7 +113,6 @@ const maxWarningsPerRule = 3;
 /** The ordinary words that an objection starts with. Any other is a name, which must keep its spelling. */
 const openingWord =
   /^(?:a|all|container|image|in|init|more|no|nothing|on|pod|revision|taint|the|this|version|whether) /;
-const capitalize = (word: string): string => `${word.charAt(0).toUpperCase()}${word.slice(1)}`;
 
 function toWarnings(objections: readonly (Objection & { rule: SafetyRuleId })[], limit = Infinity): SafetyWarning[] {
   return [...Map.groupBy(objections, ({ rule }) => rule)].flatMap(([rule, own]) => {

@@ -2,7 +2,7 @@ import { outcomeLabels } from '../../../contracts/api/executions.ts';
 import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
-import { hasEnded } from '../../../contracts/incidents/filter.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
   compareOperations,

@@ -1,7 +1,7 @@
 import type { ApprovalRequestView } from '../../../contracts/api/incidents.ts';
-import { describeDrift } from '../../../contracts/changes/revert.ts';
-import { toSentence } from '../../../contracts/common/text.ts';
+import { capitalize, toSentence } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
+import { getStatusName } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
@@ -20,29 +20,22 @@ export interface Progress extends Pick<IncidentOverview, 'state' | 'label'> {
   commands?: string[];
 }
 
-const noAction = 'No action is needed.';
-
-/** Derives an incident's state and the next step, with anything that a user must know before taking it. */
+/** Derives an incident's state and the next step. */
 export function describeProgress(facts: OverviewFacts): Progress {
-  let progress = describeState(facts);
-  const addNotice = (notice: string, command: string) => {
-    progress = { ...progress, text: `${notice} ${progress.text}`, commands: [command, ...(progress.commands ?? [])] };
-  };
-  // The other texts say that the plan proceeds by itself.
-  const isAsking = facts.approvalRequests.some(isOpen);
-  if (facts.isKillSwitchOn && !isAsking && progress.state !== 'verifying')
-    progress.text = 'Check why it was turned on.';
-  const [other] = facts.related;
-  if (other)
-    addNotice(
-      `Incident ${other} is already open for this ${facts.incident.diagnosis?.findings.length ? 'cause' : 'namespace'}.`,
-      formatCommand('mendgate incidents show', other),
-    );
+  const progress = describeState(facts);
+  // Every other text assumes that a plan can be approved and run.
   if (facts.isKillSwitchOn) {
-    const refusal = isAsking ? ' Plans cannot be approved until it is off.' : '';
-    addNotice(`The kill switch is on, so Mendgate changes nothing.${refusal}`, 'mendgate kill-switch status');
+    const text = 'The kill switch is on, so no plan can be approved or run. Find out why before you turn it off.';
+    return { ...progress, text, commands: ['mendgate kill-switch status', ...(progress.commands ?? [])] };
   }
-  return progress;
+  const [other] = facts.related;
+  if (other === undefined) return progress;
+  const subject = facts.incident.diagnosis?.findings.length ? 'cause' : 'namespace';
+  return {
+    ...progress,
+    text: `First check the other incident that is open for this ${subject}. ${progress.text}`,
+    commands: [formatCommand('mendgate incidents show', other), ...(progress.commands ?? [])],
+  };
 }
 
 function describeState(facts: OverviewFacts): Progress {
@@ -60,84 +53,66 @@ function describeState(facts: OverviewFacts): Progress {
 
 /** Of several plans, the one that needs a user decides the state. */
 function describeActive(facts: OverviewFacts): Progress {
-  const plans = listCurrentPlans(facts).filter(({ remediation }) => remediation.status !== 'ended');
   const requests = facts.approvalRequests.filter(isOpen);
   const [request] = requests;
   const asked = facts.proposals.find(({ id }) => id === request?.proposal);
   if (request && asked) {
-    const { label, text } = describeRequest(request, asked.plan);
-    const others = requests.length > 1 ? ` ${requests.length} requests are waiting in total.` : '';
+    const { label, text, note } = describeRequest(request, asked.plan);
+    const others = requests.length > 1 && `${requests.length} requests are waiting in total.`;
     const commands = requests.slice(0, 3).map(({ code }) => formatCommand('mendgate approvals show', code));
     const blocker = requests.find((item) => item.blocker)?.blocker;
-    return { state: 'pending', label, text: (blocker ?? text) + others, commands };
+    return { state: 'pending', label, text: blocker ?? [text, note || others].filter(Boolean).join(' '), commands };
   }
   if (facts.incident.review)
     return { state: 'pending', label: 'Needs a triage review', text: 'Confirm or correct the triage to continue.' };
-  const find = (status: CurrentPlan['remediation']['status']) =>
-    plans.find(({ remediation }) => remediation.status === status);
+  const plans = listCurrentPlans(facts);
+  const find = (status: Remediation['status']) => plans.find(({ remediation }) => remediation.status === status);
   const [running, verifying, waiting] = [find('running'), find('verifying'), find('waiting') ?? find('planning')];
   if (running) return describeRunning(facts, running);
-  if (verifying) {
-    if (verifying.proposal.stopRequest?.type === 'roll_back') return describeRunning(facts, verifying);
-    const check = facts.verifications.get(verifying.proposal.id);
-    // The remediation keeps its status until the next attempt starts or it ends.
-    if (check?.verdict === 'not_recovered')
-      return {
-        state: 'investigating',
-        label: check.effect === 'better' ? 'Fix was not enough' : 'Fix did not help',
-        text: 'Mendgate is deciding what to do next. No action is needed yet.',
-      };
-    const text = facts.canQuote && check?.checks ? check.message : 'Mendgate is checking whether the fix worked.';
-    return { state: 'verifying', label: 'Verifying recovery', text: `${text} No action is needed yet.` };
-  }
-  const approved = facts.approvalRequests.find(
-    (item) =>
-      item.proposal === waiting?.proposal.id && item.status === 'approved' && waiting.remediation.status === 'waiting',
-  );
-  if (approved?.schedule) {
-    const text = `The plan starts ${formatSchedule(approved.schedule)}. Until then, it can be canceled.`;
-    return { state: 'pending', label: 'Scheduled', text };
-  }
-  if (waiting?.remediation.quietSince) {
-    const text = `The target is healthy at the moment. The plan starts if the problem shows again. ${noAction}`;
-    return { state: 'pending', label: 'Queued', text };
-  }
-  if (waiting?.remediation.blockedSince)
-    return {
-      state: 'pending',
-      label: 'Queued',
-      text: `The plan starts when another change to the same resource has ended. ${noAction}`,
-    };
-  if (
-    waiting &&
-    (approved || (waiting.proposal.policy?.verdict === 'allow' && !facts.verifications.has(waiting.proposal.id)))
-  )
-    return {
-      state: 'pending',
-      label: 'Approved',
-      text: `"${waiting.proposal.plan.title}" starts as soon as maintenance windows and freezes allow. ${noAction}`,
-    };
-  return plans.length > 0
-    ? {
-        state: 'investigating',
-        label: 'Preparing a fix',
-        text: 'Mendgate is checking a plan. No action is needed yet.',
-      }
-    : { state: 'investigating', label: 'Investigating', text: 'Mendgate is investigating. No action is needed yet.' };
+  if (verifying) return describeVerifying(facts, verifying);
+  if (waiting) return describeWaiting(facts, waiting);
+  return { state: 'investigating', label: 'Investigating', text: 'Wait while Mendgate looks for the cause.' };
 }
 
-function describeRequest(request: ApprovalRequestView, plan: Plan): Pick<Progress, 'label' | 'text'> {
+function describeVerifying(facts: OverviewFacts, plan: CurrentPlan): Progress {
+  if (plan.proposal.stopRequest?.type === 'roll_back') return describeRunning(facts, plan);
+  const check = facts.verifications.get(plan.proposal.id);
+  // The remediation keeps its status until the next attempt starts or it ends.
+  if (check?.verdict === 'not_recovered') {
+    const label = check.effect === 'better' ? 'Fix was not enough' : 'Fix did not help';
+    return { state: 'investigating', label, text: 'Wait while Mendgate decides what to try next.' };
+  }
+  const latest = facts.canQuote && check?.checks ? ` ${check.message}` : '';
+  return { state: 'verifying', label: 'Verifying recovery', text: `Wait while Mendgate verifies the fix.${latest}` };
+}
+
+function describeWaiting(facts: OverviewFacts, { remediation, proposal }: CurrentPlan): Progress {
+  const pending = (label: string, text: string): Progress => ({ state: 'pending', label, text });
+  const approved = facts.approvalRequests.find(
+    (item) => item.proposal === proposal.id && item.status === 'approved' && remediation.status === 'waiting',
+  );
+  if (approved?.schedule)
+    return pending('Scheduled', `Wait for the plan to start ${formatSchedule(approved.schedule)}, or cancel it.`);
+  if (remediation.quietSince)
+    return pending('Queued', 'Wait: the target is healthy at the moment, and the plan starts if it fails again.');
+  if (remediation.blockedSince) return pending('Queued', 'Wait for another change to the same resource to end.');
+  if (approved || (proposal.policy?.verdict === 'allow' && !facts.verifications.has(proposal.id)))
+    return pending('Approved', 'Wait for the plan, which starts as soon as no freeze blocks it.');
+  return { state: 'investigating', label: 'Preparing a fix', text: 'Wait while Mendgate checks a plan.' };
+}
+
+function describeRequest(request: ApprovalRequestView, plan: Plan) {
   const { confirmation, approvals, requiredApprovals, expiresAt } = request;
   const name = `"${plan.title}"`;
   if (confirmation) {
-    const fallback = `Without an answer by ${formatUtcMinute(expiresAt)}, the default applies: "${confirmation.expired.label}".`;
-    return { label: 'Needs a decision', text: `Decide how ${name} continues. ${fallback}` };
+    const note = `Without an answer by ${formatUtcMinute(expiresAt)}, the default applies: "${confirmation.expired.label}".`;
+    return { label: 'Needs a decision', text: `Decide how ${name} continues.`, note };
   }
   if (plan.inputs) return { label: 'Needs input', text: `Enter the values that ${name} needs.` };
   if (request.status === 'info_needed')
-    return { label: 'Needs an answer', text: `Answer the approver's question about ${name}.` };
-  const votes = requiredApprovals > 1 ? ` It has ${approvals.length} of ${requiredApprovals} approvals.` : '';
-  return { label: 'Needs approval', text: `Approve or reject ${name}.${votes}` };
+    return { label: 'Needs an answer', text: `Approve or reject ${name}, or wait for the answer to the question.` };
+  const note = requiredApprovals > 1 && `It has ${approvals.length} of ${requiredApprovals} approvals.`;
+  return { label: 'Needs approval', text: `Approve or reject ${name}.`, note };
 }
 
 function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPlan): Progress {
@@ -154,33 +129,27 @@ function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPla
     return { state: 'running', label, text: toSentence(text) };
   }
   return proposal.stopRequest || own.some(({ direction }) => direction === 'rollback')
-    ? { state: 'running', label: 'Rolling back', text: 'Mendgate is undoing the change. No action is needed yet.' }
-    : { state: 'running', label: 'Applying the fix', text: 'Mendgate is running the plan. No action is needed yet.' };
+    ? { state: 'running', label: 'Rolling back', text: 'Wait while Mendgate undoes the change.' }
+    : { state: 'running', label: 'Applying the fix', text: 'Wait while Mendgate applies the fix.' };
 }
 
 function describeClosed(facts: OverviewFacts): Progress {
   const { mergedInto, closedAs } = facts.incident;
-  if (mergedInto === undefined)
-    return {
-      state: 'closed',
-      label:
-        closedAs === 'false_positive'
-          ? 'False positive'
-          : closedAs === 'resolved' && listUnprovenFixes(facts).length > 0
-            ? unrelatedLabel
-            : 'Closed',
-      ...describeFollowUp(facts),
-    };
-  const text = `Follow incident ${mergedInto}, which has taken over the alerts.`;
-  return { state: 'closed', label: 'Merged', text, commands: [formatCommand('mendgate incidents show', mergedInto)] };
+  if (mergedInto !== undefined) {
+    const text = 'Follow the incident that has taken over the alerts.';
+    return { state: 'closed', label: 'Merged', text, commands: [formatCommand('mendgate incidents show', mergedInto)] };
+  }
+  const isUnrelated = closedAs === 'resolved' && listUnprovenFixes(facts).length > 0;
+  const label = closedAs === 'false_positive' ? 'False positive' : isUnrelated ? unrelatedLabel : 'Closed';
+  return { state: 'closed', label, ...describeFollowUp(facts) };
 }
 
 const unrelatedLabel = 'Ended for another reason';
 
 function labelRecovery(facts: OverviewFacts): string {
   const recoveries = listCurrentPlans(facts).flatMap(({ remediation }) => remediation.recovery ?? []);
-  if (recoveries.includes('mitigated')) return 'Mitigated';
-  return recoveries.includes('unrelated') && !recoveries.includes('fixed') ? unrelatedLabel : 'Recovered';
+  const isUnrelated = recoveries.length > 0 && recoveries.every((recovery) => recovery === 'unrelated');
+  return isUnrelated ? unrelatedLabel : capitalize(getStatusName(facts.incident));
 }
 
 const listPlans = (
@@ -199,23 +168,40 @@ const listUnprovenFixes = (facts: OverviewFacts): Plan[] =>
       recovery === 'unrelated' || (outcome === 'kept' && facts.verifications.get(proposal)?.effect === 'same'),
   );
 
-/** A patch of a live object lasts only until its manifest is applied again. A restart leaves nothing to keep. */
+/** Returns the two most important things that are left to do after an incident has ended. */
 function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'commands'> {
   const unproven = listUnprovenFixes(facts);
   const fixes = listPlans(
     facts,
     ({ id, outcome }) => outcome === 'kept' || (outcome === 'recovered' && facts.incident.remediations.includes(id)),
   ).filter((plan) => !unproven.includes(plan));
-  // A mitigation does not belong in the manifests. The fix for its cause does.
-  const lasting = fixes.filter(({ remainingCause }) => remainingCause === undefined);
-  const commands = lasting.flatMap(({ reverses }) => reverses?.command ?? []);
   const temporary = listControls(facts).filter(
     ({ type, id }) =>
       type === 'undo' &&
       facts.remediations.some((item) => item.proposal === id && item.outcome === 'recovered') &&
       facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
   );
-  const isOnlyInCluster = lasting
+  const cause = fixes.findLast(({ remainingCause }) => remainingCause)?.remainingCause;
+  const advice = [
+    hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
+    cause && `Fix the cause, or the problem can return: ${cause}.`,
+    // A mitigation does not belong in the manifests. The fix for its cause does.
+    describeSourceChange(fixes.filter(({ remainingCause }) => remainingCause === undefined)),
+    temporary.length > 0 && `Undo ${quoteTitles(temporary)} when you no longer need the change.`,
+    unproven.length > 0 && `Consider undoing ${quoteTitles(unproven)}, because nothing shows that the change helped.`,
+  ].filter(Boolean);
+  const commands = temporary.map(({ id }) => formatCommand('mendgate incidents undo', facts.incident.id, id));
+  return { text: advice.slice(0, 2).join(' ') || 'No action is needed.', commands };
+}
+
+const quoteTitles = (plans: readonly { title: string }[]): string =>
+  plans.map(({ title }) => `"${title}"`).join(' and ');
+
+/** A change to a live object lasts only until its source is deployed again. A restart leaves nothing to keep. */
+function describeSourceChange(fixes: readonly Plan[]): string | undefined {
+  const stack = fixes.find(({ reverses }) => reverses?.stack)?.reverses?.stack;
+  if (stack) return `Undo the change in the source of stack ${stack} too, or its next deployment can undo the fix.`;
+  const isOnlyInCluster = fixes
     .flatMap(({ steps }) => steps)
     .some(
       (step) =>
@@ -223,17 +209,11 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
         step.ref.namespace !== undefined &&
         step.changes.some(({ path }) => !/template.metadata.annotations/.test(path)),
     );
-  const advice = [
-    ...fixes.map(({ remainingCause }) => remainingCause && `The problem can return, because ${remainingCause}.`),
-    ...temporary.map(({ title }) => `"${title}" is temporary: undo it when it is no longer needed.`),
-    isOnlyInCluster &&
-      `${commands.length > 0 ? `Undo the release at its source too: ${commands.join('; ')}` : 'Make the same change in your manifests'}. It was made in the cluster, so the next deployment can undo it.`,
-    ...new Set(lasting.map(({ reverses }) => reverses?.stack && describeDrift(reverses.stack))),
-    ...unproven.map(({ title }) => `Nothing shows that "${title}" was needed. If it was not, undo it.`),
-    hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
-  ];
-  const undos = temporary.map(({ id }) => `${formatCommand('mendgate incidents undo', facts.incident.id)} ${id}`);
-  return { text: advice.filter(Boolean).join(' ') || noAction, ...(undos.length > 0 && { commands: undos }) };
+  if (!isOnlyInCluster) return undefined;
+  // That command changes the target without an approval, so it cannot be one of the overview's.
+  return fixes.some(({ reverses }) => reverses?.command)
+    ? 'Undo the release at its source with the command in the plan, or the next deployment can undo the fix.'
+    : 'Make the same change in your manifests, or the next deployment can undo it.';
 }
 
 function hasLeftovers({ proposals, remediations, operations }: OverviewFacts): boolean {

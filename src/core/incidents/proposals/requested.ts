@@ -1,6 +1,6 @@
 import type { Json } from '../../../contracts/common/json.ts';
-import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { keys } from '../../platform/store/keys.ts';
 import { loadItem } from '../../platform/store/read.ts';

@@ -1,6 +1,6 @@
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
-import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { Answer, Rediagnosis } from '../../../contracts/incidents/rediagnosis.ts';
 import { hasFiringAlerts } from '../../alerts/incoming.ts';
 import { findLatestChange } from '../../evidence/history/list-changes.ts';

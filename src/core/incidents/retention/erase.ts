@@ -3,8 +3,8 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
 import { type AuditEntryDraft, eraseEntry, tenantLogId } from '../../../contracts/incidents/audit-log.ts';
-import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { describeErasure } from '../../platform/store/audit-chain.ts';
 import { buildLogWrites, commit } from '../../platform/store/commit.ts';

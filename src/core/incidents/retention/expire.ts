@@ -2,8 +2,8 @@
 
 import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import { tenantLogId } from '../../../contracts/incidents/audit-log.ts';
-import { hasEnded } from '../../../contracts/incidents/filter.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { loadTenants } from '../../platform/access/tenancy/tenants.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store, Write } from '../../platform/ports/storage.ts';

@@ -2,7 +2,7 @@ import { gammaln, median, sum } from 'simple-statistics';
 import type { Comparison, Pattern, PatternReport, StrategyResult } from '../../../contracts/api/analytics.ts';
 import { compareByTime, type Instant, toMillis } from '../../../contracts/common/time.ts';
 import type { Episode } from '../../../contracts/learning/episode.ts';
-import { formatRecord } from '../../../contracts/learning/format.ts';
+import { formatFix, formatRecord } from '../../../contracts/learning/format.ts';
 import { getCause } from '../../diagnosis/causes/registry.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -143,7 +143,7 @@ function compareStrategies(cause: string, episodes: readonly Episode[]): Compari
     results.slice(index + 1).map((second): Comparison => {
       const attempts = first.attempts + second.attempts;
       const oneSided = testOverlap(first.successes, attempts, first.successes + second.successes, first.attempts);
-      const message = `${first.name} fixed ${formatRecord(first)}; ${second.name} fixed ${formatRecord(second)}`;
+      const message = `${formatFix(first.name)} recovered ${formatRecord(first)}; ${formatFix(second.name)} recovered ${formatRecord(second)}`;
       // Doubled, because the data chose the direction.
       return { kind: 'strategy', cause, first, second, message, pValue: Math.min(1, 2 * oneSided), ...uncorrected };
     }),

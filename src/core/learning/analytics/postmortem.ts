@@ -4,7 +4,7 @@ import { formatAwsLocation, formatResource } from '../../../contracts/common/res
 import { normalizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { AuditEntry, EventName } from '../../../contracts/incidents/audit-log.ts';
-import { getStatusName } from '../../../contracts/incidents/incident.ts';
+import { attemptLabels, getStatusName, hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import { hasFailed } from '../../../contracts/learning/episode.ts';
 import { formatRate, formatSeconds } from '../../../contracts/learning/format.ts';
 
@@ -60,7 +60,7 @@ export function measureDurations({ incident, alerts }: IncidentDetails, log: rea
 /** Drafts a postmortem in Markdown. It states only what was recorded, and marks the rest for the author. */
 export function draftPostmortem(details: IncidentDetails, log: readonly AuditEntry[]): string {
   const { incident } = details;
-  const isOver = incident.status === 'recovered' || incident.status === 'closed';
+  const isOver = hasEnded(incident.status);
   const sections = {
     Summary: describeSummary(details, measureDurations(details, log)),
     Impact: describeImpact(details),
@@ -151,7 +151,7 @@ function describePlans({ proposals, episodes = [] }: IncidentDetails): string[] 
   const plans = proposals.toSorted((a, b) => secondsBetween(b.createdAt, a.createdAt) || a.attempt - b.attempt);
   const blocks = plans.flatMap(({ id, plan, status }, index) => {
     const episode = episodes.find((item) => item.id === id);
-    const outcome = episode ? [`Outcome: ${episode.outcome.replace('_', ' ')} (${episode.observation.message})`] : [];
+    const outcome = episode ? [`Outcome: ${attemptLabels[episode.outcome].name} (${episode.observation.message})`] : [];
     return [
       `### Plan ${index + 1}: ${escapeText(plan.title)}`,
       formatList([`Status: ${status}`, `Basis: ${plan.basis}`, ...outcome]),

@@ -7,7 +7,7 @@ import type {
   SendResult,
 } from '../../../contracts/channels/delivery.ts';
 import { addSeconds } from '../../../contracts/common/time.ts';
-import { hasEnded } from '../../../contracts/incidents/filter.ts';
+import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { isUnseenEscalation } from '../../incidents/status.ts';
 import type { Ports } from '../../platform/ports/ports.ts';

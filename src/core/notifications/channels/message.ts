@@ -3,9 +3,10 @@ import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { summarizeChanges } from '../../../contracts/changes/report.ts';
 import type { Channel } from '../../../contracts/channels/channel.ts';
 import type { ChannelMessage, Notification } from '../../../contracts/channels/delivery.ts';
-import { sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
+import { capitalize, sanitizeLine, sanitizeText, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import { getStatusName, type Incident } from '../../../contracts/incidents/incident.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import { getStatusName, planLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
 import { describePlan } from '../../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../../contracts/remediation/dry-run.ts';
@@ -39,16 +40,6 @@ type Facts = Record<string, string | readonly string[] | undefined>;
 /** Slack allows 3,000 characters in a block. */
 const maxChangeLength = 2800;
 
-const requestHeadings: Record<ApprovalRequest['status'], string> = {
-  pending: 'Approval needed',
-  info_needed: 'Question asked',
-  approved: 'Approved',
-  rejected: 'Rejected',
-  expired: 'Expired without a decision',
-  superseded: 'Replaced by another plan',
-  withdrawn: 'Withdrawn',
-};
-
 /** Returns what channels are selected by. An incident without triage has the severity of its escalation, or medium. */
 export const getRoutingFacts = ({ project, triage, notified }: Incident) => ({
   project: project ?? null,
@@ -76,6 +67,7 @@ export function summarizeIncident({ incident, waits }: IncidentSnapshot): NonNul
     ...getRoutingFacts(incident),
     location: sanitize(location.filter(Boolean).join('/')),
     status: incident.status,
+    ...(getStatusName(incident) === 'mitigated' && { isMitigated: true }),
     isAcknowledged: incident.acknowledged !== undefined,
     needsDecision: waits.length > 0,
     ...(incident.mergedInto !== undefined && { mergedInto: incident.mergedInto }),
@@ -199,7 +191,7 @@ async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: Ap
     Note: fits ? undefined : 'The plan is too long to show. Review it in Mendgate.',
   });
   return {
-    title: sanitize(`${requestHeadings[status]}: ${plan.title}`),
+    title: sanitize(`${capitalize(planLabels[status].name)}: ${plan.title}`),
     facts: [...facts, ...others],
     change,
     approval: { name, planHash, status, choices: listChoices(details) },

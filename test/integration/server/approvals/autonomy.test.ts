@@ -89,7 +89,7 @@ test('only its own eligible successes make a fix known, and any setback on the r
   const recurrence = { at: now, incident: 'later', wasFixUndone: false };
   await record();
   await record(await record({ ...success, outcome: 'recurred', recurrence }));
-  expect(await explain()).toContain('did not last');
+  expect(await explain()).toContain('recurred');
   expect(await listSolutions(server.ports.store, problem)).toMatchObject([{ uses: 3, successes: 2 }]);
   await record();
   await record({ decision: 'rejected', outcome: 'not_run' });

@@ -109,6 +109,6 @@ test('a postmortem has the cause, fix and durations, and quoted text cannot add 
     recoverySeconds: secondsBetween(openedAt, closedAt),
   });
   const html = await marked(await run('incidents', 'postmortem', request.incident));
-  expect(html).toMatch(/Root cause.*OOMKilled.*Outcome: success.*language-diff.*Decision \(ada\).*\| last<\/td>/s);
+  expect(html).toMatch(/Root cause.*OOMKilled.*Outcome: recovered.*language-diff.*Decision \(ada\).*\| last<\/td>/s);
   expect(html).not.toMatch(/<img|<script|not resolved/);
 });

@@ -8,7 +8,7 @@ import { ChangeList } from '../../../../src/contracts/api/changes.ts';
 import { DemoScenario } from '../../../../src/contracts/api/demo.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { redactionSecretName } from '../../../../src/contracts/deployment/clusters.ts';
-import { getStatusName } from '../../../../src/contracts/incidents/incident.ts';
+import { getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest } from '../../../../src/contracts/remediation/remediation.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
 import { type HttpTestServer, startTestServer } from '../../../support/server/http.ts';
@@ -124,6 +124,10 @@ test('a rollback that leaves the blamed change is shown as a mitigation, and doe
 
   const details = IncidentDetails.parse(await read(`incidents/${first.incident}`));
   expect(getStatusName(details.incident)).toBe('mitigated');
+  expect(await read('incidents?status=mitigated')).toMatchObject({
+    items: [{ status: 'recovered', isMitigated: true }],
+  });
+  expect(await read('incidents?status=recovered')).toMatchObject({ items: [] });
   expect(formatIncident(details, 'mendgate')).not.toMatch(/recovered:|manifests/);
   expect(details.overview.next.text).toContain('ConfigMap checkout-config stays in place');
   expect(server.mailbox.at(-1)?.subject).toContain('Mitigated');

@@ -223,12 +223,17 @@ test.for<[string, Parts, object]>([
   [
     'the kill switch, beside a related incident',
     { request: {}, facts: { isKillSwitchOn: true, related: ['J'] } },
-    next('changes nothing. Incident J is already open for this namespace. Check why it was turned on.'),
+    next('The kill switch is on'),
   ],
   [
-    'the kill switch, which refuses approvals',
-    { request: { status: 'pending' }, facts: { isKillSwitchOn: true } },
-    next('changes nothing. Plans cannot be approved until it is off.'),
+    'a related incident',
+    { incident: { status: 'open' }, remediation: { status: 'ended' }, facts: { related: ['J'] } },
+    {
+      next: {
+        text: 'First check the other incident that is open for this namespace. Wait while Mendgate looks for the cause.',
+        commands: ['mendgate incidents show J'],
+      },
+    },
   ],
   [
     'a merged incident',
@@ -264,10 +269,26 @@ test.for<[string, Parts, object]>([
     },
     {
       next: {
-        text: expect.stringMatching(/"Scale" is temporary: undo it when it is no longer needed\.$/),
+        text: 'Fix the cause, or the problem can return: the load stays. Undo "Scale" when you no longer need the change.',
         commands: ['mendgate incidents undo I p'],
       },
     },
+  ],
+  [
+    'a reverted release, whose command would change the target without an approval',
+    {
+      ...recovered,
+      proposal: {
+        plan: {
+          title: 'Revert',
+          rootCause: 'a bad release',
+          action: { id: 'change.revert' },
+          reverses: { command: 'helm rollback cart 41' },
+          steps: [{ type: 'kubernetes.patch', ref: { namespace: 'shop' }, changes: [{ path: '/data/url' }] }],
+        },
+      },
+    },
+    { next: { text: expect.stringMatching(/^Undo the release at its source [^.\d]+\.$/), commands: [] } },
   ],
   [
     'an approval whose request cannot be read',

@@ -1,5 +1,6 @@
 import type { ProposalProgress, SubmissionStatus } from '../../../../contracts/api/submissions.ts';
 import type { Incident } from '../../../../contracts/incidents/incident.ts';
+import { getPlanLabel, isSettled, planLabels } from '../../../../contracts/incidents/lifecycle.ts';
 import type { ApprovalRequest, Proposal, Remediation } from '../../../../contracts/remediation/remediation.ts';
 import { assessQuorum, loadRoster, type Roster } from '../../../approvals/quorum.ts';
 import { deriveApprovalId, formatApprovalName, isOpen } from '../../../approvals/requests.ts';
@@ -19,6 +20,7 @@ const describeNewProposal = ({ id, remediation, plan }: Proposal): ProposalProgr
   risk: plan.action.risk,
   diff: plan.diff,
   status: 'checking',
+  label: planLabels.planning.name,
   reason: 'waiting for the dry run',
   approvedBy: [],
 });
@@ -71,7 +73,7 @@ export async function loadSubmissionStatus(
       const request = (await loadItem(store, schemas.approvalRequest, key))?.value;
       return {
         ...describeNewProposal(proposal.value),
-        status: getStatus(remediation.value, request),
+        ...describeStatus(remediation.value, request),
         reason: remediation.value.reason,
         ...(request && { approvalRequest: formatApprovalName(request), approvedBy: request.approvals }),
         ...(request?.status === 'info_needed' && { question: request.question }),
@@ -79,16 +81,18 @@ export async function loadSubmissionStatus(
       };
     }),
   );
-  const done = status === 'recovered' || status === 'closed' || status === 'escalated';
   // A plan that is not verified closes its incident only if it had no symptom to end.
   const wereApplied =
     proposals.length > 0 && proposals.every((item) => item.status === 'recovered' || item.status === 'unverified');
   const succeeded = status === 'recovered' || (status === 'closed' && closedAs === undefined && wereApplied);
-  return { incident, project, done, succeeded, proposals };
+  return { incident, project, done: isSettled(status), succeeded, proposals };
 }
 
-function getStatus({ status, outcome }: Remediation, request: ApprovalRequest | undefined): ProposalProgress['status'] {
-  if (status === 'ended') return outcome;
-  if (status === 'running' || status === 'verifying') return status;
-  return request === undefined || request.status === 'superseded' ? 'checking' : request.status;
+/** Until a plan starts, it has the status of its approval request. */
+function describeStatus(remediation: Remediation, request: ApprovalRequest | undefined) {
+  const { status, outcome } = remediation;
+  if (status !== 'planning' && status !== 'waiting')
+    return { status: status === 'ended' ? outcome : status, label: getPlanLabel(remediation).name };
+  if (request === undefined || request.status === 'superseded') return {};
+  return { status: request.status, label: planLabels[request.status].name };
 }

@@ -1,0 +1,124 @@
+// The statuses that an incident and its plans pass through, and the one name that users see for each. The section on
+// statuses in docs/reference/incidents.md is generated from this file.
+
+import * as z from 'zod';
+import { nameSchema } from '../common/schema-names.ts';
+import type { Episode } from '../learning/episode.ts';
+import type { ApprovalStatus, OperationRecord, Remediation } from '../remediation/remediation.ts';
+
+/** The stored status of an incident. `getStatusName` returns the one that users see. */
+export const IncidentStatus = z.enum(['open', 'waiting', 'running', 'recovered', 'escalated', 'closed']);
+export type IncidentStatus = z.infer<typeof IncidentStatus>;
+nameSchema({ IncidentStatus }, 'The lifecycle status of an incident.');
+
+/** The statuses that each status can change to. The tests check every write of an incident against this table. */
+export const transitions: Record<IncidentStatus | 'new', readonly IncidentStatus[]> = {
+  new: ['open', 'escalated'],
+  open: ['waiting', 'running', 'escalated', 'closed'],
+  waiting: ['open', 'running', 'recovered', 'escalated', 'closed'],
+  running: ['open', 'waiting', 'recovered', 'escalated', 'closed'],
+  recovered: ['open', 'escalated'],
+  escalated: ['open', 'recovered', 'closed'],
+  closed: ['open', 'escalated'],
+};
+
+/** What each stored status is in the API's other views: the status of the attempts, and the step that it fixes, if any. */
+export const statusViews = {
+  open: { loop: 'running', step: undefined, success: null, requiresHuman: false },
+  waiting: { loop: 'waiting', step: undefined, success: null, requiresHuman: true },
+  running: { loop: 'running', step: undefined, success: null, requiresHuman: false },
+  recovered: { loop: 'complete', step: 'completed', success: true, requiresHuman: false },
+  escalated: { loop: 'complete', step: 'error', success: false, requiresHuman: true },
+  closed: { loop: 'complete', step: 'completed', success: false, requiresHuman: false },
+} as const satisfies Record<IncidentStatus, object>;
+
+/** Whether Mendgate has stopped working on an incident with this status, because it has ended or is escalated. */
+export const isSettled = (status: IncidentStatus): boolean => statusViews[status].loop === 'complete';
+
+/** Whether an incident with this status needs no more work. An escalated incident still does. */
+export const hasEnded = (status: IncidentStatus): boolean => statusViews[status].step === 'completed';
+
+/** How a status is shown. The tone selects its color and icon. */
+export interface StatusLabel {
+  name: string;
+  tone: 'in-progress' | 'pending' | 'success' | 'info' | 'warning' | 'error' | 'stopped';
+  meaning: string;
+}
+
+const label = (name: string, tone: StatusLabel['tone'], meaning: string): StatusLabel => ({ name, tone, meaning });
+
+/** The statuses of an incident that users see and filter by. */
+export const StatusName = z.enum(['open', 'waiting', 'running', 'recovered', 'mitigated', 'escalated', 'closed']);
+export type StatusName = z.infer<typeof StatusName>;
+
+/** The label of each status of an incident. */
+export const incidentLabels = {
+  open: label('open', 'in-progress', 'Mendgate is investigating or preparing a fix'),
+  waiting: label('waiting', 'pending', 'A decision is needed, or an approved fix has not started'),
+  running: label('running', 'in-progress', 'A fix is being applied or verified'),
+  recovered: label('recovered', 'success', 'The symptoms ended after a fix, and stayed away'),
+  mitigated: label('mitigated', 'info', 'The symptoms ended, but their cause remains'),
+  escalated: label('escalated', 'error', 'A user has to take over'),
+  closed: label('closed', 'stopped', 'The incident ended without a verified fix'),
+} satisfies Record<StatusName, StatusLabel>;
+
+/** Returns the status of an incident that users see. */
+export const getStatusName = (incident: { status: IncidentStatus; isMitigated?: true | undefined }): StatusName =>
+  incident.status === 'recovered' && incident.isMitigated ? 'mitigated' : incident.status;
+
+/** The progress or outcome of a remediation, or the status of its approval request. */
+type PlanStatus = Exclude<Remediation['status'], 'ended'> | Remediation['outcome'] | ApprovalStatus | 'mitigated';
+
+/** The label of each status of a plan. */
+export const planLabels = {
+  planning: label('checking', 'in-progress', 'Mendgate is checking the plan'),
+  waiting: label('waiting', 'pending', 'The plan has not started yet'),
+  pending: label('approval needed', 'pending', 'An approver has to decide'),
+  info_needed: label('question asked', 'pending', 'An approver is waiting for an answer'),
+  approved: label('approved', 'success', 'The plan starts as soon as nothing blocks it'),
+  running: label('running', 'in-progress', 'The fix is being applied'),
+  verifying: label('verifying', 'in-progress', 'The fix was applied, and Mendgate is verifying recovery'),
+  recovered: incidentLabels.recovered,
+  mitigated: incidentLabels.mitigated,
+  unverified: label('applied, not verified', 'warning', 'The fix is in effect, and nothing shows whether it helped'),
+  kept: label('not enough', 'warning', 'The fix did not end the incident, but stays in effect'),
+  recurred: label('recurred', 'warning', 'The problem returned while the fix was in effect'),
+  rolled_back: label('rolled back', 'warning', 'The fix was applied and then undone'),
+  failed: label('failed', 'error', 'The plan could not be completed, or did not help'),
+  refused: label('refused', 'error', 'The plan did not pass the safety check, the dry run or the policy'),
+  stopped: label('stopped', 'stopped', 'The kill switch stopped the plan'),
+  rejected: label('rejected', 'stopped', 'An approver rejected the plan'),
+  expired: label('expired without a decision', 'stopped', 'Nobody decided in time'),
+  superseded: label('replaced by another plan', 'stopped', 'The plan was edited, or conditions changed'),
+  withdrawn: label('withdrawn', 'stopped', 'The plan is no longer needed'),
+} satisfies Record<PlanStatus, StatusLabel>;
+
+/** Returns the label of a remediation's outcome or, until it has one, of its progress. */
+export function getPlanLabel({ status, outcome, recovery }: Pick<Remediation, 'status' | 'outcome' | 'recovery'>) {
+  if (outcome === 'pending' && status !== 'ended') return planLabels[status];
+  return planLabels[outcome === 'recovered' && recovery === 'mitigated' ? recovery : outcome];
+}
+
+/** The label of each outcome that an attempt is counted as in the history of fixes. */
+export const attemptLabels = {
+  success: planLabels.recovered,
+  mitigated: planLabels.mitigated,
+  failure: planLabels.failed,
+  recurred: planLabels.recurred,
+  unknown: label('result unknown', 'warning', 'Nothing shows that the attempt helped or failed'),
+  not_run: label('not run', 'stopped', 'The plan was not approved'),
+} satisfies Record<Episode['outcome'], StatusLabel>;
+
+/** The label of each status of a plan's step. */
+export const stepLabels = {
+  not_started: label('not started', 'stopped', 'The plan has not reached the step'),
+  started: label('running', 'in-progress', 'The step has started'),
+  pending: label('waiting', 'in-progress', 'The step is waiting for something else, such as a merge'),
+  done: label('done', 'success', 'The step was completed'),
+  already_done: label('already applied', 'success', 'The change was already in effect'),
+  not_needed: label('skipped', 'stopped', 'Its condition was false, or a user skipped it'),
+  skipped: label('canceled', 'stopped', 'The step was called off, and changed nothing'),
+  refused: label('failed, nothing changed', 'error', 'The target refused the step'),
+  failed: label('failed', 'error', 'The step failed, and may have changed something'),
+  unknown: label('result unknown', 'warning', 'The step may or may not have taken effect'),
+} satisfies Record<OperationRecord['outcome'] | 'not_started', StatusLabel>;
