@@ -1,4 +1,11 @@
-import { incidentLabels, planLabels, type StatusLabel, transitions, attemptLabels, stepLabels } from '../src/contracts/incidents/lifecycle.ts';
+import {
+  attemptLabels,
+  incidentLabels,
+  planLabels,
+  type StatusLabel,
+  stepLabels,
+  transitions,
+} from '../src/contracts/incidents/lifecycle.ts';
 import { listCausesFixedBy } from '../src/core/diagnosis/causes/derive.ts';
 // Usage: node tools/generate-docs.ts [--check]
 // Generates part of docs/reference/, and the Helm chart's RBAC rules, from the source code.

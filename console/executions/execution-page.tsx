@@ -30,7 +30,7 @@ export function ExecutionPage(): ReactNode {
     queryFn: ({ signal }) => api.call('get-execution', { params: { incident, execution }, signal }),
     // Events announce the start and end of a step, but not its output.
     refetchInterval: ({ state }) =>
-      state.data?.steps.some(({ outcome }) => indicators[outcome] === 'in-progress') ? 1000 : idleMs,
+      state.data?.steps.some(({ outcome }) => stepLabels[outcome].tone === 'in-progress') ? 1000 : idleMs,
   });
   return (
     <QueryContent query={query} label="The execution" lines={8}>

@@ -114,7 +114,7 @@ export const stepLabels = {
   not_started: label('not started', 'stopped', 'The plan has not reached the step'),
   started: label('running', 'in-progress', 'The step has started'),
   pending: label('waiting', 'in-progress', 'The step is waiting for something else, such as a merge'),
-  done: label('done', 'success', 'The step was completed'),
+  done: label('succeeded', 'success', 'The step was completed'),
   already_done: label('already applied', 'success', 'The change was already in effect'),
   not_needed: label('skipped', 'stopped', 'Its condition was false, or a user skipped it'),
   skipped: label('canceled', 'stopped', 'The step was called off, and changed nothing'),

@@ -1,8 +1,7 @@
-import { outcomeLabels } from '../../../contracts/api/executions.ts';
 import { toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { compareByTime, formatUtcMinute } from '../../../contracts/common/time.ts';
 import { describeStopRequest } from '../../../contracts/incidents/control.ts';
-import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
+import { hasEnded, stepLabels } from '../../../contracts/incidents/lifecycle.ts';
 import {
   awaitsOtherFault,
   compareOperations,
@@ -149,7 +148,7 @@ function describeFinalStep(attempt: Attempt, record: OperationRecord): Sentences
   const { title, outcome, message } = record;
   if (outcome === 'not_needed') return [];
   const hasProblem = record.completedAt !== undefined && !hasSucceeded(record);
-  return [`${title} (${outcomeLabels[outcome]}).`, hasProblem && quote(attempt, message)];
+  return [`${title} (${stepLabels[outcome].name}).`, hasProblem && quote(attempt, message)];
 }
 
 /** Says which answer ended a running plan. */
