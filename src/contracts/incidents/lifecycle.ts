@@ -17,12 +17,13 @@ export const transitions: Record<IncidentStatus | 'new', readonly IncidentStatus
   open: ['waiting', 'running', 'escalated', 'closed'],
   waiting: ['open', 'running', 'recovered', 'escalated', 'closed'],
   running: ['open', 'waiting', 'recovered', 'escalated', 'closed'],
-  recovered: ['open', 'escalated'],
+  // Erasing an incident closes it.
+  recovered: ['open', 'escalated', 'closed'],
   escalated: ['open', 'recovered', 'closed'],
   closed: ['open', 'escalated'],
 };
 
-/** What each stored status is in the API's other views: the status of the attempts, and the step that it fixes, if any. */
+/** How the API reports each status in `LoopStatus` and `IncidentState`. Without a `step`, the audit log decides it. */
 export const statusViews = {
   open: { loop: 'running', step: undefined, success: null, requiresHuman: false },
   waiting: { loop: 'waiting', step: undefined, success: null, requiresHuman: true },
