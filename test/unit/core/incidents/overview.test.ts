@@ -76,7 +76,7 @@ test.for<[string, Parts, object]>([
   [
     'a scheduled plan',
     { request: { schedule: { runAt: at, runBefore: '2026-03-01T13:00:00.000Z' } } },
-    { label: 'Scheduled', done: ['"Fix" was approved by ada.'], ...next('starts between 2026-03-01 12:00 UTC and') },
+    { label: 'Scheduled', done: ['"Fix" was approved by ada.'], ...next('start between 2026-03-01 12:00 UTC and') },
   ],
   [
     'an alert that has its value in its second line',
