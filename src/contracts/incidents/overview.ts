@@ -2,7 +2,8 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import type { Finding } from '../diagnosis/diagnosis.ts';
 import { Citation } from '../knowledge/citation.ts';
-import { getStatusName, type Incident } from './incident.ts';
+import type { Incident } from './incident.ts';
+import { getStatusName } from './lifecycle.ts';
 
 /** A piece of evidence for a cause. The lines of a `log` are quoted, and those of a `change` are a unified diff. */
 export const Exhibit = z.strictObject({
