@@ -28,11 +28,7 @@ const typeFields: Record<ChannelType, Field[]> = {
       description: 'Such as C0123456789. Invite the app to it.',
       required: true,
     },
-    secret(
-      'botToken',
-      'Bot token',
-      'Starts with xoxb-. Create the app from "mendgate integrations channels slack-manifest".',
-    ),
+    secret('botToken', 'Bot token', 'Starts with xoxb-. Create the app from "mendgate integrations slack-manifest".'),
     secret('appToken', 'App-level token', 'Starts with xapp-. For Socket Mode, which needs no public URL.'),
     secret('signingSecret', 'Signing secret', 'For clicks that Slack sends to the public URL.'),
   ],

@@ -1,4 +1,5 @@
-import { createInterface } from 'node:readline/promises';
+import { createInterface } from 'node:readline';
+import { setTimeout as wait } from 'node:timers/promises';
 import { MendgateError } from '../contracts/common/errors.ts';
 import type { Session } from './session.ts';
 
@@ -6,20 +7,46 @@ import type { Session } from './session.ts';
 export const canPrompt = ({ format }: Session): boolean => format !== 'json' && process.stdin.isTTY;
 
 /**
- * Asks a yes-or-no question, unless `--yes` is set.
+ * Asks yes-or-no questions on stderr, and repeats each until it gets one of the two answers.
+ *
+ * @returns True if every answer is yes, false at the first no, and undefined if the input ends or `signal` aborts.
+ */
+export async function askYesOrNo(questions: readonly string[], signal?: AbortSignal): Promise<boolean | undefined> {
+  await discardTypedInput();
+  if (process.stdin.readableEnded) return undefined;
+  const remaining = [...questions];
+  const prompt = () => process.stderr.write(`${remaining[0]} [yes/no] `);
+  const lines = createInterface({ input: process.stdin, signal });
+  try {
+    prompt();
+    for await (const line of lines) {
+      if (/^no?$/i.test(line.trim())) return false;
+      if (/^y(es)?$/i.test(line.trim())) remaining.shift();
+      if (remaining.length === 0) return true;
+      prompt();
+    }
+    process.stderr.write('\n');
+    return undefined;
+  } finally {
+    lines.close();
+  }
+}
+
+/**
+ * Asks for confirmation, unless `--yes` is set.
  *
  * @throws MendgateError `InvalidInput` with `hint` if no prompt can be shown.
  */
 export async function askToConfirm(session: Session, question: string, hint: string): Promise<boolean> {
   if (session.yes) return true;
-  if (!canPrompt(session))
-    throw new MendgateError(
-      'InvalidInput',
-      'cannot ask for confirmation without a terminal or with --format json',
-      hint,
-    );
-  const prompt = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await prompt.question(`${question} [y/N] `);
-  prompt.close();
-  return /^y(es)?$/i.test(answer.trim());
+  if (canPrompt(session)) return (await askYesOrNo([question])) === true;
+  throw new MendgateError('InvalidInput', 'cannot ask for confirmation without a terminal or with --format json', hint);
+}
+
+/** What was typed before a question appeared must not answer it. Raw mode also releases a partial line. */
+async function discardTypedInput(): Promise<void> {
+  if (!process.stdin.isTTY) return;
+  process.stdin.setRawMode(true).resume();
+  await wait(100);
+  process.stdin.setRawMode(false).pause();
 }

@@ -96,7 +96,7 @@ export function createConnectors(lookup: ConnectionLookup, resolve = systemResol
   ): Promise<ConnectorResult> {
     const spec = await lookup.findConnection(scope, name);
     if (spec === undefined)
-      throw new Error('the connection does not exist. Add it with "mendgate integrations connections set"');
+      throw new Error('the connection does not exist. Add it with "mendgate integrations set connection"');
     if (spec.readOnly && (!call.options.readOnly || isWrite(request)))
       throw new Error('the connection is read-only. Use one that allows writes');
     if (spec.credential !== undefined) {

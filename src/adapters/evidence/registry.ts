@@ -44,7 +44,7 @@ export function createEvidenceSchema<S extends z.ZodRawShape>(credential: S, isE
   const usable = entry.refine((config) => isEks || listAwsActions(config).length === 0, {
     path: ['type'],
     error:
-      'is available here only for EKS clusters in an AWS deployment. Elsewhere, use `mendgate integrations evidence-sources set`',
+      'is available here only for EKS clusters in an AWS deployment. Elsewhere, use `mendgate integrations set evidence-source`',
   });
   return z.array(usable).max(10);
 }

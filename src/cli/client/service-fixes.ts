@@ -7,6 +7,7 @@ import { listDependencies, type ServiceManifest } from '../../contracts/probes/m
 import type { ServiceFix } from '../../contracts/probes/report.ts';
 import type { ApprovedAction, ApprovedManifest } from '../../contracts/probes/review.ts';
 import type { RemediationOutcome } from '../../contracts/remediation/remediation.ts';
+import { askYesOrNo } from '../confirm.ts';
 import { formatPlan } from '../output/plan.ts';
 import { printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
@@ -133,15 +134,8 @@ async function ask(request: ApprovalDetails, { yes }: Session): Promise<'approve
   printStderr(`\n${formatPlan(request)}\n${sanitizeLine(confirmation?.message ?? '')}`);
   if (yes && request.kind === 'plan_approval') return 'approved';
   if (!process.stdin.isTTY) return undefined;
-  const { select } = await import('@clack/prompts');
-  const answer = await select({
-    message: 'Decision',
-    options: [
-      { value: 'later', label: 'Decide later' },
-      { value: 'approved', label: confirmation?.approved.label ?? 'Run these steps' },
-      { value: 'rejected', label: confirmation?.rejected.label ?? 'Reject' },
-    ],
-    output: process.stderr,
-  });
-  return answer === 'approved' || answer === 'rejected' ? answer : undefined;
+  printStderr(sanitizeLine(`No means: ${confirmation?.rejected.label ?? 'Reject'}. To decide later, press Ctrl+D.`));
+  const answer = await askYesOrNo([sanitizeLine(`${confirmation?.approved.label ?? 'Run these steps'}?`)]);
+  if (answer === undefined) return undefined;
+  return answer ? 'approved' : 'rejected';
 }

@@ -1,4 +1,3 @@
-import { createInterface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
 import { Option } from 'commander';
 import { type ApprovalDetails, listUnconfirmed } from '../../contracts/api/approvals.ts';
@@ -8,6 +7,7 @@ import type { Json } from '../../contracts/common/json.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { findApprovalRequest, findIncident } from '../client/lookup.ts';
+import { askYesOrNo } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
 import { formatChoices, formatPlan, toConfirmQuestion } from '../output/plan.ts';
 import { printJson, printLine, printStderr } from '../output/terminal.ts';
@@ -166,40 +166,18 @@ async function presentRequest(session: Session, request: ApprovalDetails, should
 
 /** Returns undefined if the request is decided elsewhere or the input ends. Only an explicit answer is a decision. */
 async function askVerdict(client: ApiClient, request: ApprovalDetails): Promise<'approved' | 'rejected' | undefined> {
-  await discardTypedInput();
-  if (process.stdin.readableEnded) return undefined;
   const questions = [
     ...listUnconfirmed(request).map(toConfirmQuestion),
     request.confirmation?.approved.label ?? 'Approve this plan',
-  ];
-  const getPrompt = () => `${questions[0]}? [yes/no] `;
-  const lines = createInterface({ input: process.stdin, output: process.stderr, prompt: getPrompt(), terminal: false });
+  ].map((question) => `${question}?`);
+  const decidedElsewhere = new AbortController();
   const timer = setInterval(async () => {
     const { status } = await client
       .call('get-approval', { params: { approvalRequest: request.name } })
       .catch(() => request);
-    if (status !== 'pending' && status !== 'info_needed') lines.close();
+    if (status !== 'pending' && status !== 'info_needed') decidedElsewhere.abort();
   }, pollIntervalMs);
-  try {
-    lines.prompt();
-    for await (const line of lines) {
-      if (/^y(es)?$/i.test(line.trim())) questions.shift();
-      if (questions.length === 0) return 'approved';
-      if (/^no?$/i.test(line.trim())) return 'rejected';
-      process.stderr.write(getPrompt());
-    }
-    printStderr('');
-    return undefined;
-  } finally {
-    clearInterval(timer);
-    lines.close();
-  }
-}
-
-/** An answer that was typed for a replaced plan must not decide the next one. Raw mode also releases a partial line. */
-async function discardTypedInput(): Promise<void> {
-  if (!process.stdin.isTTY) return;
-  process.stdin.setRawMode(true).resume();
-  await wait(100);
-  process.stdin.setRawMode(false).pause();
+  const answer = await askYesOrNo(questions, decidedElsewhere.signal).finally(() => clearInterval(timer));
+  if (answer === undefined) return undefined;
+  return answer ? 'approved' : 'rejected';
 }

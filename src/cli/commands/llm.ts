@@ -11,7 +11,7 @@ import type { Session } from '../session.ts';
 /** The `llm` commands. */
 export const llmCommand = defineCommand({
   usage: 'llm',
-  examples: ['integrations llm check', 'integrations llm usage'],
+  examples: ['integrations llm check', 'integrations llm calls 01KJM7B2'],
   commands: [
     defineCommand({
       usage: 'check',
@@ -35,29 +35,6 @@ export const llmCommand = defineCommand({
         }
         const failure = checks.find((check) => check.failure !== undefined)?.failure;
         if (failure !== undefined) throw new MendgateError('Unavailable', failure.message, failure.hint);
-      },
-    }),
-    defineCommand({
-      usage: 'usage',
-      description: 'Show tokens, cost and savings by tier and incident',
-      options: [new Option('--days <count>', 'Number of UTC days, ending today').default('7')],
-      examples: ['integrations llm usage', 'integrations llm usage --days 30 --format json'],
-      run: ({ client }, { days }: { days: string }) => client.call('get-llm-usage', { query: { days } }),
-      print(report) {
-        const [today] = report.days;
-        if (today === undefined || report.usage.total.calls === 0)
-          return printLine(`No LLM calls since ${report.days.at(-1)?.day}.`);
-        printTable(
-          ['INCIDENT', 'CALLS', ...chargeColumns, 'SAVED'],
-          report.incidents.map(({ incident, usage }) => [
-            incident,
-            String(usage.total.calls),
-            ...formatCharge(usage.total),
-            formatUsd(usage.savedUsd),
-          ]),
-        );
-        printTiers(report.usage);
-        printLine(`Budget used today: ${formatBudget(today.usage.total, report.budget.perDay)}.`);
       },
     }),
     defineCommand({

@@ -114,29 +114,14 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'learning',
       'See which fixes work, and let proven ones run unattended',
       command(
-        'analytics',
-        'Report on the outcomes of fixes',
-        async () => (await import('./analytics.ts')).analyticsCommand,
-      ),
-      command(
         'strategies',
-        'Inspect what Mendgate has learned about each fix',
+        'List each fix with its confidence and record',
         async () => (await import('./strategies.ts')).strategiesCommand,
       ),
       command(
         'episodes',
         'List attempted fixes and their outcomes',
         async () => (await import('./strategies.ts')).episodesCommand,
-      ),
-      command(
-        'attempts',
-        "Show an incident's attempts and reflections",
-        async () => (await import('./reflexion.ts')).attemptsCommand,
-      ),
-      command(
-        'reflect',
-        'Reflect on a hypothetical outcome without storing anything',
-        async () => (await import('./reflexion.ts')).reflectCommand,
       ),
       command(
         'autonomy',
@@ -191,36 +176,12 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
         async () => (await import('./apply.ts')).applyCommand,
       ),
     ),
-    group(
+    command(
       'integrations',
       'Connect chat, metrics, logs, Git, hosts, AWS, LLMs and MCP',
-      command(
-        'channels',
-        'Send notifications to Slack, Teams, PagerDuty and webhooks',
-        async () => (await import('./channels.ts')).channelsCommand,
-      ),
-      command(
-        'evidence-sources',
-        'Manage the metrics, log stores and MCP servers that investigations read',
-        async () => (await import('./evidence-sources.ts')).evidenceSourcesCommand,
-      ),
-      command(
-        'repositories',
-        'Connect Git repositories for pull requests',
-        async () => (await import('./repositories.ts')).repositoriesCommand,
-      ),
-      command(
-        'connections',
-        'Manage the hosts, databases and APIs that runbooks use',
-        async () => (await import('./connections.ts')).connectionsCommand,
-      ),
-      command(
-        'credentials',
-        'Manage the credentials of integrations',
-        async () => (await import('./connections.ts')).credentialsCommand,
-      ),
+      async () => (await import('./integrations.ts')).integrationsCommand,
       command('aws', 'Set up access to AWS resources', async () => (await import('./aws.ts')).awsCommand),
-      command('llm', 'Test the LLM connection and report its cost', async () => (await import('./llm.ts')).llmCommand),
+      command('llm', 'Test the LLM connection and list its calls', async () => (await import('./llm.ts')).llmCommand),
       command(
         'mcp',
         'Serve MCP on stdio, so that an AI agent can diagnose, search, read and propose',

@@ -11,7 +11,6 @@ import {
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
-import { buildRunbookJsonSchema } from '../../contracts/runbooks/definition.ts';
 import { loadCommandGuard } from '../../runtime/local/guard.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
@@ -48,12 +47,6 @@ export const runbookRunCommands = [
       printLine(`${validCount} of ${items.length} runbooks are valid.`);
     },
     toJson: ({ items }) => ({ items }),
-  }),
-  defineCommand({
-    usage: 'schema',
-    description: 'Print the JSON Schema of the runbook format',
-    examples: ['runbooks schema'],
-    run: () => buildRunbookJsonSchema(),
   }),
   defineCommand({
     usage: 'run <name> [values...]',

@@ -60,11 +60,14 @@ export const runbooksCommand = defineCommand({
     }),
     defineCommand({
       usage: 'show <name> [version]',
-      description: 'Show a version with its problems, sources and history',
-      examples: ['runbooks show disk-full'],
+      description: 'Show a version with its problems, sources and history, or export it with --format yaml or markdown',
+      documentFormats: ['yaml', 'markdown'],
+      examples: ['runbooks show disk-full', 'runbooks show disk-full 2 --format yaml > disk-full.yaml'],
       run: ({ client, args: { name, version: number } }) => fetchDetails(client, name, number),
-      print(details, { args: { name } }) {
-        const { runbook, version, problems, history } = details;
+      print(details, { documentFormat, args: { name } }) {
+        const { runbook, version, markdown, problems, history } = details;
+        if (documentFormat)
+          return printLine((documentFormat === 'yaml' ? version.source : markdown).replace(/\n$/, ''));
         printLine(`Version ${version.version} of ${name} (${describeRunbookStatus(runbook)})`);
         if (runbook.origin) printLine(describeRunbookOrigin(runbook.origin));
         printLine(`\n${version.source.trimEnd()}\n`);
@@ -141,17 +144,6 @@ export const runbooksCommand = defineCommand({
       run: ({ client, args: { name } }, { archive }: { archive?: boolean }) =>
         client.call(archive ? 'archive-runbook' : 'deactivate-runbook', { params: { runbook: name } }),
       print: printStatus,
-    }),
-    defineCommand({
-      usage: 'export <name> [version]',
-      description: 'Print a version as YAML',
-      options: [new Option('--markdown', 'Print Markdown instead')],
-      examples: ['runbooks export disk-full 2 --markdown'],
-      async run({ client, args: { name, version: number } }, options: { markdown?: boolean }) {
-        const { version, markdown } = await fetchDetails(client, name, number);
-        return options.markdown ? { markdown } : version;
-      },
-      print: (result) => printLine(('markdown' in result ? result.markdown : result.source).replace(/\n$/, '')),
     }),
     defineCommand({
       usage: 'import <paths...>',

@@ -129,7 +129,7 @@ async function checkClusters(client: ApiClient): Promise<CheckResult[]> {
 async function checkConnections(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ name }: { name: string }): Promise<CheckResult> => {
     const body = await client.call('test-connection', { params: { connection: name } });
-    const fix = `Check that it is running, and its address and credential: ${client.commandPrefix} integrations connections list`;
+    const fix = `Check that it is running, and its address and credential: ${client.commandPrefix} integrations list connection`;
     return toResult(`connection ${name}`, body, fix);
   };
   const { items } = await client.call('list-connections');
@@ -141,7 +141,7 @@ async function checkConnections(client: ApiClient): Promise<CheckResult[]> {
 async function checkEvidenceSources(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ name }: { name: string }): Promise<CheckResult> => {
     const body = await client.call('test-evidence-source', { params: { source: name } });
-    const fix = `Check its options and credential: ${client.commandPrefix} integrations evidence-sources list`;
+    const fix = `Check its options and credential: ${client.commandPrefix} integrations list evidence-source`;
     return toResult(`evidence source ${name}`, body, fix);
   };
   const { items } = await client.call('list-evidence-sources');

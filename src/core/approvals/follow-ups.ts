@@ -52,7 +52,7 @@ export async function assertEscalationChain(
       throw new MendgateError(
         'InvalidInput',
         `escalation: there is no channel ${name}`,
-        'Find channel names with `mendgate integrations channels list`.',
+        'Find channel names with `mendgate integrations list channel`.',
       );
 }
 

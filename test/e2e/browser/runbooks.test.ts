@@ -108,7 +108,7 @@ async function confirm(page: Page, label: string, role: 'button' | 'menuitem' = 
 
 /** Replaces the last step, which refers to the page, with a verification. */
 async function addVerification(server: DemoServer): Promise<void> {
-  const { stdout } = await runCli(['--data', server.data, 'runbooks', 'export', name]);
+  const { stdout } = await runCli(['--data', server.data, 'runbooks', 'show', name, '--format', 'yaml']);
   const definition = RunbookDefinition.parse(parse(stdout));
   const check = {
     name: 'No queue is paused',

@@ -158,8 +158,8 @@ async function releaseBadCommit(
   writeFileSync(tokenFile, repository.token);
   await mendgate(
     'integrations',
-    'repositories',
-    'connect',
+    'set',
+    'repository',
     namespace,
     repository.url,
     '--provider=gitea',

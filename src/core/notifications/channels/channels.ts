@@ -113,7 +113,7 @@ export async function assertChainChannels(store: Store, tenant: string, workflow
     throw new MendgateError(
       'InvalidInput',
       `escalation: channel ${unknown} does not exist`,
-      'Nothing was changed. Add it with `mendgate integrations channels set` first.',
+      'Nothing was changed. Add it with `mendgate integrations set channel` first.',
     );
 }
 

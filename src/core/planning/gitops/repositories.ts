@@ -70,7 +70,7 @@ export async function openRepository(
     throw new MendgateError(
       'NotFound',
       `the repository ${identifyRepository(url)} is not connected`,
-      'Run `mendgate integrations repositories connect`.',
+      'Run `mendgate integrations set repository`.',
     );
   return { url: repository.url, git: await ports.git.open(repository, token) };
 }

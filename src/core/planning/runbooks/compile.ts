@@ -212,7 +212,7 @@ async function bindCommand(command: RunbookCommand, context: Context, mustBeRead
   );
   const connection = name === '' ? undefined : await context.describeConnection(name);
   if (connection === undefined)
-    throw createRunbookError(`connection ${name} not found: add it with \`mendgate integrations connections set\``);
+    throw createRunbookError(`connection ${name} not found: add it with \`mendgate integrations set connection\``);
   const unknown: string[] = [];
   const resolve: Resolver = (source) =>
     readsSteps(source) ? firstSample + unknown.push(source) - 1 : context.resolve(source);

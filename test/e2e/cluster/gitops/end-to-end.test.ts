@@ -325,11 +325,11 @@ describe.concurrent('GitOps', () => {
     const wrong = { provider: 'github', url: host.url, token: 'another-token' };
     expect(await server.send('POST', '/api/v1/repositories/cli', wrong)).toMatchObject({ status: 422 });
     const options = ['--provider=gitlab', `--token-file=${host.dir}/token`, '--map=cluster=prod,namespace=a,path=b'];
-    await cli('integrations', 'repositories', 'connect', 'cli', host.url, ...options);
+    await cli('integrations', 'set', 'repository', 'cli', host.url, ...options);
     const list = async () => JSON.stringify(await server.get('/api/v1/repositories'));
     expect(await list()).toContain(host.url);
     expect(await list()).not.toContain(token);
-    await cli('integrations', 'repositories', 'disconnect', 'cli');
+    await cli('integrations', 'remove', 'repository', 'cli');
     expect(await list()).not.toContain(host.url);
   });
 });

@@ -52,7 +52,6 @@ test('the API and CLI report calls, cost per tier and savings', async () => {
         ...args,
       )
     ).stdout;
-  expect(await run('usage')).toMatch(/Saved \$0\.0600 \(6[23]%\).*\nBudget used today: \$0\.0360 of \$10/);
   expect(await run('calls', incident, '--prompts')).toMatch(
     /16 +drafting +strong.*Call 16 \(temperature 0\.4.*The pod crashed/s,
   );
