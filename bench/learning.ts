@@ -204,7 +204,7 @@ async function createHistory(episodes: number): Promise<Store> {
       random.chance(0.7),
       timeAt(index / episodes),
     );
-    const contribution = getContribution(episode, undefined, settings);
+    const contribution = getContribution(episode, undefined);
     for (const scope of listScopes(problem)) {
       const key = JSON.stringify([problem.cause, episode.strategy, scope]);
       const before = strategies.get(key) ?? createStrategy(problem, scope, episode.strategy, episode.at);

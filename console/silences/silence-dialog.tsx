@@ -1,7 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { Alert } from '../../src/contracts/alerts/alert.ts';
-import { parseMatcher } from '../../src/contracts/alerts/suppression.ts';
+import { parseMatcher, parseWeekly } from '../../src/contracts/alerts/suppression.ts';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import { maxSilenceSeconds } from '../../src/contracts/api/lifecycle.ts';
 import { api } from '../api/client.ts';
@@ -37,9 +37,22 @@ function listFields(alerts: readonly Alert[], edits: FormValues): Field[] {
       validate: (text) => (parseLines(text) ? undefined : 'Write NAME=VALUE once per name.'),
     },
     {
+      name: 'except',
+      label: 'Except',
+      description: 'Alerts that still open incidents, such as severity=critical.',
+      validate: (text) => (parseLines(text) ? undefined : 'Write one NAME=VALUE pair.'),
+    },
+    {
+      name: 'weekly',
+      label: 'Repeat weekly',
+      description: 'For a maintenance window, its days and times in UTC, such as Sat,Sun 22:00-04:00.',
+      validate: (text) => (parseWeekly(text) ? undefined : 'Write days and times, such as Sat,Sun 22:00-04:00.'),
+    },
+    {
       name: 'hours',
       label: 'Duration in hours',
-      initial: '2',
+      description: `The silence ends after this time, also if it repeats. A year is ${maxHours}.`,
+      initial: edits.weekly ? String(maxHours) : '2',
       required: true,
       validate: (text) =>
         Number(text) > 0 && Number(text) <= maxHours ? undefined : `Enter a positive number up to ${maxHours}.`,
@@ -53,8 +66,15 @@ function listFields(alerts: readonly Alert[], edits: FormValues): Field[] {
 export function SilenceDialog({ alerts = [], onClose }: { alerts?: readonly Alert[]; onClose(): void }): ReactNode {
   const client = useQueryClient();
   const { notify } = useNotifications();
-  const create = async ({ match = '', hours, startsAt, comment }: FormValues) => {
-    const body = { match: parseLines(match), durationSeconds: Math.round(Number(hours) * 3600), startsAt, comment };
+  const create = async ({ match = '', except, weekly, hours, startsAt, comment }: FormValues) => {
+    const body = {
+      match: parseLines(match),
+      except: except && [parseLines(except)],
+      weekly: weekly && parseWeekly(weekly),
+      durationSeconds: Math.round(Number(hours) * 3600),
+      startsAt,
+      comment,
+    };
     await api.call('create-silence', { body: body as RequestBody<'create-silence'> });
     await client.invalidateQueries({ queryKey: queryKeys.silences });
     if (alerts.length > 0)

@@ -6,7 +6,12 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import TextFilter from '@cloudscape-design/components/text-filter';
 import { useInfiniteQuery, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
-import { formatMatcher, type Silence, type SuppressedAlert } from '../../src/contracts/alerts/suppression.ts';
+import {
+  formatSelection,
+  formatWeekly,
+  type Silence,
+  type SuppressedAlert,
+} from '../../src/contracts/alerts/suppression.ts';
 import { api } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
@@ -34,7 +39,7 @@ export function SilencesPage(): ReactNode {
         variant="h1"
         description={
           <>
-            Filters, maintenance windows and heartbeats are in the{' '}
+            Filters and heartbeats are in the{' '}
             <RouterLink href="/settings/advanced/suppression" variant="primary">
               suppression setting
             </RouterLink>
@@ -50,7 +55,7 @@ export function SilencesPage(): ReactNode {
           {(items) =>
             items.length === 0 ? (
               <EmptyState title="No silences">
-                Create one before planned maintenance, so that expected alerts open no incidents.
+                Create one for planned or weekly maintenance, so that expected alerts open no incidents.
               </EmptyState>
             ) : (
               <ul className="mg-evidence">
@@ -81,19 +86,23 @@ function SilenceItem({ silence, onExpired }: { silence: Silence; onExpired(): un
       <Header
         variant="h3"
         actions={
-          canEdit && (
+          canEdit &&
+          silence.endsAt && (
             <Button loading={expire.isPending} onClick={() => expire.mutate()}>
               Expire
             </Button>
           )
         }
       >
-        <InlineText text={formatMatcher(silence.match)} />
+        <InlineText text={formatSelection(silence)} />
       </Header>
       <InlineText text={`${silence.createdBy}: ${silence.comment}`} />
-      <Box variant="small">
-        From <Time exact at={silence.startsAt} /> until <Time exact at={silence.endsAt} />
-      </Box>
+      {silence.weekly && <span>Every {formatWeekly(silence.weekly)}</span>}
+      {silence.endsAt && (
+        <Box variant="small">
+          From <Time exact at={silence.startsAt} /> until <Time exact at={silence.endsAt} />
+        </Box>
+      )}
     </li>
   );
 }

@@ -58,7 +58,6 @@ const settings = DiagnosisSettings.parse({
   ignoredAnnotations: [],
   logLines: 200,
   maxFollowUpQueries: 200,
-  maxRounds: 3,
 });
 
 export const collectState = (cluster: Cluster, clock: VirtualClock): Promise<ClusterStateRecord> =>

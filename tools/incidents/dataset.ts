@@ -29,7 +29,7 @@ export function listHeldOutIncidents(): ReadonlySet<string> {
 }
 
 /** Evidence collection settings for replays. */
-export const collectionSettings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 200, maxRounds: 3 };
+export const collectionSettings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 200 };
 
 /** Collects an incident's cluster state with the production collector. */
 export function collectIncident({ incident, cluster }: IncidentReplay): Promise<ClusterStateRecord> {

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
+import { parseSetting, retiredSettings } from '../../contracts/config/retired-fields.ts';
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { PromptName } from '../../contracts/llm/call.ts';
 
@@ -10,31 +11,7 @@ import { PromptName } from '../../contracts/llm/call.ts';
  *
  * @throws MendgateError `Unprocessable` if a file is missing or invalid.
  */
-export function readLayerConfig(folder: string): DefaultConfig {
-  const documents = SettingName.options.map((name) => [name, readLayerDocument(folder, name)]);
-  // Each document was validated against its own schema.
-  return Object.fromEntries(documents) as DefaultConfig;
-}
-
-function readLayerDocument(folder: string, name: SettingName): unknown {
-  if (name === 'prompts') return readPrompts(folder, folder);
-  const path = join(folder, `${name}.json`);
-  let value: unknown;
-  try {
-    value = parseTrustedJson(readFileSync(path, 'utf8'));
-  } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    const hint = 'Deploy the layer again, and check that DEFAULT_CONFIG points to its directory.';
-    throw new MendgateError('Unprocessable', `configuration file ${path} cannot be read: ${message}`, hint);
-  }
-  const document = settingSchemas[name].safeParse(value);
-  if (document.success) return document.data;
-  throw new MendgateError(
-    'Unprocessable',
-    `${path}: ${formatIssues(document.error)}`,
-    'Correct these fields and deploy again.',
-  );
-}
+export const readLayerConfig = (folder: string): DefaultConfig => readDefaultConfig(folder, folder).config;
 
 /**
  * Reads the configuration documents in `folder`. Missing files are read from `fallback` and listed in `defaulted`.
@@ -74,7 +51,8 @@ export function assertConfigDirectory(folder: string): void {
   } catch (error) {
     throw new MendgateError('InvalidInput', `--default-config cannot be read: ${(error as Error).message}`, hint);
   }
-  const unknown = files.find((file) => /^[^.].*\.(json|ya?ml)$/.test(file) && !known.includes(file));
+  const accepted = [...known, ...retiredSettings.map((name) => `${name}.json`)];
+  const unknown = files.find((file) => /^[^.].*\.(json|ya?ml)$/.test(file) && !accepted.includes(file));
   if (unknown !== undefined)
     throw new MendgateError('InvalidInput', `--default-config has an unknown document ${join(folder, unknown)}`, hint);
 }
@@ -114,15 +92,15 @@ function parseDocument(name: SettingName, text: string): unknown {
     throw new MendgateError(
       'Unprocessable',
       `${name}.json is not JSON: ${error instanceof Error ? error.message : error}`,
-      'Correct the file and start again.',
+      'Correct the file and start or deploy again.',
     );
   }
-  const document = settingSchemas[name].safeParse(value);
+  const document = parseSetting(name, value);
   if (!document.success)
     throw new MendgateError(
       'Unprocessable',
       `${name}.json: ${formatIssues(document.error)}`,
-      'Correct these fields and start again.',
+      'Correct these fields and start or deploy again.',
     );
   return document.data;
 }

@@ -26,6 +26,7 @@ const providers: Record<LlmConfig['provider'], (config: LlmConfig) => Promise<Pr
 };
 
 const jitter = 0.1;
+const maxDelaySeconds = 60;
 
 /** Creates the `Llm` port, with the same timeouts, retries and error handling for every provider. */
 export function createLlm(config: LlmConfig | undefined, { secrets, wait = sleep }: LlmDependencies = {}): Llm {
@@ -71,10 +72,7 @@ export function createLlm(config: LlmConfig | undefined, { secrets, wait = sleep
   };
 }
 
-function computeBackoffSeconds(
-  { initialDelaySeconds, maxDelaySeconds }: CompletionRequest['retry'],
-  attempt: number,
-): number {
+function computeBackoffSeconds({ initialDelaySeconds }: CompletionRequest['retry'], attempt: number): number {
   return Math.min(initialDelaySeconds * 2 ** (attempt - 1) * (1 + jitter * (2 * Math.random() - 1)), maxDelaySeconds);
 }
 

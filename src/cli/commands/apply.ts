@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { secondsBetween } from '../../contracts/common/time.ts';
-import { readMaxReportAge, readVariables } from '../../runtime/local/probes/offline.ts';
+import { readVariables } from '../../runtime/local/probes/offline.ts';
 import { readApprovedManifest, type SavedReport } from '../../runtime/local/probes/reports.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';
 import type { ServerHandle } from '../../runtime/local/start.ts';
@@ -11,6 +11,9 @@ import { readInputText } from '../options.ts';
 import { colorize, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 import { printSavedReport, probeWithProgress } from './probe.ts';
+
+/** How long after a report its fixes can be applied. */
+const maxReportAgeSeconds = 86_400;
 
 interface ApplyOptions {
   defaultConfig?: string;
@@ -33,7 +36,7 @@ export const applyCommand = defineCommand({
   ],
   async run({ args: { manifest: file }, ...session }, options: ApplyOptions) {
     const { approved, hash, saved } = readApprovedManifest(session.data, readInputText(file));
-    assertRecent(saved, await readMaxReportAge({ ...options, data: session.data }));
+    assertRecent(saved);
     const remediations = new Set<string>();
     const needsServer = session.isLocal && !isServerRunning(session.data);
     const server = needsServer ? await startTemporaryServer(session, options, saved, remediations) : undefined;
@@ -62,8 +65,8 @@ export const applyCommand = defineCommand({
   toJson: ({ hash, results, after }) => ({ manifestHash: hash, results, report: after.report }),
 });
 
-function assertRecent({ report }: SavedReport, maxAgeSeconds: number): void {
-  if (secondsBetween(report.at, new Date().toISOString()) <= maxAgeSeconds) return;
+function assertRecent({ report }: SavedReport): void {
+  if (secondsBetween(report.at, new Date().toISOString()) <= maxReportAgeSeconds) return;
   throw new MendgateError('Forbidden', `the report from ${report.at} is too old to apply`, 'Probe and review again.');
 }
 

@@ -1,7 +1,6 @@
 import { Option } from 'commander';
-import type { LlmUsage } from '../../contracts/api/llm.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { countBudgetTokens, type LlmCall, type LlmCharge } from '../../contracts/llm/call.ts';
+import type { LlmCall, LlmCharge } from '../../contracts/llm/call.ts';
 import type { IncidentReport } from '../../runtime/local/llm-incidents.ts';
 import { askToConfirm } from '../confirm.ts';
 import { defineCommand } from '../define-command.ts';
@@ -11,7 +10,7 @@ import type { Session } from '../session.ts';
 /** The `llm` commands. */
 export const llmCommand = defineCommand({
   usage: 'llm',
-  examples: ['integrations llm check', 'integrations llm calls 01KJM7B2'],
+  examples: ['integrations llm check'],
   commands: [
     defineCommand({
       usage: 'check',
@@ -35,34 +34,6 @@ export const llmCommand = defineCommand({
         }
         const failure = checks.find((check) => check.failure !== undefined)?.failure;
         if (failure !== undefined) throw new MendgateError('Unavailable', failure.message, failure.hint);
-      },
-    }),
-    defineCommand({
-      usage: 'calls <incident>',
-      description: "List an incident's LLM calls",
-      options: [new Option('--prompts', 'Also print the redacted prompts and replies')],
-      examples: ['integrations llm calls 01KJM7B2', 'integrations llm calls 01KJM7B2 --prompts'],
-      async run({ client, args: { incident } }, _options: { prompts?: boolean }) {
-        const params = { incident };
-        let page = await client.call('list-llm-calls', { params });
-        while (page.cursor !== null) {
-          const next = await client.call('list-llm-calls', { params, query: { cursor: page.cursor } });
-          page = { ...next, items: [...page.items, ...next.items] };
-        }
-        return page;
-      },
-      print(page, _session, { prompts }) {
-        const { items } = page;
-        if (items.length === 0) return printLine('No LLM calls are stored for this incident.');
-        printTable(
-          ['CALL', 'TASK', 'TIER', 'MODEL', 'RESULT', 'SECONDS', ...chargeColumns, 'RETRIES'],
-          items.map((call) => [String(call.seq), call.task, ...formatCall(call), String(call.retries)]),
-        );
-        for (const { seq, failure } of items)
-          if (failure !== undefined) printLine(`Call ${seq}: ${failure.message}\n  ${failure.hint}`);
-        printTiers(page.usage);
-        printLine(`Budget used: ${formatBudget(page.usage.total, page.budget.perIncident)}.`);
-        if (prompts) for (const call of items) printPrompt(call);
       },
     }),
   ],
@@ -109,32 +80,6 @@ function printReport({ items, total, advice }: IncidentReport): void {
   if (advice !== undefined) printLine(`\n${advice}`);
 }
 
-function printPrompt({ seq, temperature, maxTokens, system, messages, reply = '(none)' }: LlmCall): void {
-  printLine(`\nCall ${seq} (temperature ${temperature ?? 'default'}, at most ${maxTokens} output tokens)`);
-  for (const { role, text } of [{ role: 'system', text: system }, ...messages, { role: 'reply', text: reply }])
-    printLine(`  ${role}:\n${text.replaceAll(/^/gm, '    ')}`);
-}
-
-function printTiers(usage: LlmUsage): void {
-  printLine();
-  printTable(
-    ['TIER', 'CALLS', ...chargeColumns],
-    (['cheap', 'strong', 'total'] as const).map((tier) => [
-      tier,
-      String(usage[tier].calls),
-      ...formatCharge(usage[tier]),
-    ]),
-  );
-  printLine();
-  const { baselineCostUsd, unpricedTokens } = usage.total;
-  if (baselineCostUsd > 0) {
-    const percent = Math.round((100 * usage.savedUsd) / baselineCostUsd);
-    printLine(`Saved ${formatUsd(usage.savedUsd)} (${percent}%) compared with using the strong model for every call.`);
-  }
-  if (unpricedTokens > 0)
-    printLine(`${unpricedTokens} tokens have no price. To include them, add the model to prices in the llm setting.`);
-}
-
 const chargeColumns = ['TOKENS IN', 'TOKENS OUT', 'COST'];
 const formatUsd = (usd: number) => `$${usd.toFixed(4)}`;
 
@@ -151,6 +96,3 @@ const formatCall = (call: LlmCall) => [
   call.durationSeconds?.toFixed(1) ?? '-',
   ...formatCharge(call),
 ];
-
-const formatBudget = (used: LlmCharge, limit: { usd: number; tokens: number }) =>
-  `${formatUsd(used.costUsd)} of $${limit.usd}, ${countBudgetTokens(used)} of ${limit.tokens} tokens`;

@@ -112,17 +112,7 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     ),
     group(
       'learning',
-      'See which fixes work, and let proven ones run unattended',
-      command(
-        'strategies',
-        'List each fix with its confidence and record',
-        async () => (await import('./strategies.ts')).strategiesCommand,
-      ),
-      command(
-        'episodes',
-        'List attempted fixes and their outcomes',
-        async () => (await import('./strategies.ts')).episodesCommand,
-      ),
+      'Let proven fixes run unattended',
       command(
         'autonomy',
         'Let proven fixes run without approval',
@@ -181,7 +171,7 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'Connect chat, metrics, logs, Git, hosts, AWS, LLMs and MCP',
       async () => (await import('./integrations.ts')).integrationsCommand,
       command('aws', 'Set up access to AWS resources', async () => (await import('./aws.ts')).awsCommand),
-      command('llm', 'Test the LLM connection and list its calls', async () => (await import('./llm.ts')).llmCommand),
+      command('llm', 'Test the LLM connection', async () => (await import('./llm.ts')).llmCommand),
       command(
         'mcp',
         'Serve MCP on stdio, so that an AI agent can diagnose, search, read and propose',

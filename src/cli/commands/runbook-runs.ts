@@ -13,12 +13,11 @@ import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
 import { loadCommandGuard } from '../../runtime/local/guard.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
+import { fetchMatches, findIncident } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { readInputText } from '../options.ts';
 import { formatPlan } from '../output/plan.ts';
-import { colorize, printJson, printLine, printTable } from '../output/terminal.ts';
-import { formatTimestamp } from '../output/time.ts';
+import { colorize, printJson, printLine } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
 import { readGuardSettings } from './guard.ts';
 
@@ -85,30 +84,6 @@ export const runbookRunCommands = [
     },
   }),
   defineCommand({
-    usage: 'executions',
-    description: 'List executions, newest first',
-    options: [
-      new Option('--runbook <name>', 'Only those of this runbook'),
-      new Option('--incident <id>', 'Only those of this incident'),
-      new Option('--limit <n>', 'Maximum number of executions').default('50'),
-    ],
-    examples: ['runbooks executions --runbook systemd-restart-unit'],
-    run: ({ client }, options: ListOptions<'list-executions'>) => fetchMatches(client, 'list-executions', options),
-    print(page) {
-      if (page.items.length === 0) return printLine('No executions found.');
-      printTable(
-        ['INCIDENT', 'RUNBOOK', 'VERSION', 'STARTED', 'STATUS'],
-        page.items.map((item) => [
-          item.incident,
-          item.runbook?.name ?? '',
-          String(item.runbook?.version),
-          formatTimestamp(item.openedAt),
-          formatExecutionStatus(item),
-        ]),
-      );
-    },
-  }),
-  defineCommand({
     usage: 'logs <incident>',
     description: "Show the commands and output of an incident's latest execution",
     options: [new Option('--follow', 'Keep printing until it ends or needs a decision')],
@@ -120,7 +95,7 @@ export const runbookRunCommands = [
         throw new MendgateError(
           'NotFound',
           `incident ${query.incident} ran no runbook`,
-          'See `mendgate runbooks executions`.',
+          'Start one with `mendgate runbooks run`.',
         );
       await printExecution(session, latest, follow);
     },

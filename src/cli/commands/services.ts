@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { InvalidArgumentError, Option } from 'commander';
-import { explainMissingReport, formatRunKind, formatSchedule } from '../../contracts/api/services.ts';
+import { explainMissingReport, formatSchedule } from '../../contracts/api/services.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatSummary, type ProbeReport } from '../../contracts/probes/report.ts';
 import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
@@ -80,38 +80,6 @@ export const servicesCommand = defineCommand({
         printLine(`Report: ${client.address}/services/${name}/runs/${report.id}`);
       },
     }),
-    defineCommand({
-      usage: 'history <manifest>',
-      description: 'List the latest runs',
-      options: [new Option('--before <run>', 'List older runs')],
-      examples: ['services history shop'],
-      run({ client, args: { manifest: name } }, { before }: { before?: string }) {
-        const query = { cursor: before };
-        return client.call('list-probe-runs', { params: { manifest: name }, query });
-      },
-      print: (page) =>
-        printTable(
-          ['RUN', 'TIME', 'KIND', 'RESULT'],
-          page.items.map((run) => [run.id, formatTimestamp(run.at), formatRunKind(run), formatResult(run)]),
-        ),
-    }),
-    defineCommand({
-      usage: 'report <manifest> <run>',
-      description: 'Show the report of a run',
-      options: [new Option('--html', 'Print one HTML file with the screenshots')],
-      examples: ['services report shop RUN --html > report.html'],
-      async run({ client, args: { manifest: name, run: id } }, options: { html?: true }) {
-        const report = await waitForReport(client, name, id);
-        if (options.html) {
-          const file = await client.call('get-probe-file', {
-            params: { manifest: name, run: id, file: 'report.html' },
-          });
-          return void process.stdout.write(await file.text());
-        }
-        return report;
-      },
-      print: printReport,
-    }),
   ],
 });
 
@@ -133,7 +101,7 @@ async function waitForReport(client: ApiClient, manifest: string, id: string): P
       throw new MendgateError(
         'Unprocessable',
         explainMissingReport(run),
-        `List other runs with \`mendgate services history ${manifest}\`.`,
+        `Start another run with \`mendgate services run ${manifest}\`.`,
       );
     await setTimeout(pollIntervalMs);
   }

@@ -1,11 +1,19 @@
 import { Option } from 'commander';
-import { formatMatcher, parseMatcher } from '../../contracts/alerts/suppression.ts';
+import { formatSelection, formatWeekly, parseMatcher, parseWeekly } from '../../contracts/alerts/suppression.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
-import { parseDuration } from '../options.ts';
+import { collectValues, parseDuration } from '../options.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
+
+interface AddOptions {
+  comment: string;
+  duration?: string;
+  start?: string;
+  weekly?: string;
+  except?: string[];
+}
 
 /** The `silences` commands. */
 export const silencesCommand = defineCommand({
@@ -21,14 +29,15 @@ export const silencesCommand = defineCommand({
       print(page) {
         if (page.items.length === 0) return printLine('No silences found.');
         printTable(
-          ['SILENCE', 'MATCHES', 'STARTS', 'ENDS', 'BY', 'COMMENT'],
-          page.items.map(({ id, match, startsAt, endsAt, createdBy, comment }) => [
-            id,
-            formatMatcher(match),
-            formatTimestamp(startsAt),
-            formatTimestamp(endsAt),
-            createdBy,
-            comment,
+          ['SILENCE', 'MATCHES', 'STARTS', 'ENDS', 'WEEKLY', 'BY', 'COMMENT'],
+          page.items.map((item) => [
+            item.id,
+            formatSelection(item),
+            item.endsAt ? formatTimestamp(item.startsAt) : '-',
+            item.endsAt ? formatTimestamp(item.endsAt) : '-',
+            item.weekly ? formatWeekly(item.weekly) : '-',
+            item.createdBy,
+            item.comment,
           ]),
         );
       },
@@ -38,29 +47,33 @@ export const silencesCommand = defineCommand({
       description: 'Silence the alerts that match every NAME=VALUE pair; * stands for any text',
       options: [
         new Option('--comment <text>', 'Why the alerts are silenced').makeOptionMandatory(),
-        new Option('--duration <time>', 'How long, such as 30m, 2h or 7d').default('1h'),
+        new Option('--duration <time>', 'How long, such as 30m, 2h or 7d (default: 1h, or a year with --weekly)'),
         new Option('--start <time>', 'RFC 3339 start time (default: now)'),
+        new Option('--weekly <times>', 'Only at these times in UTC, such as "Sat,Sun 22:00-04:00"'),
+        new Option('--except <matcher>', 'Not the alerts that match this NAME=VALUE pair (repeatable)').argParser(
+          collectValues,
+        ),
       ],
-      examples: ['alerts silences add namespace=shop "title=KubePod*" --duration 2h --comment "Load test"'],
-      run({ client, args: { matchers: pairs } }, options: { comment: string; duration: string; start?: string }) {
-        const match = parseMatcher(pairs);
-        if (match === undefined)
-          throw new MendgateError(
-            'InvalidInput',
-            `cannot parse the matchers: ${pairs.join(' ')}`,
-            'Write NAME=VALUE once per name. Use * for any text.',
-          );
-        const durationSeconds = parseDuration(options.duration);
-        if (durationSeconds === undefined)
-          throw new MendgateError(
-            'InvalidInput',
-            `--duration ${options.duration} is not a duration`,
-            'Examples: 30m, 2h, 7d.',
-          );
-        const request = { match, durationSeconds, comment: options.comment, startsAt: options.start };
-        return client.call('create-silence', { body: request });
+      examples: [
+        'alerts silences add namespace=shop "title=KubePod*" --duration 2h --comment "Load test"',
+        'alerts silences add cluster=staging --weekly "Sun 02:00-04:00" --except severity=critical --comment Patching',
+      ],
+      run({ client, args: { matchers } }, options: AddOptions) {
+        const { comment, start, weekly, except, duration = weekly === undefined ? '1h' : '365d' } = options;
+        const body = {
+          match: toMatcher(matchers),
+          except: except?.map((pair) => toMatcher([pair])),
+          weekly:
+            weekly === undefined
+              ? undefined
+              : (parseWeekly(weekly) ?? refuse(`--weekly ${weekly}`, 'Example: "Sat,Sun 22:00-04:00".')),
+          durationSeconds: parseDuration(duration) ?? refuse(`--duration ${duration}`, 'Examples: 30m, 2h, 7d.'),
+          startsAt: start,
+          comment,
+        };
+        return client.call('create-silence', { body });
       },
-      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${formatTimestamp(endsAt)}.`),
+      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${endsAt && formatTimestamp(endsAt)}.`),
     }),
     defineCommand({
       usage: 'expire <id>',
@@ -96,3 +109,11 @@ export const silencesCommand = defineCommand({
     }),
   ],
 });
+
+const toMatcher = (pairs: string[]) =>
+  parseMatcher(pairs) ??
+  refuse(`the matchers ${pairs.join(' ')}`, 'Write NAME=VALUE once per name. Use * for any text.');
+
+function refuse(input: string, hint: string): never {
+  throw new MendgateError('InvalidInput', `cannot parse ${input}`, hint);
+}

@@ -11,18 +11,6 @@ type TenantOptions = { owner: string; email?: string; subject?: string; clusters
 
 const toList = (option: ListOption) => (option === true ? [] : option);
 
-const projectOptions = [
-  new Option('--description <text>', 'Description'),
-  new Option('--scopes [scope...]', 'What it owns, as CLUSTER or CLUSTER=NAMESPACE,...'),
-  new Option('--connections [name...]', 'Connections that other projects cannot use'),
-];
-
-const toProjectFields = ({ description, scopes, connections }: ProjectOptions) => ({
-  description,
-  scopes: toList(scopes)?.flatMap(parseScopes),
-  connections: toList(connections),
-});
-
 /** The `projects` commands. */
 export const projectsCommand = defineCommand({
   usage: 'projects',
@@ -48,36 +36,28 @@ export const projectsCommand = defineCommand({
       },
     }),
     defineCommand({
-      usage: 'create <name>',
-      description: 'Create a project',
-      options: projectOptions,
-      examples: ['access projects create FINANCE --scopes prod=billing,ledger'],
-      run: ({ client, args: { name: id } }, options: ProjectOptions) =>
-        client.call('create-project', { body: { id, ...toProjectFields(options) } }),
-      print: (_, { args: { name: id } }) =>
-        printLine(`Created project ${id}. New incidents in its scopes belong to it.`),
-    }),
-    defineCommand({
-      usage: 'update <name>',
-      description: 'Replace the given fields. An option without values empties its list',
-      options: projectOptions,
-      examples: ['access projects update FINANCE --connections ledger-db'],
-      async run({ client, args }, options: ProjectOptions) {
-        const params = { project: args.name };
+      usage: 'set <name>',
+      description: 'Create a project, or replace the given fields. An option without values empties its list',
+      options: [
+        new Option('--description <text>', 'Description'),
+        new Option('--scopes [scope...]', 'What it owns, as CLUSTER or CLUSTER=NAMESPACE,...'),
+        new Option('--connections [name...]', 'Connections that other projects cannot use'),
+      ],
+      examples: ['access projects set FINANCE --scopes prod=billing,ledger --connections ledger-db'],
+      async run({ client, args: { name: id } }, { description, scopes, connections }: ProjectOptions) {
+        const fields = {
+          ...(description !== undefined && { description }),
+          ...(scopes && { scopes: toList(scopes)?.flatMap(parseScopes) }),
+          ...(connections && { connections: toList(connections) }),
+        };
+        if (!(await client.call('list-projects')).items.some((project) => project.id === id))
+          return client.call('create-project', { body: { id, ...fields } });
+        const params = { project: id };
         const { body, etag } = await client.callWithEtag('get-project', { params });
         const { id: _, ...current } = body;
-        const {
-          description = current.description,
-          scopes = current.scopes,
-          connections = current.connections,
-        } = toProjectFields(options);
-        return client.call('update-project', {
-          params,
-          body: { ...current, description, scopes, connections },
-          ifMatch: etag,
-        });
+        return client.call('update-project', { params, body: { ...current, ...fields }, ifMatch: etag });
       },
-      print: (_, { args }) => printLine(`Updated project ${args.name}.`),
+      print: (_, { args }) => printLine(`Saved project ${args.name}. New incidents in its scopes belong to it.`),
     }),
     defineCommand({
       usage: 'delete <name>',

@@ -13,24 +13,35 @@ export const AlertMatcher = z
   );
 export type AlertMatcher = z.infer<typeof AlertMatcher>;
 
+/** Alerts that match one of these are not suppressed. */
+export const Exceptions = z.array(AlertMatcher).max(50);
+
 const Rule = z.strictObject({
   /** Shown as the reason for the suppression. */
   name: z.string().min(1).max(200),
   match: AlertMatcher,
-  except: z.array(AlertMatcher).max(50).optional(),
+  except: Exceptions.optional(),
 });
 
 /** Standing rules for alerts that should not open incidents. */
 export const SuppressionSettings = z.strictObject({
   /** Alerts that are never investigated. */
   filters: z.array(Rule).max(100),
-  /** Recurring silences. */
-  maintenanceWindows: z.array(Rule.extend(WeeklyWindow.shape)).max(100),
-  /** Alerts that always fire. An incident opens if one is not repeated within `timeoutSeconds`. */
-  heartbeats: z.array(Rule.extend({ timeoutSeconds: z.int().min(60).max(604_800) })).max(100),
-  /** An incident is flapping once its alerts have fired again `threshold` times within `windowSeconds`. */
+  /** @deprecated Earlier versions kept weekly silences here. They are still read, as silences that never end. */
+  maintenanceWindows: z.array(Rule.extend(WeeklyWindow.shape)).max(100).optional(),
+  /** Alerts that always fire. */
+  heartbeats: z
+    .array(
+      Rule.extend({
+        /** An incident opens if the alert is not repeated within this time. */
+        timeoutSeconds: z.int().min(60).max(604_800),
+      }),
+    )
+    .max(100),
   flapping: z.strictObject({
+    /** An incident is flapping once its alerts have fired again this many times. */
     threshold: z.int().min(2).max(20),
+    /** The period in which they are counted. */
     windowSeconds: z.int().min(60).max(86_400),
     /** How long the alerts must stay resolved before it closes, and the minimum time between its investigations. */
     quietSeconds: z.int().min(60).max(86_400),
@@ -41,19 +52,24 @@ export type SuppressionSettings = z.infer<typeof SuppressionSettings>;
 export const Silence = z.strictObject({
   id: z.string(),
   match: AlertMatcher,
+  except: Exceptions.optional(),
   comment: z.string(),
   startsAt: Instant,
-  endsAt: Instant,
+  /** Missing only if the silence comes from the `suppression` setting. */
+  endsAt: Instant.optional(),
+  /** Limits the silence to these times of each week. */
+  weekly: WeeklyWindow.optional(),
   createdBy: z.string(),
 });
 export type Silence = z.infer<typeof Silence>;
-nameSchema({ Silence }, 'Suppresses matching alerts for a period.');
+nameSchema({ Silence }, 'Suppresses matching alerts for a period, or at certain times of each week in it.');
 
 /** The latest state of an alert that was kept from opening an incident. */
 export const SuppressedAlert = z.strictObject({
   tenant: z.string(),
   fingerprint: z.string(),
   alert: Alert,
+  /** Only earlier versions wrote `maintenance`, for a weekly silence. */
   kind: z.enum(['silence', 'maintenance', 'filter', 'heartbeat']),
   reason: z.string(),
   webhook: z.string(),
@@ -84,4 +100,21 @@ export function parseMatcher(pairs: readonly string[]): AlertMatcher | undefined
     entries.set(name, pattern.trim().replace(/^"(.*)"$/, '$1'));
   }
   return Object.fromEntries(entries);
+}
+
+/** Formats the alerts that a silence selects. */
+export const formatSelection = ({ match, except = [] }: Silence): string =>
+  [match, ...except].map(formatMatcher).join(', except ');
+
+const dayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+
+/** Formats weekly times, as in `Sat,Sun 22:00-04:00 UTC`. */
+export const formatWeekly = ({ days, from, to }: z.infer<typeof WeeklyWindow>): string =>
+  `${days.map((day) => dayNames[day]).join()} ${from}-${to} UTC`;
+
+/** Parses the output of {@link formatWeekly}, with or without `UTC`. Returns undefined for any other text. */
+export function parseWeekly(text: string): z.infer<typeof WeeklyWindow> | undefined {
+  const [, names = '', from, to] = /^([a-z, ]+) (\d\d:\d\d)-(\d\d:\d\d)(?: UTC)?$/i.exec(text.trim()) ?? [];
+  const findDay = (name: string) => dayNames.findIndex((day) => day.toLowerCase() === name.trim().toLowerCase());
+  return WeeklyWindow.safeParse({ days: names.split(',').map(findDay), from, to }).data;
 }

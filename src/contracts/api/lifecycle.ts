@@ -1,7 +1,8 @@
 import * as z from 'zod';
 import { Alert, Severity } from '../alerts/alert.ts';
-import { AlertMatcher, Silence, SuppressedAlert } from '../alerts/suppression.ts';
+import { AlertMatcher, Exceptions, Silence, SuppressedAlert } from '../alerts/suppression.ts';
 import { nameSchema } from '../common/schema-names.ts';
+import { WeeklyWindow } from '../common/time.ts';
 import { StopVerificationRequest } from '../incidents/control.ts';
 import { Incident, IncidentStatus, TriageCorrection } from '../incidents/incident.ts';
 import { ProjectId } from '../tenancy/project.ts';
@@ -56,6 +57,8 @@ export const maxSilenceSeconds = 31_536_000;
 /** A new silence. It starts immediately unless `startsAt` is set. */
 export const CreateSilenceRequest = z.strictObject({
   match: AlertMatcher,
+  except: Exceptions.optional(),
+  weekly: WeeklyWindow.refine(({ days }) => days.length <= 7, 'must have at most 7 days').optional(),
   comment: Note.max(500),
   startsAt: z.iso.datetime({ offset: true }).optional(),
   durationSeconds: z.int().min(1).max(maxSilenceSeconds),
@@ -125,7 +128,7 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
   },
   'create-silence': {
     endpoint: 'POST /api/v1/silences',
-    summary: 'Keep matching alerts from opening incidents for a period',
+    summary: 'Keep matching alerts from opening incidents for a period, or weekly during one',
     access: { role: 'approver', scope: 'incidents' },
     body: CreateSilenceRequest,
     idempotency: 'response',
@@ -138,7 +141,7 @@ export const lifecycleRoutes = defineRoutes('lifecycle', ['clock', 'ids', 'store
     summary: 'End a silence now',
     access: { role: 'approver', scope: 'incidents' },
     response: Silence,
-    errors: ['NotFound'],
+    errors: ['NotFound', 'Unprocessable'],
   },
   'list-suppressed-alerts': {
     endpoint: 'GET /api/v1/suppressed-alerts',

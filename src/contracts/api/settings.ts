@@ -13,28 +13,17 @@ const effectiveSetting = <N extends SettingName, D extends z.ZodType>(name: N, d
     sha256: z.string(),
     document,
   });
+type EffectiveSchema = {
+  [N in SettingName]: ReturnType<typeof effectiveSetting<N, (typeof settingSchemas)[N]>>;
+}[SettingName];
 
-const ValidSetting = z.discriminatedUnion('name', [
-  effectiveSetting('policy', settingSchemas.policy),
-  effectiveSetting('workflow', settingSchemas.workflow),
-  effectiveSetting('learning', settingSchemas.learning),
-  effectiveSetting('autonomy', settingSchemas.autonomy),
-  effectiveSetting('recovery', settingSchemas.recovery),
-  effectiveSetting('diagnosis', settingSchemas.diagnosis),
-  effectiveSetting('rules', settingSchemas.rules),
-  effectiveSetting('guardrails', settingSchemas.guardrails),
-  effectiveSetting('guard', settingSchemas.guard),
-  effectiveSetting('probes', settingSchemas.probes),
-  effectiveSetting('knowledge', settingSchemas.knowledge),
-  effectiveSetting('llm', settingSchemas.llm),
-  effectiveSetting('prompts', settingSchemas.prompts),
-  effectiveSetting('triage', settingSchemas.triage),
-  effectiveSetting('drafting', settingSchemas.drafting),
-  effectiveSetting('history', settingSchemas.history),
-  effectiveSetting('masking', settingSchemas.masking),
-  effectiveSetting('suppression', settingSchemas.suppression),
-  effectiveSetting('emails', settingSchemas.emails),
-]);
+const ValidSetting = z.discriminatedUnion(
+  'name',
+  SettingName.options.map((name) => effectiveSetting(name, settingSchemas[name])) as [
+    EffectiveSchema,
+    ...EffectiveSchema[],
+  ],
+);
 
 /** A version that another release saved, and that this one cannot use. */
 const InvalidSetting = SettingVersion.pick({ version: true, document: true }).extend({
@@ -48,27 +37,7 @@ export const Setting = z.union([ValidSetting, InvalidSetting]);
 export type Setting = z.infer<typeof Setting>;
 nameSchema({ Setting }, 'The latest version of a setting. If it has a `problem`, it must be replaced.');
 
-const SettingDocument = z.union([
-  settingSchemas.policy,
-  settingSchemas.workflow,
-  settingSchemas.learning,
-  settingSchemas.autonomy,
-  settingSchemas.recovery,
-  settingSchemas.diagnosis,
-  settingSchemas.rules,
-  settingSchemas.guardrails,
-  settingSchemas.guard,
-  settingSchemas.probes,
-  settingSchemas.knowledge,
-  settingSchemas.llm,
-  settingSchemas.prompts,
-  settingSchemas.triage,
-  settingSchemas.drafting,
-  settingSchemas.history,
-  settingSchemas.masking,
-  settingSchemas.suppression,
-  settingSchemas.emails,
-]);
+const SettingDocument = z.union(Object.values(settingSchemas));
 nameSchema({ SettingDocument }, 'The complete document of the setting named in the path.');
 
 const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({

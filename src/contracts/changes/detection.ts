@@ -4,6 +4,7 @@ import { Kind } from '../kubernetes/core.ts';
 
 /** Whether and when a problem that the scheduled read sees becomes an alert. */
 export const DetectionSettings = z.strictObject({
+  /** Opens incidents for stuck rollouts, crash loops and failed Jobs, without an alert rule. */
   enabled: z.boolean(),
   /** How long containers must crash or fail to start, like `for` in a Prometheus rule. */
   forSeconds: z.int().min(0).max(3600),

@@ -12,12 +12,12 @@ export const HistorySettings = z.strictObject({
   enabled: z.boolean(),
   /** The time between scheduled reads. On AWS it is rounded to whole minutes, and is at least one. */
   intervalSeconds: z.int().min(5).max(3600),
+  /** How long recorded changes are kept. */
   retentionDays: z.int().min(1).max(365),
   /** Recorded besides the built-in kinds, as `PLURAL.GROUP`. The reader identity needs `list` on them. */
   customResources: z
     .array(text.regex(/^[a-z0-9]{1,63}(\.[a-z0-9][a-z0-9-]{0,62}){2,8}$/, 'must be like certificates.cert-manager.io'))
     .max(50),
-  /** Opens incidents for stuck rollouts, crash loops and failed Jobs, without an alert rule. */
   detection: DetectionSettings,
 });
 export type HistorySettings = z.infer<typeof HistorySettings>;

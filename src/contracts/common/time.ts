@@ -48,8 +48,11 @@ export const isClockSet = (millis: number | undefined): millis is number =>
 
 /** Times are `HH:MM` in UTC and day 0 is Sunday. If `to` is not after `from`, the window ends on the next day. */
 export const WeeklyWindow = z.strictObject({
+  /** The days on which it starts. Day 0 is Sunday. */
   days: z.array(z.int().min(0).max(6)).min(1),
+  /** The start, as `HH:MM`. */
   from: z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/),
+  /** The end, as `HH:MM`. If it is not after the start, it is on the next day. */
   to: z.string().regex(/^(([01]\d|2[0-3]):[0-5]\d|24:00)$/),
 });
 

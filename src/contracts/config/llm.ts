@@ -1,12 +1,19 @@
 import * as z from 'zod';
 import { LlmTask, LlmTier, PromptName } from '../llm/call.ts';
 
-const Limit = z.strictObject({ usd: z.number().min(0).max(1_000_000), tokens: z.int().min(0) });
+const Limit = z.strictObject({
+  /** The most US dollars. A call is made only if its worst case fits all four limits. Days are in UTC. */
+  usd: z.number().min(0).max(1_000_000),
+  /** The most tokens. */
+  tokens: z.int().min(0),
+});
 
 const Price = z.number().min(0).max(10_000);
 
 const TaskSettings = z.strictObject({
+  /** Whether a model is used for this task. */
   enabled: z.boolean(),
+  /** Which of the deployment's two models is used. */
   tier: LlmTier,
   /** Replaces the tier's model for this task. */
   model: z.string().min(1).max(300).optional(),
@@ -27,8 +34,8 @@ const toShape = <Name extends string, Schema>(names: readonly Name[], schema: Sc
 
 /** Budgets, prices and per-task settings. The provider and its API key are part of the deployment. */
 export const LlmSettings = z.strictObject({
-  /** Days are UTC. A call is made only if its worst case fits all four limits. */
   budget: z.strictObject({ perIncident: Limit, perDay: Limit }),
+  /** The settings of each use of a model. */
   tasks: z.strictObject(toShape(LlmTask.options, TaskSettings)),
   agent: z.strictObject({
     /**
@@ -47,20 +54,23 @@ export const LlmSettings = z.strictObject({
   sendLogs: z.boolean().optional(),
   /** How often a model may correct an invalid reply. */
   maxRepairs: z.int().min(0).max(3),
-  /** Exponential backoff for rate limits, timeouts, connection errors and 5xx responses. */
   retry: z.strictObject({
+    /** The most requests for one reply after rate limits, timeouts, connection errors and 5xx responses. */
     attempts: z.int().min(1).max(10),
+    /** The wait before the first retry. It doubles each time, up to a minute. */
     initialDelaySeconds: z.number().min(0).max(60),
-    maxDelaySeconds: z.number().min(0).max(300),
   }),
   /** US dollars per million tokens. The longest key that occurs in the model ID applies. */
   prices: z.record(
     z.string().min(1).max(300),
     z.strictObject({
+      /** The price of input tokens. */
       input: Price,
+      /** The price of output tokens. */
       output: Price,
-      /** For input that is read from the prompt cache or written to it. The defaults follow the vendor's list prices. */
+      /** The price of reading from the prompt cache. The default follows the vendor's list prices. */
       cacheRead: Price.optional(),
+      /** The price of writing to the prompt cache, with a default of the same kind. */
       cacheWrite: Price.optional(),
     }),
   ),

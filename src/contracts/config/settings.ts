@@ -11,25 +11,28 @@ import { Risk } from '../remediation/plan.ts';
 import { Policy } from '../remediation/policy.ts';
 import { EscalationTarget } from '../remediation/timing.ts';
 import { DraftingSettings } from '../runbooks/drafting.ts';
-import { EmailTemplates } from './email-templates.ts';
 import { GuardSettings } from './guard.ts';
 import { LlmSettings, Prompts } from './llm.ts';
 
 /** Workflow timeouts and limits. Durations that a state machine waits for must be whole seconds. */
 export const WorkflowSettings = z.strictObject({
+  /** How long a new incident collects related alerts before it is investigated. */
   groupWaitSeconds: z.int().min(0).max(3600),
+  /** How long a repeated alert counts as a duplicate. */
   dedupeSeconds: z.number().min(1).max(604800),
+  /** How long after an incident's end a related alert reopens it. */
   correlationWindowSeconds: z.number().min(1).max(604800),
+  /** How long an approval request waits for a decision, by plan risk. */
   approvalTimeoutSeconds: z.record(Risk, z.int().min(1).max(604800)),
   /** When approvers who have not voted are reminded, counted from the request and from each escalation. */
   reminderSeconds: z.array(z.int().min(1).max(604800)).max(5).optional(),
   /** Who is asked, in order, after an approval request times out. It expires when the last level times out. */
   escalation: z
     .array(
-      EscalationTarget.extend({ timeoutSeconds: z.int().min(1).max(604800) }).refine(
-        ({ users, channels }) => users.length + channels.length > 0,
-        'name at least one user or channel',
-      ),
+      EscalationTarget.extend({
+        /** How long this level has to decide. */
+        timeoutSeconds: z.int().min(1).max(604800),
+      }).refine(({ users, channels }) => users.length + channels.length > 0, 'name at least one user or channel'),
     )
     .max(5)
     .refine((levels) => {
@@ -41,10 +44,17 @@ export const WorkflowSettings = z.strictObject({
   approvals: z.record(Risk, z.int().min(1).max(10)).optional(),
   /** Lets the only approver approve any plan alone, including their own. It has no effect while there are several. */
   singleApprover: z.boolean().optional(),
-  /** The rate limit of each user and each webhook in local mode. If omitted, there is none. */
-  requestsPerMinute: z.strictObject({ user: z.int().min(10), webhook: z.int().min(1) }).optional(),
+  requestsPerMinute: z
+    .strictObject({
+      /** The rate limit of each user in local mode. Without `requestsPerMinute`, there is none. */
+      user: z.int().min(10),
+      /** The rate limit of each webhook in local mode. */
+      webhook: z.int().min(1),
+    })
+    .optional(),
   /** How long a step may stay pending, unless it has its own timeout. */
   executionTimeoutSeconds: z.int().min(1).max(3600),
+  /** The most fixes that are tried before an incident is escalated. */
   maxAttempts: z.int().min(1).max(10),
   /**
    * Days after an incident's last change until its working data is deleted: step receipts, collected evidence, LLM calls
@@ -59,12 +69,11 @@ export const WorkflowSettings = z.strictObject({
 export type WorkflowSettings = z.infer<typeof WorkflowSettings>;
 nameSchema({ WorkflowSettings }, 'Workflow timeouts, limits and maintenance windows.');
 
-/**
- * Settings for verifying recovery. The stability window is the larger of `stabilityWindowSeconds` and `gapFactor` times
- * the longest observed gap between failures, with the latter capped at one hour.
- */
+/** Settings for verifying recovery. */
 export const RecoverySettings = z.strictObject({
+  /** How long the target must stay healthy to count as recovered. */
   stabilityWindowSeconds: z.number().min(1).max(21600),
+  /** Extends that window to this many times the longest gap between failures, up to an hour. */
   gapFactor: z.number().min(1).max(100),
   /** The shortest time between two checks. */
   checkIntervalSeconds: z.int().min(1).max(3600),
@@ -81,14 +90,17 @@ nameSchema({ RecoverySettings }, 'Settings for verifying recovery.');
 export const DiagnosisSettings = z.strictObject({
   /** Annotations with these key prefixes are removed before objects are analyzed or stored. */
   ignoredAnnotations: z.array(z.string()),
+  /** How many lines are read from the end of each container's log. */
   logLines: z.int().min(1).max(5000),
+  /** The most further reads, such as logs, after a namespace has been listed. */
   maxFollowUpQueries: z.int().min(0).max(10000),
-  maxRounds: z.int().min(1).max(3),
-  /** The budget for each signal type (metrics, traces, probes and changes). */
   signals: z
     .strictObject({
+      /** The most requests for each type of signal: metrics, traces, probes and changes. */
       calls: z.int().min(0).max(500),
+      /** The most bytes that are read for each type of signal. */
       bytes: z.int().min(0).max(256_000_000),
+      /** The time limit for each type of signal. */
       seconds: z.number().min(0).max(120),
     })
     .optional(),
@@ -101,19 +113,30 @@ export type DiagnosisSettings = z.infer<typeof DiagnosisSettings>;
 nameSchema({ DiagnosisSettings }, 'Limits for evidence collection.');
 
 export const Guardrails = z.strictObject({
+  /** The factor by which a fix raises a memory limit if the peak usage is unknown. */
   memoryFactor: z.number().min(1).max(16),
-  /** A Kubernetes quantity, such as `8Gi`. */
+  /** The highest memory limit that a plan sets, as a Kubernetes quantity. */
   maxMemoryLimit: z.string().regex(/^\d+(\.\d+)?([kMGTPE]|[KMGTPE]i)?$/, 'must be a quantity, such as 8Gi or 500M'),
+  /** Namespaces in which plans change nothing. */
   protectedNamespaces: z.array(z.string()),
   /** Actions that are allowed in a protected namespace. */
-  protectedNamespaceExceptions: z.array(z.strictObject({ namespace: z.string(), actions: z.array(z.string()) })),
+  protectedNamespaceExceptions: z.array(
+    z.strictObject({
+      /** A protected namespace. */
+      namespace: z.string(),
+      /** The IDs of the actions that are allowed in it. */
+      actions: z.array(z.string()),
+    }),
+  ),
   /** The ids of actions that are never planned. */
   disabledActions: z.array(z.string()),
   /** The most steps in a plan. */
   maxOperations: z.int().min(1).max(20),
+  /** The most pods that a plan evicts. */
   maxEvictions: z.int().min(0).max(500),
   /** The most replicas that a plan gives a workload or an autoscaler. */
   maxReplicas: z.int().min(1).max(10_000),
+  /** The largest size that a plan gives a volume, as a Kubernetes quantity. */
   maxVolumeSize: z.string().regex(/^\d+(\.\d+)?([kMGTPE]|[KMGTPE]i)?$/, 'must be a quantity, such as 2Ti'),
   /** The factor by which a plan can raise a ResourceQuota or a LimitRange maximum. */
   maxQuotaFactor: z.number().min(1).max(100),
@@ -122,6 +145,7 @@ export const Guardrails = z.strictObject({
     maxGrowthFactor: z.number().min(1.2).max(10),
     /** The most tasks or instances that a plan gives a service or a group. */
     maxSize: z.int().min(1).max(5000),
+    /** The most storage that a plan gives a database. */
     maxStorageGiB: z.int().min(20).max(65_536),
   }),
 });
@@ -130,15 +154,30 @@ nameSchema({ Guardrails }, 'Limits on what an action may change.');
 
 export const TriageSettings = z.strictObject({
   /** Keywords in an alert's title or labels that select a category, checked in order. */
-  categories: z.array(z.strictObject({ category: z.string(), keywords: z.array(z.string()).min(1) })),
+  categories: z.array(
+    z.strictObject({
+      /** The category that is selected. */
+      category: z.string(),
+      /** The words that select it. */
+      keywords: z.array(z.string()).min(1),
+    }),
+  ),
+  /** The most characters in a triage's summary. */
   maxSummaryLength: z.int(),
+  /** The most characters in its likely cause. */
   maxLikelyCauseLength: z.int(),
   /** The most affected services or recommended actions that an LLM may return. */
   maxListLength: z.int().min(1).max(100).default(50),
   /** Titles of alerts that are never actionable, such as watchdogs and test alerts. */
   ignoredAlerts: z.array(z.string()),
-  /** If required, nothing is planned until a user reviews the triage. A timeout escalates; 0 means no limit. */
-  review: z.strictObject({ required: z.boolean(), timeoutSeconds: z.int().min(0).max(604800) }).optional(),
+  review: z
+    .strictObject({
+      /** Nothing is planned until a user has reviewed the triage. */
+      required: z.boolean(),
+      /** How long to wait for the review before escalating. 0 means no limit. */
+      timeoutSeconds: z.int().min(0).max(604800),
+    })
+    .optional(),
 });
 export type TriageSettings = z.infer<typeof TriageSettings>;
 nameSchema({ TriageSettings }, 'Keywords and length limits for triage.');
@@ -169,7 +208,6 @@ export const settingSchemas = {
   triage: TriageSettings,
   suppression: SuppressionSettings,
   drafting: DraftingSettings,
-  emails: EmailTemplates,
 } as const;
 export type SettingName = keyof typeof settingSchemas;
 /** The parsed document of a setting. */
@@ -178,3 +216,25 @@ export type SettingValue<N extends SettingName> = z.infer<(typeof settingSchemas
 export type DefaultConfig = { [N in SettingName]: SettingValue<N> };
 export const SettingName = z.enum(Object.keys(settingSchemas) as [SettingName, ...SettingName[]]);
 nameSchema({ SettingName }, 'The name of a setting.');
+
+/** What each document controls, for the console and the reference. */
+export const settingDescriptions: Readonly<Record<SettingName, string>> = {
+  policy: 'Which plans need approval, when changes are frozen, and how much may change.',
+  workflow: 'Group wait, required approvals, timeouts, attempts, rate limits and retention.',
+  learning: 'How outcomes are weighted and reflected on.',
+  autonomy: 'Operating modes and always-safe actions.',
+  recovery: 'Recovery criteria and verification periods.',
+  diagnosis: 'Scope and limits of evidence collection.',
+  rules: 'Your own causes: patterns for logs and events, and conditions on objects.',
+  guardrails: 'Limits on the changes that actions can make.',
+  probes: 'Limits of service probes, and probes that verify plans.',
+  guard: 'The command denylist, and rules for your own programs and SQL functions.',
+  llm: 'LLM budgets, prices, agent limits and the model tier of each task.',
+  prompts: 'The system prompt of each LLM task.',
+  knowledge: 'Chunk sizes, search weights and relevance thresholds.',
+  drafting: 'When runbooks are drafted, and when a similar one is updated instead.',
+  history: 'What the change history records, how often and for how long.',
+  masking: 'Your own patterns for values to mask, such as customer numbers.',
+  suppression: 'Alert filters, heartbeats and flap detection.',
+  triage: 'Category keywords and alerts to ignore.',
+};

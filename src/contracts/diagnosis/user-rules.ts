@@ -13,8 +13,11 @@ export const maxAdviceLength = 1000;
 
 /** A cause that a user has defined. It has exactly one of `log`, `event` and `condition`. */
 export const UserRule = z.strictObject({
+  /** A unique name, in lowercase letters, digits and hyphens. */
   id: z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'use up to 63 lowercase letters, digits and hyphens'),
+  /** The title of the finding. */
   title: z.string().min(1).max(120),
+  /** What to do about it. */
   advice: z.string().min(1).max(maxAdviceLength),
   runbook: z.string().min(1).max(300).optional().describe('The name of a runbook to propose, or a URL or title.'),
   namespaces: z.array(z.string().min(1).max(63)).min(1).max(50).optional().describe('Defaults to all.'),
@@ -40,6 +43,7 @@ const TestedRule = UserRule.extend({
 
 /** The `rules` setting. */
 export const RuleSettings = z.strictObject({
+  /** Your own causes. Each has exactly one of `log`, `event` and `condition`. */
   rules: z
     .array(TestedRule)
     .max(50)

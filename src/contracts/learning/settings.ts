@@ -6,21 +6,14 @@ const Fraction = z.number().min(0).max(1);
 export const LearningSettings = z.strictObject({
   /** An outcome loses half of its weight in this time. */
   halfLifeDays: z.number().min(1).max(3650),
-  /** What a rejected or replaced plan weighs, compared with a failure. */
-  rejectionWeight: Fraction,
-  /** A problem that returns within this time is a recurrence. 0 turns the check off. */
-  recurrenceHours: z.number().min(0).max(720),
-  /** How long to wait after a rollback for the original problem to be diagnosable again. */
-  settleSeconds: z.int().min(0).max(3600),
   reflection: z.strictObject({
+    /** Whether a reflection has up to one, three or five insights. */
     depth: z.enum(['shallow', 'medium', 'deep']),
-    /** An LLM is asked to improve a reflection that scores below this. */
-    minQuality: Fraction,
-    maxCycles: z.int().min(1).max(5),
   }),
-  /** Auto-approval is suggested when the one-sided lower bound of the success rate reaches `successRate`. */
   suggestAutonomy: z.strictObject({
+    /** Autonomy is suggested for a fix when the lower bound of its success rate reaches this. */
     successRate: z.number().min(0.1).max(0.999),
+    /** The one-sided confidence level of that bound. */
     confidenceLevel: z.number().min(0.5).max(0.9999),
   }),
 });

@@ -6,26 +6,32 @@ const Score = z.number().min(0).max(1);
 
 /** Limits and thresholds of service probes. */
 export const ProbeSettings = z.strictObject({
+  /** The time limit of a probe, unless its manifest has one. */
   timeoutSeconds: z.number().positive().max(120),
-  /** How many services are probed at once. */
-  concurrency: z.int().min(1).max(500),
-  /** A certificate that expires sooner counts as degraded. */
-  certificateMinDays: z.int().min(0),
-  /** Above this number, issues with the same cause are grouped. */
-  maxIssues: z.int().min(1),
-  /** The lowest score for each confidence label. */
   confidence: z
-    .strictObject({ high: Score, medium: Score })
+    .strictObject({
+      /** The lowest score of a fix with high confidence. */
+      high: Score,
+      /** The lowest score of a fix with medium confidence. */
+      medium: Score,
+    })
     .refine(({ high, medium }) => high >= medium, 'high must not be below medium'),
-  /** How long after a report its fixes can be applied. */
-  maxReportAgeSeconds: z.int().min(60),
   /** How many consecutive runs of a scheduled manifest must fail before an incident opens. */
   failureThreshold: z.int().min(1).max(60),
   /** How long a server keeps runs, reports and screenshots. */
   retentionDays: z.int().min(1).max(365),
   /** Probes that must also pass before any plan for the target counts as recovered. */
   verify: z
-    .array(z.strictObject({ target: Resource, cluster: z.string().optional(), probes: z.array(Probe).min(1).max(20) }))
+    .array(
+      z.strictObject({
+        /** The `kind`, `namespace` and `name` of the resource. */
+        target: Resource,
+        /** Limits the entry to one cluster. */
+        cluster: z.string().optional(),
+        /** Probes, written as in a [service manifest](../guides/service-probes.md). */
+        probes: z.array(Probe).min(1).max(20),
+      }),
+    )
     .max(200),
 });
 export type ProbeSettings = z.infer<typeof ProbeSettings>;

@@ -8,7 +8,12 @@ export type Schedule = z.infer<typeof Schedule>;
 const Names = z.array(z.string().min(1).max(256)).max(20);
 
 /** The user IDs and channel names that one level of the escalation chain notifies. */
-export const EscalationTarget = z.strictObject({ users: Names.default([]), channels: Names.default([]) });
+export const EscalationTarget = z.strictObject({
+  /** The IDs of the users to notify. */
+  users: Names.default([]),
+  /** The names of the channels to notify. */
+  channels: Names.default([]),
+});
 
 /** A reminder about an open approval request or, with `escalateTo`, its escalation. */
 export const FollowUp = z.strictObject({ at: Instant, escalateTo: EscalationTarget.optional() });

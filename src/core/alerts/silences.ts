@@ -1,9 +1,14 @@
-import { formatMatcher, type Silence } from '../../contracts/alerts/suppression.ts';
+import {
+  formatSelection,
+  formatWeekly,
+  type Silence,
+  type SuppressionSettings,
+} from '../../contracts/alerts/suppression.ts';
 import type { CreateSilenceRequest } from '../../contracts/api/lifecycle.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { addSeconds, type Instant, parseInstant } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, parseInstant, toInstant } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -15,19 +20,36 @@ import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
 
 /** Every delivery reads all silences. */
 const maxSilences = 200;
+const settingIdPrefix = 'setting-';
 
 const loadSilences = (store: Store, tenant: string) =>
   listItems(store, schemas.silence, silencePartition(tenant), prefixes.silence);
 
-/** Lists the active and scheduled silences, oldest first. */
-export async function listSilences(store: Store, tenant: string, now: Instant): Promise<Silence[]> {
-  return (await loadSilences(store, tenant)).map(({ value }) => value).filter(({ endsAt }) => endsAt > now);
+const hasEnded = ({ endsAt }: Silence, now: Instant): boolean => endsAt !== undefined && endsAt <= now;
+
+/** Lists the active and scheduled silences, oldest first, and then the weekly ones in the `suppression` setting. */
+export async function listSilences(
+  store: Store,
+  tenant: string,
+  now: Instant,
+  { maintenanceWindows = [] }: Pick<SuppressionSettings, 'maintenanceWindows'>,
+): Promise<Silence[]> {
+  const stored = (await loadSilences(store, tenant)).map(({ value }) => value);
+  const converted = maintenanceWindows.map(({ name, days, from, to, ...selection }, index) => ({
+    id: `${settingIdPrefix}${index}`,
+    ...selection,
+    comment: name,
+    startsAt: toInstant(0),
+    weekly: { days, from, to },
+    createdBy: 'the suppression setting',
+  }));
+  return [...stored.filter((silence) => !hasEnded(silence, now)), ...converted];
 }
 
 /** Deletes the silences that have ended. The audit log keeps them. */
 export async function pruneSilences(store: Store, tenant: string, now: Instant): Promise<void> {
   for (const stored of await loadSilences(store, tenant))
-    if (stored.value.endsAt <= now) await store.write([deleteItem(stored)]);
+    if (hasEnded(stored.value, now)) await store.write([deleteItem(stored)]);
 }
 
 /**
@@ -52,13 +74,15 @@ export async function createSilence(
   const silence: Silence = {
     id: ids.next(),
     match: request.match,
+    except: request.except,
+    weekly: request.weekly,
     comment: redactText(sanitizeLine(request.comment)),
     startsAt,
     endsAt: addSeconds(startsAt, request.durationSeconds),
     createdBy: user.id,
   };
   return commit(store, { tenant, incident: tenantLogId }, async () => {
-    if ((await listSilences(store, tenant, now)).length >= maxSilences)
+    if ((await listSilences(store, tenant, now, {})).length >= maxSilences)
       throw new MendgateError(
         'Unprocessable',
         `there are already ${maxSilences} silences`,
@@ -72,8 +96,14 @@ export async function createSilence(
   });
 }
 
-/** Ends a silence now, or throws `NotFound`. */
-export function expireSilence(store: Store, user: User, id: string, now: Instant): Promise<Silence> {
+/** Ends a silence now. Throws `NotFound`, or `Unprocessable` if it comes from the `suppression` setting. */
+export async function expireSilence(store: Store, user: User, id: string, now: Instant): Promise<Silence> {
+  if (id.startsWith(settingIdPrefix))
+    throw new MendgateError(
+      'Unprocessable',
+      `silence ${id} comes from the suppression setting`,
+      'Ask an owner to remove it from maintenanceWindows in that setting.',
+    );
   return commit(store, { tenant: user.tenant, incident: tenantLogId }, async () => {
     const stored = await requireItem(store, schemas.silence, keys.silence(user.tenant, id), `silence ${id}`);
     const ended = { ...stored.value, endsAt: now };
@@ -82,7 +112,8 @@ export function expireSilence(store: Store, user: User, id: string, now: Instant
 }
 
 function buildEntry(event: EventName, silence: Silence, user: User, at: Instant): AuditEntryDraft {
-  const { id, match, comment, startsAt, endsAt } = silence;
-  const detail = { message: formatMatcher(match), reason: comment, startsAt, endsAt };
+  const { id, weekly, comment, startsAt, endsAt = null } = silence;
+  const message = formatSelection(silence) + (weekly ? `, every ${formatWeekly(weekly)}` : '');
+  const detail = { message, reason: comment, startsAt, endsAt };
   return { at, actor: { kind: 'user', id: user.id }, event, subject: id, detail };
 }

@@ -23,7 +23,7 @@ const retentionSeconds = 7 * 86_400;
 const resolvedHeartbeatSeconds = 300;
 
 /** Everything that can suppress a tenant's alerts. */
-export type SuppressionRules = SuppressionSettings & { silences: Silence[] };
+export type SuppressionRules = Pick<SuppressionSettings, 'heartbeats' | 'filters'> & { silences: Silence[] };
 
 /** Why an alert is suppressed. */
 export type Suppression = Pick<SuppressedAlert, 'kind' | 'reason'> & { timeoutSeconds?: number };
@@ -36,10 +36,11 @@ export async function loadSuppressionRules(
   tenant: string,
   now: Instant,
 ): Promise<SuppressionRules> {
-  return { ...(await settings.read(tenant, 'suppression')).value, silences: await listSilences(store, tenant, now) };
+  const { value } = await settings.read(tenant, 'suppression');
+  return { ...value, silences: await listSilences(store, tenant, now, value) };
 }
 
-/** Returns the first heartbeat, filter, silence or maintenance window that applies to an alert. */
+/** Returns the first heartbeat, filter or silence that applies to an alert. */
 export function findSuppression(
   rules: SuppressionRules,
   candidate: ReceivedAlert,
@@ -52,10 +53,10 @@ export function findSuppression(
   if (heartbeat) return { kind: 'heartbeat', reason: heartbeat.name, timeoutSeconds: heartbeat.timeoutSeconds };
   const filter = rules.filters.find(applies);
   if (filter) return { kind: 'filter', reason: filter.name };
-  const silence = rules.silences.find((item) => item.startsAt <= now && applies(item));
-  if (silence) return { kind: 'silence', reason: `Silenced by ${silence.createdBy}: ${silence.comment}` };
-  const window = rules.maintenanceWindows.find((item) => applies(item) && getEarliestRunTime([item], now) === now);
-  return window && { kind: 'maintenance', reason: window.name };
+  const isActive = ({ startsAt, weekly }: Silence) =>
+    startsAt <= now && (!weekly || getEarliestRunTime([weekly], now) === now);
+  const silence = rules.silences.find((item) => applies(item) && isActive(item));
+  return silence && { kind: 'silence', reason: `Silenced by ${silence.createdBy}: ${silence.comment}` };
 }
 
 /** A name can be both a field and a label, such as `severity`. Either value may match. */

@@ -15,6 +15,9 @@ import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { wasUndone } from './fixes.ts';
 import { buildLearning, loadEpisodes, loadStrategies } from './memory.ts';
 
+/** A problem that returns within this time is a recurrence. */
+const recurrenceSeconds = 86_400;
+
 /** What is known about a problem when a plan is selected. */
 export interface History {
   /** The strategies in the problem's scopes. */
@@ -73,7 +76,7 @@ async function recordRecurrence(
   const latest = results.sort(compareByTime).at(-1);
   if (!latest?.worked) return false;
   const age = secondsBetween(latest.at, investigation?.startedAt ?? openedAt);
-  if (age < 0 || age >= settings.recurrenceHours * 3600) return false;
+  if (age < 0 || age >= recurrenceSeconds) return false;
   return commit<boolean>(store, { tenant, incident: latest.incident }, async () => {
     const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, latest.incident, latest.episode)))
       ?.value;

@@ -56,7 +56,7 @@ export async function buildEpisodeWrites(
   const result: EpisodeWrites = { writes: [], autonomyChanges: [] };
   const isLateFailure = previous?.outcome === 'unknown' && episode.outcome === 'failure';
   if (previous && !isLateFailure && (previous.recurrence || !episode.recurrence)) return result;
-  const contribution = getContribution(episode, previous, settings);
+  const contribution = getContribution(episode, previous);
   let isNewStrategy = false;
   for (const scope of listScopes(episode)) {
     const empty = createStrategy(episode, scope, episode.strategy, episode.at);

@@ -16,6 +16,9 @@ type Settings = LearningSettings['reflection'];
 type Subject = Pick<Episode, 'strategy' | 'decision' | 'comment' | 'outcome' | 'observation'>;
 
 const insightsByDepth = { shallow: 1, medium: 3, deep: 5 } as const;
+/** An LLM is asked to improve a reflection that scores below this. */
+const minQuality = 0.6;
+const maxCycles = 5;
 
 const explanations: Record<FailureMode, string> = {
   cause_persisted: 'The change took effect and the same failure returned, so it was too small or missed the cause.',
@@ -84,7 +87,7 @@ function suggest({ outcome, strategy, observation }: Subject): Reflection['sugge
 }
 
 /** Adds an LLM's reflection to the rules'. Its suggestions take precedence only if its quality is sufficient. */
-export function mergeReflections(rules: Reflection, llm: Reflection | undefined, { minQuality }: Settings): Reflection {
+export function mergeReflections(rules: Reflection, llm: Reflection | undefined): Reflection {
   if (llm === undefined || llm.cycles.length === 0) return { ...rules, note: llm?.note };
   if (llm.quality < minQuality)
     return { ...rules, cycles: llm.cycles, note: "The LLM's reflection scored too low to be used." };
@@ -145,7 +148,7 @@ export async function reflectWithLlm(
     cycles.push(scored.quality);
     if (scored.quality > best.quality) best = { ...best, ...scored };
     review = { previousReply: result.value, defects };
-  } while (best.quality < settings.minQuality && cycles.length < settings.maxCycles);
+  } while (best.quality < minQuality && cycles.length < maxCycles);
   return best;
 }
 

@@ -13,6 +13,9 @@ import {
 import { hashJson } from '../platform/store/hash.ts';
 import { addWeights, isProvenReliable } from './estimate.ts';
 
+/** What a rejected or edited plan weighs, compared with a failure. */
+const rejectionWeight = 0.5;
+
 const maxDurations = 50;
 const maxResults = 50;
 const maxFixes = 8;
@@ -95,16 +98,12 @@ export interface Contribution {
 }
 
 /** Computes an episode's contribution, less that of the `previous` revision if one was counted. */
-export function getContribution(
-  episode: Episode,
-  previous: Episode | undefined,
-  settings: LearningSettings,
-): Contribution {
+export function getContribution(episode: Episode, previous: Episode | undefined): Contribution {
   const { tenant, dataset, cause, cluster, resource, fix, at } = episode;
   const counts = addCounts(countEpisode(episode), previous ? countEpisode(previous) : noCounts, -1);
   // Selecting an alternative says nothing about whether this plan would work. The alternative gets its own record.
   const declines = episode.decision === 'replaced' ? 0 : counts.rejections + counts.edits;
-  const weights = { good: countRecoveries(counts), bad: counts.failures + declines * settings.rejectionWeight, at };
+  const weights = { good: countRecoveries(counts), bad: counts.failures + declines * rejectionWeight, at };
   const problem = { tenant, dataset, cause, cluster, resource };
   return { episode, counts, change: { problem, fix: fix.hash, weights } };
 }

@@ -56,14 +56,13 @@ export async function deliverAnnouncement(ports: EmailPorts, row: Stored<Announc
 }
 
 async function sendEmails(ports: EmailPorts, row: Announcement, incident: Incident) {
-  const templates = (await ports.settings.read(row.tenant, 'emails')).value;
   const results = { sent: [...row.sent], refused: [...row.refused] };
   const errors: Error[] = [];
   let consecutiveFailures = 0;
   let overview: IncidentOverview | undefined;
   for (const user of await listRecipients(ports.store, row, incident)) {
     overview ??= await loadOverview(ports.store, incident, 'users');
-    const email = renderIncidentEmail({ templates, user, incident, overview }, row, ports.site.getConfig().url);
+    const email = renderIncidentEmail({ user, incident, overview }, row, ports.site.getConfig().url);
     try {
       const result = await ports.email.send({ to: user.email, ...email, id: deriveId(row.id, user.id) });
       if (result === 'off') break;

@@ -6,11 +6,7 @@ import { type ChangeReport, summarizeChanges } from '../../contracts/changes/rep
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
-import {
-  blockPlaceholders,
-  type EmailTemplates,
-  type IncidentEmailEvent,
-} from '../../contracts/config/email-templates.ts';
+import { blockPlaceholders, type IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import {
   getEventHeading,
@@ -28,6 +24,7 @@ import {
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../platform/common/redaction.ts';
+import templates from './email-templates.json' with { type: 'json' };
 
 /** An email with plain-text and HTML bodies. */
 export interface RenderedEmail {
@@ -185,7 +182,6 @@ ${body}
 
 /** The data used to render request and outcome emails. */
 export interface ApprovalEmailContext {
-  templates: EmailTemplates;
   user: Pick<User, 'name'>;
   incident: Pick<Incident, 'id' | 'title' | 'triage'>;
   overview: Pick<IncidentOverview, 'title' | 'what' | 'why'>;
@@ -210,7 +206,7 @@ function excerptChanges({ changes }: PlanDescription): string[] {
  * @param url - The decision page URL with the recipient's signed link.
  */
 export function renderRequestEmail(context: ApprovalEmailContext, url: string): RenderedEmail {
-  const { templates, approvalRequest } = context;
+  const { approvalRequest } = context;
   const { evidence } = approvalRequest.plan;
   const template = approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
   const omitted = evidence.length - maxEvidenceLines;
@@ -239,14 +235,13 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
 }
 
 /** The final status of an approval request. */
-export type ApprovalOutcome = keyof EmailTemplates['ended']['outcomes'];
+export type ApprovalOutcome = keyof typeof templates.ended.outcomes;
 
 /** Renders the email that reports a request's outcome. `result.by` is the deciding user, if any. */
 export function renderOutcomeEmail(
   context: ApprovalEmailContext,
   result: { outcome: ApprovalOutcome; by: string; at: string },
 ): RenderedEmail {
-  const { templates } = context;
   const { confirmation, keepsChanges, skipsStep } = context.approvalRequest;
   const choice = confirmation && getAnswer(confirmation, { status: result.outcome, keepsChanges, skipsStep }).label;
   const hasChoice = choice !== undefined && result.outcome !== 'withdrawn';
@@ -264,12 +259,7 @@ export function renderOutcomeEmail(
 
 /** Renders the email about a change to an incident. It has no link if the server's URL is unknown. */
 export function renderIncidentEmail(
-  {
-    templates,
-    user,
-    incident,
-    overview,
-  }: Pick<ApprovalEmailContext, 'templates' | 'user'> & { incident: Incident; overview: IncidentOverview },
+  { user, incident, overview }: Pick<ApprovalEmailContext, 'user'> & { incident: Incident; overview: IncidentOverview },
   { event, message, pullRequest }: { event: IncidentEmailEvent; message: string; pullRequest?: string | undefined },
   siteUrl: string | undefined,
 ): RenderedEmail {

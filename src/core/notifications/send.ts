@@ -42,13 +42,11 @@ export async function sendApprovalEmail(
     keys.approvalRequest(tenant, incident, approvalRequest.id),
   );
   if (current === undefined || isOutdated(pending, current.value, ports.clock.now())) return 'outdated';
-  const [templates, storedIncident, details] = await Promise.all([
-    ports.settings.read(tenant, 'emails'),
+  const [storedIncident, details] = await Promise.all([
     requireItem(store, schemas.incident, keys.incident(tenant, incident), `incident ${incident}`),
     loadApprovalDetails(ports, approvalRequest),
   ]);
   const context = {
-    templates: templates.value,
     user,
     incident: storedIncident.value,
     overview: await loadOverview(store, storedIncident.value, 'users'),

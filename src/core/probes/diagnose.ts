@@ -12,6 +12,9 @@ import { type LogSignal, logSignalKinds } from '../evidence/logs/signal.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { type ServiceFixContext, suggestFixes } from './fixes.ts';
 
+/** Above this number, issues with the same cause are grouped. */
+const maxIssues = 10;
+
 /** An unhealthy service and what its own probes show. */
 interface Failure {
   service: Service;
@@ -50,7 +53,7 @@ export function diagnoseServices(
     return buildIssue(manifest.name, root, affected, context);
   });
   issues.sort((a, b) => rankSeverity(b.severity) - rankSeverity(a.severity) || b.affected.length - a.affected.length);
-  const shown = issues.length > context.settings.maxIssues ? groupByCause(issues) : issues;
+  const shown = issues.length > maxIssues ? groupByCause(issues) : issues;
   return shown.map((issue, index) => ({ ...issue, rank: index + 1 }));
 }
 

@@ -21,6 +21,9 @@ import {
   evaluatePage,
 } from './evaluate.ts';
 
+/** A certificate that expires sooner counts as degraded, unless its probe has `minDays`. */
+const certificateMinDays = 14;
+
 /** The ports that probes use. None of them can change a service. */
 export type ProbePorts = Pick<Ports, 'clock' | 'settings' | 'prober'>;
 
@@ -115,7 +118,7 @@ async function observe(context: ProbeContext, probe: Probe): Promise<Evaluation>
     case 'dns':
       return evaluateDns(probe, await prober.resolve(probe, timeout));
     case 'tls': {
-      const minDays = probe.minDays ?? context.settings.certificateMinDays;
+      const minDays = probe.minDays ?? certificateMinDays;
       return evaluateCertificate({ ...probe, minDays }, await prober.readCertificate(probe, timeout), clock.now());
     }
     case 'browser':

@@ -5,6 +5,9 @@ import { diagnoseServices } from './diagnose.ts';
 import { getServiceStatus } from './evaluate.ts';
 import { type ProbeContext, type ProbePorts, prepareProbes, runProbe } from './run-probe.ts';
 
+/** How many services are probed at once. */
+const concurrency = 50;
+
 /** A report and the files that it refers to by name. */
 export interface ProbeRun {
   report: ProbeReport;
@@ -35,7 +38,7 @@ export async function runProbes(ports: ProbePorts, request: ProbeRequest): Promi
       request.onResult?.(result);
       return result;
     },
-    { concurrency: settings.concurrency },
+    { concurrency },
   );
   const issues = diagnoseServices(manifest, services, { at, settings, guardrails });
   return {

@@ -3,7 +3,8 @@ import type { TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { containsWords } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
-import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';
+import { createSilence, expireSilence } from '../alerts/silences.ts';
+import { loadSuppressionRules } from '../alerts/suppression.ts';
 import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';
 import { buildStopRequest } from '../incidents/controls/stop-verification.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
@@ -50,8 +51,8 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
     ),
   }),
   'submit-triage-feedback': async (ports, request) => ok(await reviewTriage(ports, request, request.body)),
-  'list-silences': async ({ store, clock }, { user }) =>
-    ok({ items: await listSilences(store, user.tenant, clock.now()), cursor: null }),
+  'list-silences': async (ports, { user }) =>
+    ok({ items: (await loadSuppressionRules(ports, user.tenant, ports.clock.now())).silences, cursor: null }),
   'create-silence': async (ports, { user, body }) => ({
     status: 201,
     body: await createSilence(ports, user, body),

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
+import { parseSetting } from '../../contracts/config/retired-fields.ts';
 import { SettingName, type SettingValue, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { RunbookName } from '../../contracts/runbooks/definition.ts';
@@ -72,7 +73,7 @@ export const settingHandlers = defineHandlers('settings', {
     const { tenant } = user;
     const name = getSettingName(request);
     const document = parseBody(request, Document);
-    const parsed = settingSchemas[name].safeParse(document);
+    const parsed = parseSetting(name, document);
     if (!parsed.success)
       throw new MendgateError(
         'InvalidInput',

@@ -37,7 +37,7 @@ export const learn = defineStep({
       const fromLlm = await loadItem(store, schemas.llmReflection, keys.llmReflection(tenant, incident, id)).catch(
         () => undefined,
       );
-      const reflection = mergeReflections(fromRules, fromLlm?.value, settings.reflection);
+      const reflection = mergeReflections(fromRules, fromLlm?.value);
       const { writes, log } = await buildLearning(store, { ...episode, reflection }, settings, 'learn');
       writes.push(...(await buildSuspensionEnd(store, proposal.value)));
       const detail = { strategy: episode.strategy, message: fromRules.insights[0] ?? '', next: output.verdict };

@@ -1,5 +1,5 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
-import { type Episode, hasFailed } from '../../contracts/learning/episode.ts';
+import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { ApprovalRequest, PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
@@ -22,6 +22,9 @@ import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox
 import { loadItem } from '../platform/store/read.ts';
 import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
+
+/** For this long after a rollback, the restored pods may not show the original problem yet. */
+const settleSeconds = 120;
 
 /**
  * Creates a new plan from the current state after a fix failed or was rejected, the preconditions changed or a user
@@ -60,7 +63,7 @@ export const replan = defineStep({
       now,
     };
     const result: RebuildResult = revised ? { proposal: revised } : await rebuild(ports, options, source);
-    if (isRetry && result.isCauseMissing && (await isSettling(ports, failure, now))) return { verdict: 'wait' };
+    if (isRetry && result.isCauseMissing && secondsBetween(failure.at, now) < settleSeconds) return { verdict: 'wait' };
     return commit<{ verdict: 'planned' | 'none' }>(
       store,
       { tenant, incident, receipt: getStepIdempotencyKey('replan', input) },
@@ -129,11 +132,6 @@ async function rebuild(
   const { maxAttempts } = (await ports.settings.read(options.incident.tenant, 'workflow')).value;
   if (options.attempt > maxAttempts) return { refused: `reached the limit of ${maxAttempts} plans` };
   return rebuildProposal(ports, options, source);
-}
-
-/** Just after a rollback, the restored pods have yet to show the original problem. */
-async function isSettling({ settings }: StepPorts<'replan'>, failure: Episode, now: string): Promise<boolean> {
-  return secondsBetween(failure.at, now) < (await settings.read(failure.tenant, 'learning')).value.settleSeconds;
 }
 
 /** Reports the rollback, and catches up with alerts that resolved while the failed plan ran. */

@@ -67,7 +67,13 @@ test('creates, merges, splits, corrects and closes an incident, and manages a si
   await page.getByRole('link', { name: 'Incidents' }).first().click();
   await page.getByRole('link', { name: 'Silences' }).click();
   await click('Create silence');
-  await submit('Create silence', { Matchers: 'namespace=payments', Comment: 'Load test' });
+  await submit('Create silence', {
+    Matchers: 'namespace=payments',
+    Except: 'severity=critical',
+    'Repeat weekly': 'Sat,Sun 22:00-04:00',
+    Comment: 'Load test',
+  });
+  await page.getByText('Every Sat,Sun 22:00-04:00 UTC').waitFor();
   await page.getByRole('heading', { name: 'namespace=payments' }).waitFor();
   await capture('active-silence');
   expect(await findAccessibilityViolations(page)).toEqual([]);

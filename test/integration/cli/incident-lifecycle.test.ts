@@ -36,4 +36,9 @@ test('manages an incident and silences its alert', async () => {
   await run('alerts', 'silences', 'add', 'alertname="KubePod*"', '--duration', '2h', '--comment', 'Load test');
   await server.fire(cart);
   expect((await run('alerts', 'silences', 'suppressed')).items).toMatchObject([{ kind: 'silence' }]);
+  const weekly = ['--weekly', 'sat, Sun 22:00-04:00', '--except', 'severity=critical', '--comment', 'Patching'];
+  expect(await run('alerts', 'silences', 'add', 'cluster=staging', ...weekly)).toMatchObject({
+    weekly: { days: [6, 0], from: '22:00', to: '04:00' },
+    except: [{ severity: 'critical' }],
+  });
 });

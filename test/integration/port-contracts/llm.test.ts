@@ -30,7 +30,7 @@ const request: CompletionRequest = {
   maxTokens: 32_000,
   timeoutSeconds: 100,
   deadlineSeconds: 900,
-  retry: { attempts: 3, initialDelaySeconds: 1, maxDelaySeconds: 60 },
+  retry: { attempts: 3, initialDelaySeconds: 1 },
   beforeRetry: async () => true,
 };
 const answer = { json: { a: 1 } };
@@ -102,8 +102,8 @@ describe.each(['openai', 'anthropic', 'bedrock'] as const)('%s', (provider) => {
 
   test('doubles the delay between retries, with 10% jitter and a maximum', async () => {
     const { complete, delays } = await setUp(provider, [{ status: 429 }, { status: 429 }, { status: 500 }, answer]);
-    expect(await complete({ retry: { attempts: 4, initialDelaySeconds: 1, maxDelaySeconds: 3 } })).toEqual(answered);
-    for (const [index, expected] of [1000, 2000, 3000].entries())
+    expect(await complete({ retry: { attempts: 4, initialDelaySeconds: 20 }, deadlineSeconds: 900 })).toEqual(answered);
+    for (const [index, expected] of [20_000, 40_000, 60_000].entries())
       expect(Math.abs(Number(delays[index]) - expected)).toBeLessThanOrEqual(expected / 10);
   });
 

@@ -160,7 +160,7 @@ test('fails the next calls to a model at once after it timed out, and does not c
     maxTokens: 1,
     timeoutSeconds: 0.001,
     deadlineSeconds: 3600,
-    retry: { attempts: 1, initialDelaySeconds: 0, maxDelaySeconds: 0 },
+    retry: { attempts: 1, initialDelaySeconds: 0 },
     beforeRetry: async () => true,
   };
   const complete = () => startProcess()().llm.complete(request);

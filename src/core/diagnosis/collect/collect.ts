@@ -30,6 +30,9 @@ import { getUnhealthyPodLogQueries, planFollowUpQueries } from './follow-up-quer
 import { addLogHistory } from './log-history.ts';
 import { createLogQueryResolver, type QueryContext, runQueries } from './run-queries.ts';
 
+/** How many times the results of follow-up queries may lead to further queries. */
+const maxRounds = 3;
+
 export type { Scope } from '../scope.ts';
 
 /** The kinds that every diagnosis lists. */
@@ -145,7 +148,7 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
     : createLogQueryResolver(reads);
   let budget = settings.maxFollowUpQueries;
   async function followUp(focus: readonly Resource[]): Promise<void> {
-    for (let round = 0; round < settings.maxRounds && budget > 0; round += 1) {
+    for (let round = 0; round < maxRounds && budget > 0; round += 1) {
       const state = createClusterState(record());
       skipped = listUnrelatedWorkloads(state, scope, focus);
       const next = planFollowUpQueries(state, scope, { hasLocalLogs: cluster.hasLocalLogs, skipped })

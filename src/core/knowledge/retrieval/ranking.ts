@@ -31,6 +31,8 @@ const chunkShare = 0.1;
 const otherTypeFactor = 0.6;
 /** The minimum redundancy of two passages of the same document. */
 const sameDocumentRedundancy = 0.6;
+/** How strongly near-duplicates are demoted. Zero would rank by relevance alone. */
+const diversity = 0.9;
 
 /**
  * Scores the candidates of both retrievers by wording, meaning and exact identifiers, best first. It ignores the
@@ -97,8 +99,7 @@ function getSimilarity({ embedding, scale = defaultScale }: AnalyzedQuery, other
  */
 export function selectResults(
   candidates: readonly RetrievedChunk[],
-  profile: RetrievalProfile,
-  diversity: number,
+  profile: RetrievalProfile & { maxPerDocument: number },
 ): SearchHit[] {
   const { preferredTypes } = profile;
   let remaining = candidates.map(({ chunk, score }) => {

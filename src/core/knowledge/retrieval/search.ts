@@ -27,6 +27,10 @@ type Meaning = Pick<AnalyzedQuery, 'embedding' | 'scale'>;
 const minCandidates = 50;
 /** How many log passages are kept when they crowd out other documents. */
 const maxCrowdingLogs = 3;
+/** How many candidates the reranker scores, if one is configured. */
+const rerankCandidates = 5;
+/** The most passages of one document in the results of each profile. */
+const maxPerDocument = { search: 3, triage: 1, planning: 2 };
 /** The status, severity and links of a pasted notification say nothing about the problem. */
 const alertBoilerplate =
   /\[(?:FIRING|RESOLVED)(?::\d+)?\]|\bseverity ?[=:] ?"?\w+"?|\b(?:source|generatorURL) ?[=:] ?https?:\S+/gi;
@@ -60,7 +64,8 @@ export async function searchIndex(
   request: SearchOptions,
 ): Promise<SearchResult> {
   const { value: settings } = await ports.settings.read(tenant, 'knowledge');
-  const profile = settings.profiles[request.profile ?? 'search'];
+  const { profile: profileName = 'search' } = request;
+  const profile = settings.profiles[profileName];
   const { timeoutSeconds } = profile;
   const text = request.text.replace(alertBoilerplate, ' ').trim() || request.text;
   const { filter, limit = profile.limit } = request;
@@ -104,13 +109,13 @@ export async function searchIndex(
     return retrieve();
   });
 
-  const top = candidates.slice(0, settings.rerankCandidates);
+  const top = candidates.slice(0, rerankCandidates);
   const reranked = await rerank(ports.reranker, text, top, timeoutSeconds / 2).catch(warn('Skipped reranking'));
-  const items = selectResults(
-    [...(reranked ?? top), ...candidates.slice(top.length)],
-    { ...profile, limit },
-    settings.diversity,
-  );
+  const items = selectResults([...(reranked ?? top), ...candidates.slice(top.length)], {
+    ...profile,
+    limit,
+    maxPerDocument: maxPerDocument[profileName],
+  });
   return { status: items.length > 0 ? 'found' : 'no_match', items, warnings };
 }
 

@@ -26,6 +26,7 @@ import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts'
 import { loadItems, requireItem } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { changesLabel, maxLongLength, sanitize, sanitizeLong } from '../email.ts';
+import templates from '../email-templates.json' with { type: 'json' };
 
 /** An incident and its approval requests, as they are now. */
 export interface IncidentSnapshot {
@@ -89,7 +90,7 @@ export async function buildMessage(
   notification: Notification,
 ): Promise<ChannelMessage> {
   const { id, event, at, text, pullRequest, isFollowUp = false } = notification;
-  const { tenant, title } = snapshot.incident;
+  const { title } = snapshot.incident;
   const incident = summarizeIncident(snapshot);
   const siteUrl = ports.site.getConfig().url?.replace(/\/$/, '');
   const links = [
@@ -108,9 +109,9 @@ export async function buildMessage(
     return { ...common, ...(await describeRequest(ports, request, facts)) };
   }
 
-  const { events } = (await ports.settings.read(tenant, 'emails')).value.incident;
   const overview = await loadOverview(ports.store, snapshot.incident, 'channel');
-  const heading = getEventHeading(events, event, overview) ?? `Incident ${getStatusName(snapshot.incident)}`;
+  const heading =
+    getEventHeading(templates.incident.events, event, overview) ?? `Incident ${getStatusName(snapshot.incident)}`;
   return {
     ...common,
     title: sanitize(`${heading}: ${overview.title}`),

@@ -48,12 +48,6 @@ export function openSettings({ data, defaultConfig }: SettingsLocation) {
   return { config, settings: createSettingsReader(createSqliteStore(database), config), close: () => database.close() };
 }
 
-/** Returns for how many seconds the fixes of a report can be applied. */
-export async function readMaxReportAge(location: SettingsLocation): Promise<number> {
-  const { settings, close } = openSettings(location);
-  return (await settings.read(defaultTenant, 'probes').finally(close)).value.maxReportAgeSeconds;
-}
-
 /**
  * Probes from this host and saves the report. With `enhanced`, it saves a second report that has the agent's results.
  *

@@ -137,7 +137,7 @@ test('distinguishes rate limits from other LLM errors', async () => {
     maxTokens: 10,
     timeoutSeconds: 60,
     deadlineSeconds: 100,
-    retry: { attempts: 3, initialDelaySeconds: 0, maxDelaySeconds: 0 },
+    retry: { attempts: 3, initialDelaySeconds: 0 },
     beforeRetry: async () => true,
   });
   expect(await server.scrape()).toMatchObject({

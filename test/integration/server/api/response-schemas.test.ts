@@ -302,7 +302,6 @@ test('every route returns its declared response, and every change is audited', a
     'history',
     'suppression',
     'drafting',
-    'emails',
   ]) {
     const { body, headers } = await call('get-setting', { name: setting });
     const edit = { body: body.document, headers: { 'if-match': String(headers.etag) } };

@@ -5,16 +5,13 @@ import type { Episode } from '../../../../src/contracts/learning/episode.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { buildEpisodeWrites } from '../../../../src/core/learning/memory.ts';
 import { buildEpisode, now, storeNightlyHistory } from '../../../support/builders/episodes.ts';
-import { mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
-import { findEndedIncident, tenant, tokenFor } from '../../../support/server/test-server.ts';
+import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 
 async function setUp() {
   const server = await startTestServer();
   const get = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'vera' })).body;
-  const run = async (...args: string[]) =>
-    (await mendgate('--server', server.address, '--token', tokenFor('ada'), '--format', 'table', ...args)).stdout;
-  return { server, get, run };
+  return { server, get };
 }
 
 const reflect = (...cycles: number[]): Episode['reflection'] => ({
@@ -26,7 +23,7 @@ const reflect = (...cycles: number[]): Episode['reflection'] => ({
 });
 
 test('metrics match a manual calculation', async () => {
-  const { server, get, run } = await setUp();
+  const { server, get } = await setUp();
   const { store, settings } = server.ports;
   const lastWeek = addSeconds(now, -7 * 86_400);
   const history = [
@@ -72,18 +69,20 @@ test('metrics match a manual calculation', async () => {
   expect(await get('analytics/patterns?dataset=live')).toMatchObject({ episodes: 7, patterns: [] });
   expect(await get('episodes?dataset=live&cause=old&namespace=shop')).toMatchObject({ items: [{ id: 'too-old' }] });
   expect(await get('episodes?dataset=live&namespace=other')).toMatchObject({ items: [] });
-  expect(await run('learning', 'strategies', '--dataset', 'live')).toMatch(/cause-0 +fix-0 .* 4 of 5/);
+  expect((await get('strategies?dataset=live')).items).toContainEqual(
+    expect.objectContaining({ cause: 'cause-0', name: 'fix-0' }),
+  );
   for (const path of ['analytics/metrics?days=0', 'analytics/patterns?dataset=x', 'episodes?cursor=x'])
     expectProblem(await server.send('GET', `/api/v1/${path}`, { as: 'vera' }), 400, 'InvalidInput');
 });
 
 test('the demo history is labelled and stays out of the live dataset', async () => {
-  const { server, get, run } = await setUp();
+  const { server, get } = await setUp();
   await storeNightlyHistory(server.ports.store, server.now());
   expect(JSON.stringify(await get('analytics/patterns?dataset=demo'))).toContain('between 02:00');
-  for (const command of ['strategies', 'episodes']) {
-    expect(await run('learning', command, '--dataset', 'demo')).toMatch(/^Demo history/);
-    expect(await run('learning', command, '--dataset', 'live')).toMatch(/^No /);
+  for (const list of ['strategies', 'episodes']) {
+    expect((await get(`${list}?dataset=demo`)).items).toContainEqual(expect.objectContaining({ dataset: 'demo' }));
+    expect((await get(`${list}?dataset=live`)).items).toEqual([]);
   }
   expect(await get('analytics/metrics?dataset=live')).toMatchObject({
     episodes: 0,
@@ -93,7 +92,7 @@ test('the demo history is labelled and stays out of the live dataset', async () 
 });
 
 test('a postmortem has the cause, fix and durations, and quoted text cannot add markup', async () => {
-  const { server, get, run } = await setUp();
+  const { server, get } = await setUp();
   const request = await server.openApprovalRequest();
   const path = `incidents/${request.incident}`;
   expect((await get(`${path}/postmortem`)).markdown).toContain('not resolved');

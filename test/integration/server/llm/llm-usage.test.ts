@@ -7,7 +7,7 @@ import { sampleRequest } from '../../../support/llm/client-fixture.ts';
 import { type Script, startScriptedServer } from '../../../support/llm/scripted-server.ts';
 import { expectCliError, mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
-import { tenant, tokenFor } from '../../../support/server/test-server.ts';
+import { tenant } from '../../../support/server/test-server.ts';
 
 const valid = { json: { action: 'wait' }, usage: { input: 1000, output: 200 } };
 
@@ -25,8 +25,8 @@ async function setUp(script: Script) {
   return { server, incident, ask, get, requests: provider.requests };
 }
 
-test('the API and CLI report calls, cost per tier and savings', async () => {
-  const { server, incident, ask, get } = await setUp([valid]);
+test('the API reports calls, cost per tier and savings', async () => {
+  const { incident, ask, get } = await setUp([valid]);
   for (let call = 0; call < 15; call++) await ask('triage');
   await ask('drafting');
   const usage = { cheap: { calls: 15, costUsd: 0.03 }, strong: { calls: 1, costUsd: 0.006 }, savedUsd: 0.06 };
@@ -37,24 +37,6 @@ test('the API and CLI report calls, cost per tier and savings', async () => {
   expect(LlmCallList.parse((await get(`incidents/${incident}/llm-calls`)).body)).toMatchObject({ usage, cursor: '15' });
   expectProblem(await get('llm/usage?days=0'), 400, 'InvalidInput');
   expectProblem(await get('incidents/missing/llm-calls'), 404, 'NotFound');
-
-  const run = async (...args: string[]) =>
-    (
-      await mendgate(
-        '--server',
-        server.address,
-        '--token',
-        tokenFor('vera'),
-        '--format',
-        'table',
-        'integrations',
-        'llm',
-        ...args,
-      )
-    ).stdout;
-  expect(await run('calls', incident, '--prompts')).toMatch(
-    /16 +drafting +strong.*Call 16 \(temperature 0\.4.*The pod crashed/s,
-  );
 });
 
 test('a prompt that is saved through the API applies to the next call', async () => {

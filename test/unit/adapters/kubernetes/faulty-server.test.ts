@@ -61,7 +61,7 @@ async function diagnoseWithFault(objects: KubeObject[], faultyKind: Kind, handle
 }
 
 async function diagnoseCluster(cluster: Cluster) {
-  const settings = { ignoredAnnotations: [], logLines: 100, maxFollowUpQueries: 50, maxRounds: 3 };
+  const settings = { ignoredAnnotations: [], logLines: 100, maxFollowUpQueries: 50 };
   const record = await collectClusterState({
     cluster,
     source: 'main',

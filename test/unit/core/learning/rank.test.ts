@@ -89,7 +89,7 @@ function recordResults(plan: Plan, results: string, now: string): Strategy {
     const at = addSeconds(now, (day - results.length) * 86_400);
     const outcome = { '+': 'success', '~': 'mitigated' }[result] ?? 'failure';
     const episode = { ...problem, fix, observation, at, outcome, canEarnAutonomy: true } as Episode;
-    strategy = applyContribution(strategy, getContribution(episode, undefined, learning), learning);
+    strategy = applyContribution(strategy, getContribution(episode, undefined), learning);
   }
   return strategy;
 }

@@ -1,27 +1,18 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { EmailTemplates } from '../../../../src/contracts/config/email-templates.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
 import {
   type ApprovalEmailContext,
   renderOutcomeEmail,
   renderRequestEmail,
 } from '../../../../src/core/notifications/email.ts';
-import { root } from '../../../support/source-files.ts';
+import templates from '../../../../src/core/notifications/email-templates.json' with { type: 'json' };
 
-const templates = EmailTemplates.parse(
-  JSON.parse(readFileSync(join(root, 'layers/default-config/emails.json'), 'utf8')),
-);
 const url = 'https://mendgate.test/decide#1.AbC_-9';
 /** An incident without a report of changes has no paragraph for it. */
 const paragraphCount = templates.request.paragraphs.filter((text) => text !== '{changes}').length;
 
-const buildContext = (
-  overrides: { plan?: object; alert?: string; name?: string; templates?: EmailTemplates } = {},
-): ApprovalEmailContext => ({
-  templates: overrides.templates ?? templates,
+const buildContext = (overrides: { plan?: object; alert?: string; name?: string } = {}): ApprovalEmailContext => ({
   user: { name: overrides.name ?? 'Ada' },
   incident: {
     id: '01KTEST',
@@ -153,7 +144,7 @@ describe('request email', () => {
   });
 });
 
-test.for<[keyof EmailTemplates['ended']['outcomes'], RegExp]>([
+test.for<[keyof typeof templates.ended.outcomes, RegExp]>([
   ['approved', /Bob approved it on 2026-03-01 09:00 UTC/],
   ['rejected', /Bob rejected it on 2026-03-01 09:00 UTC/],
   ['expired', /request expired on 2026-03-01 09:00 UTC/],
@@ -226,57 +217,5 @@ describe('untrusted text', () => {
     for (const body of [text, html])
       for (const secret of ['hunter-of-old', 'pw-in-the-dsn', 'abcdef123456']) expect(body).not.toContain(secret);
     expect(text).toMatch(/DB_PASSWORD=secret:redacted/);
-  });
-});
-
-describe('email templates', () => {
-  const parseModified = (change: (document: ReturnType<typeof structuredClone<EmailTemplates>>) => void) => {
-    const document = structuredClone(templates);
-    change(document);
-    return EmailTemplates.safeParse(document);
-  };
-
-  test('can be translated', () => {
-    const german = parseModified((draft) => {
-      draft.language = 'de';
-      draft.request.subject = '{risk}: {object} in {cluster}/{namespace} wartet auf Ihr Ja';
-      draft.request.paragraphs = ['Guten Tag, {name}\n{object}', '{link}'];
-    });
-    const { text, html } = renderRequestEmail(buildContext({ templates: german.data as EmailTemplates }), url);
-    expect(text).toBe(`Guten Tag, Ada\nDeployment cart (app)\n\n${url}\n`);
-    expect(html).toContain('<html lang="de">');
-    expect(html).toContain('<p>Guten Tag, Ada<br>Deployment cart (app)</p>');
-  });
-
-  test.for<[string, (draft: EmailTemplates) => void, RegExp]>([
-    [
-      'an unknown variable',
-      (draft) => void Object.assign(draft.request, { subject: 'for {nam}' }),
-      /unknown template variable \{nam\}/,
-    ],
-    [
-      'a variable from the other template',
-      (draft) => void draft.ended.paragraphs.push('{link}'),
-      /unknown template variable \{link\}/,
-    ],
-    ['an unmatched brace', (draft) => void draft.request.paragraphs.push('{name'), /unmatched brace/],
-    ['a missing link', (draft) => void draft.request.paragraphs.splice(0, 99, 'Hello'), /must include a \{link\}/],
-    ['an inline link', (draft) => void draft.request.paragraphs.push('go to {link}'), /separate paragraphs/],
-    [
-      'a link in the subject',
-      (draft) => void Object.assign(draft.request, { subject: '{link}' }),
-      /unknown template variable \{link\}/,
-    ],
-    [
-      'a multiline subject',
-      (draft) => void Object.assign(draft.request, { subject: 'a\nBcc: eve@example.org' }),
-      /single line/,
-    ],
-    ['an invalid language', (draft) => void Object.assign(draft, { language: '"><script>' }), /language tag/],
-    ['an overlong paragraph', (draft) => void draft.request.paragraphs.push('x'.repeat(2001)), /2000/],
-  ])('reject %s', ([, change, message]) => {
-    const parsed = parseModified(change);
-    expect(parsed.success).toBe(false);
-    expect(JSON.stringify(parsed.error?.issues)).toMatch(message);
   });
 });

@@ -54,7 +54,7 @@ export async function assertProjects(store: Reader, caller: User, ids: readonly 
   throw new MendgateError(
     'InvalidInput',
     `unknown project: ${unknown}`,
-    `Your projects: ${known.join(', ') || '(none)'}. An owner can create one with \`mendgate access projects create\`.`,
+    `Your projects: ${known.join(', ') || '(none)'}. An owner can create one with \`mendgate access projects set\`.`,
   );
 }
 

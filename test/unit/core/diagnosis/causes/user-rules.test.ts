@@ -15,7 +15,7 @@ import { ago, collectedAt, event, pod, running } from '../../../../support/build
 const rule = (fields: Partial<UserRule>): UserRule => ({ id: 'mine', title: 'Mine', advice: 'Thaw it.', ...fields });
 const frozen = rule({ log: 'ledger \\S+ is frozen', runbook: 'thaw' });
 const line = 'INFO ledger eu-1 is frozen';
-const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 200, maxRounds: 3 };
+const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 200 };
 
 type Logs = (pod: string) => string;
 const collect = (objects: KubeObject[], rules: UserRule[], logs: Logs = () => '', scope: Scope = {}) =>

@@ -35,7 +35,6 @@ const settings: DiagnosisSettings = {
   ignoredAnnotations: ['fault.sim/'],
   logLines: 3,
   maxFollowUpQueries: 50,
-  maxRounds: 3,
 };
 
 /** A fake cluster that records requests and throws the configured errors. */

@@ -13,7 +13,7 @@ export interface Scenario extends ClusterContents {
   allowedNamespace?: string;
 }
 
-const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 200, maxRounds: 3 };
+const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 200 };
 
 /**
  * Defines one test per scenario. Evidence is collected from a fake cluster, so only the logs that the engine requests

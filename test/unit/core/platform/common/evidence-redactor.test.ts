@@ -12,7 +12,7 @@ import { commandForms, textForms, variableForms } from './secret-forms.ts';
 const secret = 'plum7tree4ever';
 const plant = (form: string) => form.replace('§', secret);
 const at = '2026-03-09T08:15:00.000Z';
-const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 20, maxRounds: 3 };
+const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 20 };
 
 test.each([
   ...variableForms.map((form) => plant(form).split(/=(.*)/)).map(([name, value]) => ({ env: [{ name, value }] })),

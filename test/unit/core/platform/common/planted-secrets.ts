@@ -132,7 +132,7 @@ export async function findLeaks(createSecret: (index: number) => string): Promis
   });
   const cluster = createCluster(JSON.parse(planted));
   const at = '2026-03-09T08:15:00.000Z';
-  const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 20, maxRounds: 3 };
+  const settings = { ignoredAnnotations: [], logLines: 200, maxFollowUpQueries: 20 };
   const context = { cluster, at, settings, source: 'test', scope: {} };
   const log = { namespace: 'shop', pod: 'cart', container: 'app', previous: false };
   let output = JSON.stringify([
