@@ -5,13 +5,16 @@ import type { Episode } from '../../../../src/contracts/learning/episode.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { buildEpisodeWrites } from '../../../../src/core/learning/memory.ts';
 import { buildEpisode, now, storeNightlyHistory } from '../../../support/builders/episodes.ts';
+import { mendgate } from '../../../support/process/run-cli.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
-import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
+import { findEndedIncident, tenant, tokenFor } from '../../../support/server/test-server.ts';
 
 async function setUp() {
   const server = await startTestServer();
   const get = async (path: string) => (await server.send('GET', `/api/v1/${path}`, { as: 'vera' })).body;
-  return { server, get };
+  const run = async (...args: string[]) =>
+    (await mendgate('--server', server.address, '--token', tokenFor('ada'), '--format', 'table', ...args)).stdout;
+  return { server, get, run };
 }
 
 const reflect = (...cycles: number[]): Episode['reflection'] => ({
@@ -92,7 +95,7 @@ test('the demo history is labelled and stays out of the live dataset', async () 
 });
 
 test('a postmortem has the cause, fix and durations, and quoted text cannot add markup', async () => {
-  const { server, get } = await setUp();
+  const { server, get, run } = await setUp();
   const request = await server.openApprovalRequest();
   const path = `incidents/${request.incident}`;
   expect((await get(`${path}/postmortem`)).markdown).toContain('not resolved');

@@ -16,3 +16,13 @@ test('sets, lists, tests and removes an integration by its kind', async () => {
   expect(await run('remove', 'connection', 'flags')).toMatchObject({ code: 0 });
   expect(JSON.parse((await run('list', 'connection', '--format', 'json')).stdout)).toEqual({ items: [], cursor: null });
 });
+
+test('sets a project, and keeps the fields that are not given', async () => {
+  const server = await startTestServer();
+  const set = (...options: string[]) =>
+    mendgate('--server', server.address, '--token', tokenFor('owner'), 'access', 'projects', 'set', 'pay', ...options);
+  expect(await set('--description', 'Payments')).toMatchObject({ code: 0 });
+  expect(await set('--scopes', 'demo=billing')).toMatchObject({ code: 0 });
+  const { body } = await server.send('GET', '/api/v1/projects/pay', { as: 'owner' });
+  expect(body).toMatchObject({ description: 'Payments', scopes: [{ cluster: 'demo' }] });
+});
