@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import pMap from 'p-map';
 import { systemClock } from '../src/adapters/shared/system-clock.ts';
 import type { Service } from '../src/contracts/probes/manifest.ts';
-import { runProbes } from '../src/core/probes/run-probes.ts';
+import { concurrency, runProbes } from '../src/core/probes/run-probes.ts';
 import { openSettings } from '../src/runtime/local/probes/offline.ts';
 import { createProbePorts } from '../src/runtime/local/probes/ports.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
@@ -64,7 +64,7 @@ async function measure() {
   const server = createServer((request, response) => request.url === '/hung' || response.end('ok'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const { config, settings } = openSettings({ data: '/nonexistent' });
+  const { settings } = openSettings({ data: '/nonexistent' });
   const ports = { clock: systemClock, settings, ...createProbePorts({ variables: {} }) };
   const healthy = Array.from({ length: serviceCount }, (_, index) => ({
     name: `web-${index}`,
@@ -79,7 +79,6 @@ async function measure() {
     if (report.summary.healthy !== serviceCount)
       throw new Error(`only ${report.summary.healthy} services were healthy`);
   }
-  const { concurrency } = config.probes;
   await probe(healthy);
   const megabytes = readPeakMegabytes();
   const samples = [];

@@ -1,29 +1,25 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { SettingName, settingSchemas } from '../config/settings.ts';
+import { SettingName, type SettingValue, settingSchemas } from '../config/settings.ts';
 import { KillSwitch, SettingVersion } from '../store/items.ts';
 import { ReplayPage, ReplayRequest, Simulation, SimulationRequest } from './policy.ts';
 import { defineRoutes } from './routes/route.ts';
 
-const effectiveSetting = <N extends SettingName, D extends z.ZodType>(name: N, document: D) =>
+const variants = SettingName.options.map((name) =>
   z.strictObject({
     name: z.literal(name),
     /** 0 if the default configuration applies. */
     version: z.int().min(0),
     sha256: z.string(),
-    document,
-  });
-type EffectiveSchema = {
-  [N in SettingName]: ReturnType<typeof effectiveSetting<N, (typeof settingSchemas)[N]>>;
-}[SettingName];
-
-const ValidSetting = z.discriminatedUnion(
-  'name',
-  SettingName.options.map((name) => effectiveSetting(name, settingSchemas[name])) as [
-    EffectiveSchema,
-    ...EffectiveSchema[],
-  ],
+    document: settingSchemas[name],
+  }),
 );
+type Variant = (typeof variants)[number];
+
+/** The compiler cannot see that each variant pairs a name with its own document, so the type says so. */
+const ValidSetting = z.discriminatedUnion('name', variants as [Variant, ...Variant[]]) as z.ZodType as z.ZodType<
+  { [N in SettingName]: { name: N; version: number; sha256: string; document: SettingValue<N> } }[SettingName]
+>;
 
 /** A version that another release saved, and that this one cannot use. */
 const InvalidSetting = SettingVersion.pick({ version: true, document: true }).extend({

@@ -81,7 +81,7 @@ export async function createSilence(
     endsAt: addSeconds(startsAt, request.durationSeconds),
     createdBy: user.id,
   };
-  return commit(store, { tenant, incident: tenantLogId }, async () => {
+  await commit(store, { tenant, incident: tenantLogId }, async () => {
     if ((await listSilences(store, tenant, now, {})).length >= maxSilences)
       throw new MendgateError(
         'Unprocessable',
@@ -89,11 +89,12 @@ export async function createSilence(
         'Expire some, or use * to match more alerts with one.',
       );
     return {
-      output: silence,
+      output: null,
       writes: [createItem(schemas.silence, keys.silence(tenant, silence.id), silence)],
       log: [buildEntry('silence_created', silence, user, now)],
     };
   });
+  return silence;
 }
 
 /** Ends a silence now. Throws `NotFound`, or `Unprocessable` if it comes from the `suppression` setting. */
@@ -104,11 +105,14 @@ export async function expireSilence(store: Store, user: User, id: string, now: I
       `silence ${id} comes from the suppression setting`,
       'Ask an owner to remove it from maintenanceWindows in that setting.',
     );
-  return commit(store, { tenant: user.tenant, incident: tenantLogId }, async () => {
-    const stored = await requireItem(store, schemas.silence, keys.silence(user.tenant, id), `silence ${id}`);
-    const ended = { ...stored.value, endsAt: now };
-    return { output: ended, writes: [deleteItem(stored)], log: [buildEntry('silence_expired', ended, user, now)] };
-  });
+  const load = () => requireItem(store, schemas.silence, keys.silence(user.tenant, id), `silence ${id}`);
+  const ended = { ...(await load()).value, endsAt: now };
+  await commit(store, { tenant: user.tenant, incident: tenantLogId }, async () => ({
+    output: null,
+    writes: [deleteItem(await load())],
+    log: [buildEntry('silence_expired', ended, user, now)],
+  }));
+  return ended;
 }
 
 function buildEntry(event: EventName, silence: Silence, user: User, at: Instant): AuditEntryDraft {
