@@ -1,40 +1,25 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { SettingName, settingSchemas } from '../config/settings.ts';
+import { SettingName, type SettingValue, settingSchemas } from '../config/settings.ts';
 import { KillSwitch, SettingVersion } from '../store/items.ts';
 import { ReplayPage, ReplayRequest, Simulation, SimulationRequest } from './policy.ts';
 import { defineRoutes } from './routes/route.ts';
 
-const effectiveSetting = <N extends SettingName, D extends z.ZodType>(name: N, document: D) =>
+const variants = SettingName.options.map((name) =>
   z.strictObject({
     name: z.literal(name),
     /** 0 if the default configuration applies. */
     version: z.int().min(0),
     sha256: z.string(),
-    document,
-  });
+    document: settingSchemas[name],
+  }),
+);
+type Variant = (typeof variants)[number];
 
-const ValidSetting = z.discriminatedUnion('name', [
-  effectiveSetting('policy', settingSchemas.policy),
-  effectiveSetting('workflow', settingSchemas.workflow),
-  effectiveSetting('learning', settingSchemas.learning),
-  effectiveSetting('autonomy', settingSchemas.autonomy),
-  effectiveSetting('recovery', settingSchemas.recovery),
-  effectiveSetting('diagnosis', settingSchemas.diagnosis),
-  effectiveSetting('rules', settingSchemas.rules),
-  effectiveSetting('guardrails', settingSchemas.guardrails),
-  effectiveSetting('guard', settingSchemas.guard),
-  effectiveSetting('probes', settingSchemas.probes),
-  effectiveSetting('knowledge', settingSchemas.knowledge),
-  effectiveSetting('llm', settingSchemas.llm),
-  effectiveSetting('prompts', settingSchemas.prompts),
-  effectiveSetting('triage', settingSchemas.triage),
-  effectiveSetting('drafting', settingSchemas.drafting),
-  effectiveSetting('history', settingSchemas.history),
-  effectiveSetting('masking', settingSchemas.masking),
-  effectiveSetting('suppression', settingSchemas.suppression),
-  effectiveSetting('emails', settingSchemas.emails),
-]);
+/** The compiler cannot see that each variant pairs a name with its own document, so the type says so. */
+const ValidSetting = z.discriminatedUnion('name', variants as [Variant, ...Variant[]]) as z.ZodType as z.ZodType<
+  { [N in SettingName]: { name: N; version: number; sha256: string; document: SettingValue<N> } }[SettingName]
+>;
 
 /** A version that another release saved, and that this one cannot use. */
 const InvalidSetting = SettingVersion.pick({ version: true, document: true }).extend({
@@ -48,27 +33,7 @@ export const Setting = z.union([ValidSetting, InvalidSetting]);
 export type Setting = z.infer<typeof Setting>;
 nameSchema({ Setting }, 'The latest version of a setting. If it has a `problem`, it must be replaced.');
 
-const SettingDocument = z.union([
-  settingSchemas.policy,
-  settingSchemas.workflow,
-  settingSchemas.learning,
-  settingSchemas.autonomy,
-  settingSchemas.recovery,
-  settingSchemas.diagnosis,
-  settingSchemas.rules,
-  settingSchemas.guardrails,
-  settingSchemas.guard,
-  settingSchemas.probes,
-  settingSchemas.knowledge,
-  settingSchemas.llm,
-  settingSchemas.prompts,
-  settingSchemas.triage,
-  settingSchemas.drafting,
-  settingSchemas.history,
-  settingSchemas.masking,
-  settingSchemas.suppression,
-  settingSchemas.emails,
-]);
+const SettingDocument = z.union(Object.values(settingSchemas));
 nameSchema({ SettingDocument }, 'The complete document of the setting named in the path.');
 
 const UpdateSettingResponse = SettingVersion.pick({ version: true, sha256: true }).extend({

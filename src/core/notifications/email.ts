@@ -7,11 +7,7 @@ import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { sanitizeLine, truncateText } from '../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../contracts/common/time.ts';
-import {
-  blockPlaceholders,
-  type EmailTemplates,
-  type IncidentEmailEvent,
-} from '../../contracts/config/email-templates.ts';
+import { blockPlaceholders, type IncidentEmailEvent } from '../../contracts/config/email-templates.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import {
@@ -31,6 +27,7 @@ import {
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../platform/common/redaction.ts';
+import templates from './email-templates.json' with { type: 'json' };
 
 /** An email with plain-text and HTML bodies. */
 export interface RenderedEmail {
@@ -188,7 +185,6 @@ ${body}
 
 /** The data used to render request and outcome emails. */
 export interface ApprovalEmailContext {
-  templates: EmailTemplates;
   user: Pick<User, 'name'>;
   incident: Pick<Incident, 'id' | 'title' | 'triage'>;
   overview: Pick<IncidentOverview, 'title' | 'what' | 'why' | 'isFromLlm'>;
@@ -213,7 +209,7 @@ function excerptChanges({ changes }: PlanDescription): string[] {
  * @param url - The decision page URL with the recipient's signed link.
  */
 export function renderRequestEmail(context: ApprovalEmailContext, url: string): RenderedEmail {
-  const { templates, approvalRequest } = context;
+  const { approvalRequest } = context;
   const { evidence } = approvalRequest.plan;
   const template = approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
   const omitted = evidence.length - maxEvidenceLines;
@@ -242,14 +238,13 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
 }
 
 /** The final status of an approval request. */
-export type ApprovalOutcome = keyof EmailTemplates['ended']['outcomes'];
+export type ApprovalOutcome = keyof typeof templates.ended.outcomes;
 
 /** Renders the email that reports a request's outcome. `result.by` is the deciding user, if any. */
 export function renderOutcomeEmail(
   context: ApprovalEmailContext,
   result: { outcome: ApprovalOutcome; by: string; at: string },
 ): RenderedEmail {
-  const { templates } = context;
   const { confirmation, keepsChanges, skipsStep } = context.approvalRequest;
   const choice = confirmation && getAnswer(confirmation, { status: result.outcome, keepsChanges, skipsStep }).label;
   const hasChoice = choice !== undefined && result.outcome !== 'withdrawn';
@@ -267,12 +262,7 @@ export function renderOutcomeEmail(
 
 /** Renders the email about a change to an incident. It has no link if the server's URL is unknown. */
 export function renderIncidentEmail(
-  {
-    templates,
-    user,
-    incident,
-    overview,
-  }: Pick<ApprovalEmailContext, 'templates' | 'user'> & { incident: Incident; overview: IncidentOverview },
+  { user, incident, overview }: Pick<ApprovalEmailContext, 'user'> & { incident: Incident; overview: IncidentOverview },
   { event, message, pullRequest }: { event: IncidentEmailEvent; message: string; pullRequest?: string | undefined },
   siteUrl: string | undefined,
 ): RenderedEmail {

@@ -26,7 +26,7 @@ const reflect = (...cycles: number[]): Episode['reflection'] => ({
 });
 
 test('metrics match a manual calculation', async () => {
-  const { server, get, run } = await setUp();
+  const { server, get } = await setUp();
   const { store, settings } = server.ports;
   const lastWeek = addSeconds(now, -7 * 86_400);
   const history = [
@@ -72,18 +72,20 @@ test('metrics match a manual calculation', async () => {
   expect(await get('analytics/patterns?dataset=live')).toMatchObject({ episodes: 7, patterns: [] });
   expect(await get('episodes?dataset=live&cause=old&namespace=shop')).toMatchObject({ items: [{ id: 'too-old' }] });
   expect(await get('episodes?dataset=live&namespace=other')).toMatchObject({ items: [] });
-  expect(await run('learning', 'strategies', '--dataset', 'live')).toMatch(/cause-0 +fix-0 .* 4 of 5/);
+  expect((await get('strategies?dataset=live')).items).toContainEqual(
+    expect.objectContaining({ cause: 'cause-0', name: 'fix-0' }),
+  );
   for (const path of ['analytics/metrics?days=0', 'analytics/patterns?dataset=x', 'episodes?cursor=x'])
     expectProblem(await server.send('GET', `/api/v1/${path}`, { as: 'vera' }), 400, 'InvalidInput');
 });
 
 test('the demo history is labelled and stays out of the live dataset', async () => {
-  const { server, get, run } = await setUp();
+  const { server, get } = await setUp();
   await storeNightlyHistory(server.ports.store, server.now());
-  expect(await run('learning', 'analytics', 'patterns', '--dataset', 'demo')).toMatch(/^Demo history.*between 02:00/s);
-  for (const command of ['analytics', 'strategies', 'episodes']) {
-    expect(await run('learning', command, '--dataset', 'demo')).toMatch(/^Demo history/);
-    expect(await run('learning', command, '--dataset', 'live')).toMatch(/^No /);
+  expect(JSON.stringify(await get('analytics/patterns?dataset=demo'))).toContain('between 02:00');
+  for (const list of ['strategies', 'episodes']) {
+    expect((await get(`${list}?dataset=demo`)).items).toContainEqual(expect.objectContaining({ dataset: 'demo' }));
+    expect((await get(`${list}?dataset=live`)).items).toEqual([]);
   }
   expect(await get('analytics/metrics?dataset=live')).toMatchObject({
     episodes: 0,
