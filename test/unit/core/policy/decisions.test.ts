@@ -1,0 +1,52 @@
+// @module-tag slow
+// Compares whole decisions with those that were recorded before the stages became one function. A difference means that
+// stored settings would decide differently after an upgrade, so do not update the record to make this test pass.
+import { expect, test } from 'vitest';
+import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
+import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
+import { secondsBetween } from '../../../../src/contracts/common/time.ts';
+import type { PolicyDecision } from '../../../../src/contracts/remediation/policy.ts';
+import { decideProposal } from '../../../../src/core/incidents/proposals/decide.ts';
+import { decideApproval, evaluateWithAutonomy } from '../../../../src/core/learning/autonomy.ts';
+import { getEarliestRunTime } from '../../../../src/core/platform/common/maintenance-window.ts';
+import type { Store } from '../../../../src/core/platform/ports/storage.ts';
+import { createSettingsReader } from '../../../../src/core/platform/store/settings.ts';
+import { getProposalFacts } from '../../../../src/core/policy/facts.ts';
+import { prepareStart } from '../../../../src/core/policy/limits.ts';
+import { storeCase } from './generated-cases.ts';
+
+/** The verdict, band, condition and flags, then `o` for an override and `w` for a warning. */
+function formatDecision({ verdict, band, matched, flags, overriddenBy, warning }: PolicyDecision): string {
+  const bits = [flags.can_auto_apply, flags.requires_approval, flags.notification_required, flags.rollback_required];
+  const marks = `${overriddenBy ? 'o' : ''}${warning ? 'w' : ''}`;
+  return `${verdict[0]}${band[0]}${matched.slice(0, 2)}${bits.map(Number).join('')}${marks}`;
+}
+
+/** The first decision, those before the start and before a step, the quorum, the minutes to wait and the hold. */
+async function decideCase(store: Store, seed: number): Promise<string> {
+  const { config, incident, proposal, now } = await storeCase(store, seed);
+  const ports = { store, settings: createSettingsReader(store, config) };
+  const facts = getProposalFacts({ incident: { value: incident }, proposal: { value: proposal } });
+  const first = await decideProposal(ports, incident, proposal, now);
+  const atStart = await decideApproval(ports, proposal, facts, now);
+  const atStep = await evaluateWithAutonomy(
+    ports,
+    proposal,
+    facts,
+    await ports.settings.read(proposal.tenant, 'policy'),
+  );
+  const approvals = first.verdict === 'needs_approval' ? (config.workflow.approvals?.[facts.risk] ?? 1) : 0;
+  const notBefore = getEarliestRunTime(config.workflow.windows, now);
+  const start = await prepareStart(store, proposal, { policy: config.policy, facts, now });
+  const hold = 'blocked' in start ? start.blocked[0] : start.writes.length;
+  const [text, ...later] = [first, atStart, atStep].map(formatDecision);
+  const differences = later.map((other) => (other === text ? '=' : other));
+  return [text, ...differences, approvals, secondsBetween(now, notBefore) / 60, hold].join(' ');
+}
+
+test('6,000 generated plans and settings get their recorded decisions', { timeout: 300_000 }, async () => {
+  const store = createSqliteStore(openDatabase(':memory:'));
+  const lines = [];
+  for (let seed = 1; seed <= 6000; seed++) lines.push(await decideCase(store, seed));
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('../../../fixtures/policy-decisions.txt');
+});
