@@ -8,7 +8,7 @@ import { runReplay } from '../src/contracts/api/policy-replay.ts';
 import { addSeconds } from '../src/contracts/common/time.ts';
 import type { Incident } from '../src/contracts/incidents/incident.ts';
 import type { Policy } from '../src/contracts/remediation/policy.ts';
-import { replayPolicy } from '../src/core/approvals/policy-review/preview.ts';
+import { replayPolicy } from '../src/core/incidents/proposals/preview.ts';
 import type { Store } from '../src/core/platform/ports/storage.ts';
 import { deriveId } from '../src/core/platform/store/hash.ts';
 import { indexes, keys, prefixes } from '../src/core/platform/store/keys.ts';
@@ -61,14 +61,21 @@ async function timeRead(store: Store): Promise<number> {
 }
 
 async function timeReplay(store: Store): Promise<number> {
-  const ports = { store, settings: createSettingsReader(store, defaults) };
+  const ports = {
+    store,
+    settings: createSettingsReader(store, defaults),
+    clock: { now: () => new Date().toISOString() },
+  };
   const progress: number[] = [];
   const start = performance.now();
-  const { changes } = await runReplay(draft, {
-    maxIncidents: size,
-    fetchPage: (request) => replayPolicy(ports, tenant, request),
-    onProgress: (done) => progress.push(done),
-  });
+  const { changes } = await runReplay(
+    { policy: draft },
+    {
+      maxIncidents: size,
+      fetchPage: (request) => replayPolicy(ports, tenant, request),
+      onProgress: (done) => progress.push(done),
+    },
+  );
   assert.equal(changes.length, size);
   assert.ok(progress.length >= size / replayPageSize);
   return performance.now() - start;

@@ -2,15 +2,25 @@ import { InvalidArgumentError, Option } from 'commander';
 import { type PolicyOutcome, type SimulationRequest, verdictLabels } from '../../contracts/api/policy.ts';
 import { describeReplay, runReplay } from '../../contracts/api/policy-replay.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { parsePolicy } from '../../runtime/local/catalog.ts';
+import { AutonomySettings } from '../../contracts/learning/settings.ts';
+import { formatScope } from '../../contracts/learning/strategy.ts';
+import { Policy } from '../../contracts/remediation/policy.ts';
+import { checkPolicy, parseSetting } from '../../runtime/local/catalog.ts';
 import { defineCommand } from '../define-command.ts';
 import { readSettingText } from '../options.ts';
 import { colorize, createProgressBar, printLine, printTable } from '../output/terminal.ts';
+import { formatTimestamp } from '../output/time.ts';
 
 type SimulateOptions = SimulationRequest['plan'] &
-  Omit<SimulationRequest['alert'], 'title'> & { at?: string; policy?: string };
+  Omit<SimulationRequest['alert'], 'title'> & { at?: string; policy?: string; autonomy?: string };
 
 const maxPrintedChanges = 20;
+const autonomyOption = new Option('--autonomy <file>', 'A draft to use instead of the saved autonomy setting');
+
+const readDraft = (policy: string | undefined, autonomy: string | undefined) => ({
+  ...(policy && { policy: parseSetting(Policy, readSettingText('policy', policy)) }),
+  ...(autonomy && { autonomy: parseSetting(AutonomySettings, readSettingText('autonomy', autonomy)) }),
+});
 
 /** The `policy` commands. */
 export const policyCommand = defineCommand({
@@ -21,11 +31,10 @@ export const policyCommand = defineCommand({
       usage: 'check <file>',
       description: 'Validate a policy file without applying it',
       examples: ['config policy check policy.json'],
-      run({ args: { file } }) {
-        parsePolicy(readSettingText('policy', file));
-        return { ok: true };
+      run: ({ args: { file } }) => ({ ok: true, warnings: checkPolicy(readSettingText('policy', file)) }),
+      print({ warnings }, { args: { file } }) {
+        for (const line of [`${colorize('green', 'Valid')}: ${file}`, ...warnings]) printLine(line);
       },
-      print: (_, { args: { file } }) => printLine(`${colorize('green', 'Valid')}: ${file}`),
     }),
     defineCommand({
       usage: 'simulate <title>',
@@ -44,42 +53,43 @@ export const policyCommand = defineCommand({
         new Option('--irreversible', 'A step cannot be undone'),
         new Option('--at <time>', 'An RFC 3339 time (default: now)'),
         new Option('--policy <file>', 'A draft to use instead of the saved policy'),
+        autonomyOption,
       ],
       examples: [
         'config policy simulate KubePodCrashLooping -n staging --action workload.set-resources',
         'config policy simulate HighErrorRate --policy policy.json --at 2027-11-26T09:00:00-05:00',
       ],
       run({ client, args: { title } }, options: SimulateOptions) {
-        const { severity, cluster, namespace, at, policy: file, ...assumptions } = options;
-        const policy = file === undefined ? undefined : parsePolicy(readSettingText('policy', file));
-        const request = { alert: { title, severity, cluster, namespace }, plan: assumptions, at, policy };
-        return client.call('simulate-policy', { body: request });
+        const { severity, cluster, namespace, at, policy, autonomy, ...plan } = options;
+        const alert = { title, severity, cluster, namespace };
+        return client.call('simulate-policy', { body: { alert, plan, at, ...readDraft(policy, autonomy) } });
       },
       print(result) {
         const { triage, outcomes } = result;
         printLine(`Triage: ${triage.severity}, ${triage.category}`);
         if (!triage.actionable) printLine(`Not investigated: ${sanitizeLine(triage.reasons.join('; '))}`);
         for (const outcome of outcomes) {
-          const { plan, reason, requiredApprovals, hourlyLimits } = outcome;
+          const { plan, reason, requiredApprovals, notBefore, hourlyLimits } = outcome;
           printLine(`\nA ${plan.risk}-risk plan: ${formatOutcome(outcome)}\n  ${sanitizeLine(reason)}`);
           if (requiredApprovals > 1) printLine(`  Required approvals: ${requiredApprovals}`);
+          if (notBefore > result.at) printLine(`  Next maintenance window: ${formatTimestamp(notBefore)}`);
           if (hourlyLimits.length > 0) printLine(`  Hourly limits: ${sanitizeLine(hourlyLimits.join(', '))}`);
         }
       },
     }),
     defineCommand({
-      usage: 'replay <file>',
-      description: 'Compare a draft with the saved policy on past incidents',
+      usage: 'replay [file]',
+      description: 'Compare a draft with the saved rules on past incidents',
       options: [
         new Option('--limit <count>', 'The most incidents to replay, newest first')
           .argParser(parseLimit)
           .default(10_000),
+        autonomyOption,
       ],
-      examples: ['config policy replay policy.json', 'config policy replay policy.json --limit 500'],
-      run({ client, args: { file } }, { limit }: { limit: number }) {
-        const policy = parsePolicy(readSettingText('policy', file));
+      examples: ['config policy replay policy.json', 'config policy replay --autonomy autonomy.json --limit 500'],
+      run({ client, args: { file } }, { limit, autonomy }: { limit: number; autonomy?: string }) {
         const progress = createProgressBar();
-        return runReplay(policy, {
+        return runReplay(readDraft(file, autonomy), {
           maxIncidents: limit,
           fetchPage: (request) => client.call('replay-policy', { body: request }),
           onProgress: (done) => progress.show({ phase: 'Incidents, up to --limit:', done, total: limit }),
@@ -99,6 +109,35 @@ export const policyCommand = defineCommand({
         printLine('');
         printTable(['INCIDENT', 'SAVED', 'DRAFT', 'PLAN'], rows);
         if (report.changes.length > rows.length) printLine('Use --format json to list every change with its reason.');
+      },
+    }),
+    defineCommand({
+      usage: 'autonomy',
+      description: 'List the fixes that have earned autonomy, or grant or revoke it',
+      options: [
+        new Option('--grant <strategy>', 'Accept a suggestion').conflicts('revoke'),
+        new Option('--revoke <strategy>', 'Require approval until autonomy is earned and granted again'),
+      ],
+      examples: ['config policy autonomy', 'config policy autonomy --grant 3f9c1a7be2d04c58a611-90b7d2e4c1'],
+      async run({ client }, { grant, revoke }: { grant?: string; revoke?: string }) {
+        const strategy = grant ?? revoke;
+        if (strategy === undefined) return client.call('list-autonomy');
+        const body = { granted: grant !== undefined };
+        return { items: [await client.call('set-autonomy', { params: { strategy }, body })], cursor: null };
+      },
+      print({ items }) {
+        if (items.length === 0) return printLine('No strategy has earned autonomy yet.');
+        printTable(
+          ['ID', 'STATUS', 'STRATEGY', 'CAUSE', 'SCOPE', 'REASON'],
+          items.map(({ id, name, cause, scope, autonomy }) => [
+            id,
+            autonomy?.status ?? '',
+            name,
+            cause,
+            formatScope(scope),
+            autonomy?.reason ?? '',
+          ]),
+        );
       },
     }),
   ],

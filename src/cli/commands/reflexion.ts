@@ -1,7 +1,6 @@
 import { Option } from 'commander';
 import type { LoopStatus } from '../../contracts/api/reflexion.ts';
 import type { Reflection } from '../../contracts/learning/episode.ts';
-import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printTable } from '../output/terminal.ts';
 import { formatTimestamp } from '../output/time.ts';
@@ -29,49 +28,6 @@ export const reflectCommand = defineCommand({
     return client.call('simulate-reflection', { body: outcome });
   },
   print: printReflection,
-});
-
-/** The `autonomy` commands. */
-export const autonomyCommand = defineCommand({
-  usage: 'autonomy',
-  examples: ['learning autonomy', `learning autonomy grant ${exampleId}`],
-  commands: [
-    defineCommand({
-      usage: 'list',
-      description: 'List suggested, granted and revoked autonomy',
-      isDefault: true,
-      examples: ['learning autonomy list'],
-      run: ({ client }) => client.call('list-autonomy'),
-      print(page) {
-        if (page.items.length === 0) return printLine('No strategy has earned autonomy yet.');
-        printTable(
-          ['ID', 'STATUS', 'STRATEGY', 'CAUSE', 'SCOPE', 'REASON'],
-          page.items.map(({ id, name, cause, scope, autonomy }) => [
-            id,
-            autonomy?.status ?? '',
-            name,
-            cause,
-            formatScope(scope),
-            autonomy?.reason ?? '',
-          ]),
-        );
-      },
-    }),
-    defineCommand({
-      usage: 'grant <strategy>',
-      description: 'Accept a suggestion',
-      examples: [`learning autonomy grant ${exampleId}`],
-      run: ({ client, args }) => client.call('set-autonomy', { params: args, body: { granted: true } }),
-      print: printAutonomy,
-    }),
-    defineCommand({
-      usage: 'revoke <strategy>',
-      description: 'Require approval until autonomy is earned and granted again',
-      examples: [`learning autonomy revoke ${exampleId}`],
-      run: ({ client, args }) => client.call('set-autonomy', { params: args, body: { granted: false } }),
-      print: printAutonomy,
-    }),
-  ],
 });
 
 /** The `strategies` subcommands `versions` and `rollback`. */
@@ -121,8 +77,4 @@ function printReflection({ origin, quality, insights, suggestions }: Reflection)
   printLine(`Reflection by ${origin === 'llm' ? 'rules and an LLM' : 'rules'}, quality ${quality.toFixed(2)}:`);
   for (const insight of insights) printLine(`- ${insight}`);
   for (const { kind, strategy, reason } of suggestions) printLine(`- Next, ${kind} ${strategy}. ${reason}`);
-}
-
-function printAutonomy({ autonomy, name, cause, scope }: Strategy): void {
-  printLine(`Autonomy ${autonomy?.status}: ${name} for ${cause}, ${formatScope(scope)}.`);
 }

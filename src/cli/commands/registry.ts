@@ -138,11 +138,6 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
         'Reflect on a hypothetical outcome without storing anything',
         async () => (await import('./reflexion.ts')).reflectCommand,
       ),
-      command(
-        'autonomy',
-        'Let proven fixes run without approval',
-        async () => (await import('./reflexion.ts')).autonomyCommand,
-      ),
     ),
   ],
   Connect: [

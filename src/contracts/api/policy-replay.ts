@@ -1,10 +1,10 @@
 import { formatCount } from '../common/text.ts';
 import { type Instant, toMillis } from '../common/time.ts';
 import type { Policy } from '../remediation/policy.ts';
-import { type ReplayPage, type ReplayRequest, replayPageSize } from './policy.ts';
+import { type ReplayPage, type ReplayRequest, type RulesDraft, replayPageSize } from './policy.ts';
 
 /** The result of a replay. `changes` starts with the plans that would no longer need a person. */
-export interface ReplayReport extends Pick<ReplayPage, 'incidents' | 'plans' | 'changes'> {
+export interface ReplayReport extends Pick<ReplayPage, 'incidents' | 'plans' | 'changes' | 'warnings'> {
   newlyAutoApproved: number;
   unusedConditions: string[];
   hourlyLimits: { name: string; max: number; peak: number }[];
@@ -19,32 +19,33 @@ interface ReplayOptions {
 
 /** Replays a draft page by page. The server keeps no state, so a client cancels by not asking for more. */
 export async function runReplay(
-  policy: Policy,
+  draft: RulesDraft,
   { maxIncidents, fetchPage, onProgress }: ReplayOptions,
 ): Promise<ReplayReport> {
   const pages: ReplayPage[] = [];
   let incidents = 0;
   let cursor: string | undefined;
   do {
-    const page = await fetchPage({ policy, cursor, limit: Math.min(replayPageSize, maxIncidents - incidents) });
+    const page = await fetchPage({ ...draft, cursor, limit: Math.min(replayPageSize, maxIncidents - incidents) });
     pages.push(page);
     incidents += page.incidents;
     cursor = page.cursor ?? undefined;
     onProgress(incidents);
   } while (cursor !== undefined && incidents < maxIncidents);
-  return { incidents, hasOlderIncidents: cursor !== undefined, ...combinePages(policy, pages) };
+  return { incidents, hasOlderIncidents: cursor !== undefined, ...combinePages(pages, draft.policy) };
 }
 
 const isNewlyAutoApproved = ({ before, after }: ReplayPage['changes'][number]): boolean =>
   after.verdict === 'allow' && before.verdict !== 'allow';
 
-function combinePages({ order, limits = [] }: Policy, pages: readonly ReplayPage[]) {
+function combinePages(pages: readonly ReplayPage[], { order = [], limits = [] }: Partial<Policy> = {}) {
   const changes = pages.flatMap((page) => page.changes);
   const autoApproved = changes.filter(isNewlyAutoApproved);
   const matched = new Set(pages.flatMap((page) => page.matched));
   const starts = pages.flatMap((page) => page.starts);
   return {
     plans: pages.reduce((sum, page) => sum + page.plans, 0),
+    warnings: pages[0]?.warnings ?? [],
     newlyAutoApproved: autoApproved.length,
     unusedConditions: order.filter((id) => !matched.has(id)),
     hourlyLimits: limits.flatMap(({ name, maxExecutionsPerHour: max }) =>
@@ -67,13 +68,13 @@ function countBusiestHour(starts: readonly { at: Instant }[]): number {
 
 /** Summarizes a replay in sentences, the most important first. */
 export function describeReplay(report: ReplayReport): string[] {
-  const { plans, changes, newlyAutoApproved, unusedConditions, hourlyLimits } = report;
+  const { plans, changes, warnings, newlyAutoApproved, unusedConditions, hourlyLimits } = report;
   const scope = `${report.hasOlderIncidents ? 'the latest ' : ''}${formatCount(report.incidents, 'incident')}`;
-  if (plans === 0) return [`There are no plans to replay in ${scope}.`];
+  if (plans === 0) return [...warnings, `There are no plans to replay in ${scope}.`];
   const lines = [`${changes.length} of ${formatCount(plans, 'plan')} in ${scope} would get another verdict or band.`];
   if (newlyAutoApproved > 0) lines.push(`${formatCount(newlyAutoApproved, 'more plan')} could run without approval.`);
   for (const { name, max, peak } of hourlyLimits)
     lines.push(`Limit "${name}" allows ${max} per hour. The busiest hour had ${peak}.`);
-  if (unusedConditions.length > 0) lines.push(`Conditions that decided no plan: ${unusedConditions.join(', ')}.`);
-  return lines;
+  if (unusedConditions.length > 0) lines.push(`Rules that decided no plan: ${unusedConditions.join(', ')}.`);
+  return [...warnings, ...lines];
 }

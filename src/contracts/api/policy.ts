@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { Triage } from '../incidents/incident.ts';
+import { AutonomySettings } from '../learning/settings.ts';
 import { Risk } from '../remediation/plan.ts';
 import { Policy, PolicyDecision } from '../remediation/policy.ts';
 import { CreateIncidentRequest } from './incidents.ts';
@@ -33,12 +34,15 @@ const AssumedPlan = z.strictObject({
   irreversible: z.boolean(),
 });
 
+/** The settings to try in place of the saved ones. */
+export const RulesDraft = z.strictObject({ policy: Policy.optional(), autonomy: AutonomySettings.optional() });
+export type RulesDraft = z.infer<typeof RulesDraft>;
+
 /** An alert from a monitor, and what to assume about its plan. The defaults are the saved policy and the current time. */
-export const SimulationRequest = z.strictObject({
+export const SimulationRequest = RulesDraft.extend({
   alert: CreateIncidentRequest.omit({ triageOnly: true, project: true }).partial({ cluster: true }),
   plan: AssumedPlan.partial().optional(),
   at: z.iso.datetime({ offset: true }).regex(/^2/, 'must be in the year 2000 or later').optional(),
-  policy: Policy.optional(),
 });
 export type SimulationRequest = z.infer<typeof SimulationRequest>;
 nameSchema({ PolicySimulationRequest: SimulationRequest }, 'An alert and assumptions about its plan.');
@@ -48,7 +52,12 @@ export const Simulation = z.strictObject({
   at: Instant,
   triage: Triage,
   outcomes: z.array(
-    PolicyOutcome.extend({ plan: AssumedPlan, requiredApprovals: z.int(), hourlyLimits: z.array(z.string()) }),
+    PolicyOutcome.extend({
+      plan: AssumedPlan,
+      requiredApprovals: z.int(),
+      notBefore: Instant,
+      hourlyLimits: z.array(z.string()),
+    }),
   ),
 });
 export type Simulation = z.infer<typeof Simulation>;
@@ -57,14 +66,13 @@ nameSchema({ PolicySimulation: Simulation }, 'The triage of an alert and the out
 /** The most incidents that one request replays. */
 export const replayPageSize = 250;
 
-/** A draft policy and the page of incidents, newest first, to evaluate it on. */
-export const ReplayRequest = z.strictObject({
-  policy: Policy,
+/** A draft and the page of incidents, newest first, to evaluate it on. */
+export const ReplayRequest = RulesDraft.extend({
   limit: z.int().min(1).max(replayPageSize).default(replayPageSize),
   cursor: z.string().min(1).max(2048).optional(),
 });
 export type ReplayRequest = z.infer<typeof ReplayRequest>;
-nameSchema({ PolicyReplayRequest: ReplayRequest }, 'A draft policy and the page of incidents to evaluate it on.');
+nameSchema({ PolicyReplayRequest: ReplayRequest }, 'A draft and the page of incidents to evaluate it on.');
 
 /** How a draft differs from the saved policy on one page of incidents. */
 export const ReplayPage = z.strictObject({
@@ -84,6 +92,8 @@ export const ReplayPage = z.strictObject({
   matched: z.array(z.string()),
   /** An entry for each hourly limit of the draft that each plan would count toward. */
   starts: z.array(z.strictObject({ limit: z.string(), at: Instant })),
+  /** Says if the draft approves plans of any action in any namespace. */
+  warnings: z.array(z.string()),
   cursor: z.string().nullable(),
 });
 export type ReplayPage = z.infer<typeof ReplayPage>;

@@ -107,7 +107,7 @@ export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settin
   },
   'replay-policy': {
     endpoint: 'POST /api/v1/settings/policy/replays',
-    summary: 'Compare a draft policy with the saved one on past incidents',
+    summary: 'Compare draft approval rules with the saved ones on past incidents',
     access: { role: 'owner', scope: 'settings' },
     body: ReplayRequest,
     maxBodyBytes: 272 * 1024,

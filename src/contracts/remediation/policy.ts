@@ -17,6 +17,10 @@ export const BandFlags = z.strictObject({
 export type BandFlags = z.infer<typeof BandFlags>;
 nameSchema({ BandFlags }, 'The behavior of a policy band.');
 
+/** Whether a band's flags let a plan run without approval. */
+export const isAutomatic = (flags: BandFlags | undefined): boolean =>
+  flags?.can_auto_apply === true && !flags.requires_approval;
+
 const Name = z.string().min(1).max(100);
 const Condition = z.string(`must be a CEL expression, such as "plan.risk == 'low'"`).min(1).max(4096);
 
@@ -48,6 +52,20 @@ export const Freeze = z
   .refine(({ start, end, weekly }) => weekly || (start && end), 'set start and end, or weekly')
   .refine(({ start, end }) => !start || !end || start < end, { path: ['end'], error: 'must be after start' });
 export type Freeze = z.infer<typeof Freeze>;
+
+/** The names of the days of a weekly window, by number. */
+export const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
+
+/** Formats the period of a freeze or a maintenance window, for example `Mon, Tue 20:00 to 07:00, UTC`. */
+export function formatPeriod({ start, end, weekly, timeZone }: Omit<Freeze, 'name'>): string {
+  const days = weekly?.days.map((day) => dayNames[day]?.slice(0, 3)).join(', ');
+  const parts = [
+    weekly && `${days} ${weekly.from} to ${weekly.to}`,
+    start && `from ${start.replace('T', ' ')}`,
+    end && `until ${end.replace('T', ' ')}`,
+  ];
+  return `${parts.filter(Boolean).join(' ')}, ${timeZone}`;
+}
 
 /** Bounds the size of each matching plan, or how many of them start. No approval overrides it. */
 const PolicyLimit = z
@@ -111,6 +129,10 @@ export const Policy = z
 export type Policy = z.infer<typeof Policy>;
 nameSchema({ Policy }, 'The policy bands and the conditions that select them.');
 
+/** Lists a policy's conditions in the order in which they are evaluated. */
+export const listConditions = ({ order, conditions }: Policy): PolicyCondition[] =>
+  order.flatMap((id) => conditions.find((condition) => condition.id === id) ?? []);
+
 /** Identifies the exact version of a setting that a decision used. */
 export const SettingRef = z.strictObject({ document: z.string(), version: z.int(), sha256: z.string() });
 export type SettingRef = z.infer<typeof SettingRef>;
@@ -124,6 +146,8 @@ export const PolicyDecision = z.strictObject({
   verdict: z.enum(['allow', 'needs_approval', 'refuse']),
   reason: z.string(),
   by: SettingRef,
+  /** The version of the `autonomy` setting, if that determined the verdict. */
+  autonomyVersion: z.int().exactOptional(),
   /** The user who selected the band. */
   overriddenBy: z.string().exactOptional(),
   /** What approvers must see before they decide: the plan's warnings, a doubt about its target, or a freeze. */

@@ -118,7 +118,7 @@ export function forecastBlocker(stored: Roster, user: User, { approvals }: Workf
 }
 
 const describeLowering = (risks: readonly string[], count: number): string =>
-  `lower the required approvals under Settings > Approvers, or with \`mendgate config set workflow ${risks.map((risk) => `approvals.${risk}=${count}`).join(' ')}\``;
+  `lower the required approvals under Settings > Approval rules, or with \`mendgate config set workflow ${risks.map((risk) => `approvals.${risk}=${count}`).join(' ')}\``;
 
 /**
  * Estimates what `verifyVote` will accept, which also depends on how each user signs in.
@@ -150,7 +150,7 @@ function suggestRemedy(
   available: number,
 ): string {
   const turnOn =
-    'turn on single-approver mode under Settings > Approvers, or with `mendgate config set workflow singleApprover=true`';
+    'turn on single-approver mode under Settings > Approval rules, or with `mendgate config set workflow singleApprover=true`';
   if (only !== undefined && only === terms.onlyApprover) return `To approve it alone, ${turnOn}.`;
   const again = `reject this plan and ${proposal.submission ? 'submit it' : 'investigate'} again`;
   if (only === undefined && available > 0)

@@ -8,18 +8,22 @@ import {
   type LapsePorts,
   loadStandingRequest,
 } from '../execution/authorization.ts';
-import { evaluateWithAutonomy } from '../learning/autonomy.ts';
+import { decideAgain } from '../learning/track-record.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { getProposalFacts } from '../policy/facts.ts';
 import { buildConfirmationWrites, type RemediationContext } from './remediation.ts';
 
 /** Checks everything that allowed a plan to start, before one of its steps. Freezes have their own rule. */
-export async function findStepLapse(ports: LapsePorts, context: RemediationContext): Promise<Lapse | undefined> {
+export async function findStepLapse(
+  ports: LapsePorts,
+  context: RemediationContext,
+  now: string,
+): Promise<Lapse | undefined> {
   const proposal = context.proposal.value;
   const lapse = (await findRunbookLapse(ports.store, proposal)) ?? (await findApprovalLapse(ports, proposal));
   if (lapse !== undefined) return lapse;
-  const policy = await ports.settings.read(proposal.tenant, 'policy');
-  const { verdict, reason } = await evaluateWithAutonomy(ports, proposal, getProposalFacts(context), policy);
+  const facts = getProposalFacts(context);
+  const { verdict, reason } = await decideAgain(ports, proposal, { facts, now, isRunning: true });
   const why = reason.replace(/\.$/, '');
   if (verdict === 'refuse') return { message: `the current policy does not allow this plan. ${why}`, isFinal: true };
   if (verdict === 'allow' || (await loadStandingRequest(ports.store, proposal))?.status === 'approved')

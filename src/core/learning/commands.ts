@@ -64,7 +64,7 @@ export async function setAutonomy(
       throw new MendgateError(
         'Conflict',
         `${message} has not earned autonomy`,
-        'List the suggestions with `mendgate learning autonomy`.',
+        'List the suggestions with `mendgate config policy autonomy`.',
       );
     const at = clock.now();
     const reason = granted ? autonomy.reason : 'revoked by a user';

@@ -1,16 +1,20 @@
 import { Severity } from '../../contracts/alerts/alert.ts';
 import { isRevertAction, undoActionId } from '../../contracts/changes/revert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
-import type {
-  BandFlags,
-  Policy,
-  PolicyCondition,
-  PolicyDecision,
-  SettingRef,
+import { findReason, planReasons } from '../../contracts/remediation/approval-reasons.ts';
+import {
+  type BandFlags,
+  isAutomatic,
+  listConditions,
+  type Policy,
+  type PolicyCondition,
+  type PolicyDecision,
+  type SettingRef,
 } from '../../contracts/remediation/policy.ts';
 import { listByNamespace, matchesCondition, matchesWithoutChosenFacts, singlesOut } from './conditions.ts';
 import { defaultSeverity, type PolicyFacts } from './facts.ts';
 import { findExceededLimit } from './limits.ts';
+import { conclude, type Stage } from './stage.ts';
 
 /**
  * Evaluates a policy. The first matching condition selects a band, and the band's flags determine the verdict. A
@@ -24,7 +28,7 @@ export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRe
     .map((item) => evaluateInNamespace(policy, item, by))
     .reduce(pickStricterDecision);
   const excess = findExceededLimit(policy, facts);
-  return excess === undefined ? decision : refuse(decision, excess);
+  return excess === undefined ? decision : { ...decision, ...conclude('refuse', excess) };
 }
 
 /** Whether the policy auto-approves a plan at its incident's severity, but not at every severity. */
@@ -33,11 +37,18 @@ export function isAllowedBySeverity(policy: Policy, facts: PolicyFacts, by: Sett
   return isAllowed(facts.severity) && !Severity.options.every(isAllowed);
 }
 
-const refuse = (decision: PolicyDecision, why: string): PolicyDecision => ({
-  ...decision,
-  verdict: 'refuse',
-  reason: `Refused because ${why} (${decision.by.document} version ${decision.by.version}).`,
-});
+/**
+ * Evaluates a plan in the band that a user selected. An override replaces an approval only if one approval is all that
+ * the plan needs. The user did not select it for a runbook that a caller requests.
+ */
+export const applyBandOverride: Stage = (decision, { policy, workflow }, { facts }) => {
+  if (facts.bandOverride === undefined) return decision;
+  const { band, by, canSkipApproval } = facts.bandOverride;
+  const result = evaluateBand(policy, facts, band, `${by} selected the band ${band} instead of ${decision.band}`);
+  const maySkip = canSkipApproval && (workflow.approvals?.[facts.risk] ?? 1) === 1 && !facts.chosen?.isRequested;
+  if (result.verdict === 'allow' && !maySkip) return decision;
+  return { ...decision, ...result, matched: 'override', overriddenBy: by };
+};
 
 function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision {
   const asGiven = evaluateConditions(policy, facts, by);
@@ -57,12 +68,9 @@ function evaluateInNamespace(policy: Policy, facts: PolicyFacts, by: SettingRef)
   if (strictest === asGiven) return asGiven;
   return {
     ...strictest,
-    reason: `${strictest.reason} Band "${asGiven.band}" does not apply, because ${chosen.reason}.`,
+    reason: `${strictest.reason} The band ${asGiven.band} does not apply, because ${chosen.reason}.`,
   };
 }
-
-const listConditions = ({ order, conditions }: Policy): PolicyCondition[] =>
-  order.flatMap((id) => conditions.find((condition) => condition.id === id) ?? []);
 
 /** A condition that names another action of the plan can make the decision stricter, but never more lenient. */
 const evaluateConditions = (policy: Policy, facts: PolicyFacts, by: SettingRef): PolicyDecision =>
@@ -78,32 +86,31 @@ function applyFirstMatch(policy: Policy, facts: PolicyFacts, by: SettingRef, oth
         return applyBand(policy, facts, by, condition);
     } catch (error) {
       // Skipping the condition could select a more lenient band.
-      return refuse(
-        applyBand(policy, facts, by, condition),
-        `condition "${condition.id}" failed: ${toMendgateError(error).message}`,
-      );
+      const why = `the rule "${condition.id}" failed: ${toMendgateError(error).message}`;
+      return { ...applyBand(policy, facts, by, condition), ...conclude('refuse', why) };
     }
   }
   return applyBand(policy, facts, by);
 }
 
-/** Returns a band's flags and its verdict on a plan. `explanation` is the start of a sentence that says why. */
-export function evaluateBand(policy: Policy, facts: PolicyFacts, band: string) {
+/** Returns a band's flags and its verdict on a plan. `selection` completes "because" and says why the band applies. */
+function evaluateBand(policy: Policy, facts: PolicyFacts, band: string, selection: string) {
   const flags = (Object.hasOwn(policy.bands, band) ? policy.bands[band] : undefined) ?? strictestFlags;
-  return { flags, ...getVerdict(policy, flags, facts) };
+  // A plan that lacks a value cannot be approved. The completed plan is evaluated again.
+  const refusal = facts.inputs === 'missing' ? undefined : findRefusal(policy, flags, facts);
+  if (refusal !== undefined) return { band, flags, ...conclude('refuse', refusal) };
+  const need = findNeedForApproval(policy, facts);
+  const verdict = need === undefined && isAutomatic(flags) ? 'allow' : 'needs_approval';
+  return { band, flags, ...conclude(verdict, need ?? selection) };
 }
 
 function applyBand(policy: Policy, facts: PolicyFacts, by: SettingRef, condition?: PolicyCondition): PolicyDecision {
-  const band = condition?.band ?? policy.defaultBand;
-  const { flags, verdict, explanation } = evaluateBand(policy, facts, band);
-  const matched = condition?.id ?? 'defaultBand';
-  const matchDescription = condition === undefined ? 'no condition matched' : `condition "${matched}" matched`;
+  const selection = condition
+    ? `the plan matches the rule "${condition.id}"`
+    : 'that is the default for plans that match no rule';
   return {
-    band,
-    flags,
-    matched,
-    verdict,
-    reason: `${explanation}: ${matchDescription}, so band "${band}" applies.`,
+    ...evaluateBand(policy, facts, condition?.band ?? policy.defaultBand, selection),
+    matched: condition?.id ?? 'defaultBand',
     by,
     ...(facts.warnings && { warning: facts.warnings.join(' ') }),
   };
@@ -117,60 +124,34 @@ export function pickStricterDecision(a: PolicyDecision, b: PolicyDecision): Poli
   return countRestrictions(b.flags) > countRestrictions(a.flags) ? b : a;
 }
 
-function getVerdict(
-  policy: Policy,
-  flags: BandFlags,
-  facts: PolicyFacts,
-): { verdict: PolicyDecision['verdict']; explanation: string } {
-  // Such a plan cannot be approved. The completed plan is evaluated again.
-  if (facts.inputs === 'missing') return { verdict: 'needs_approval', explanation: 'An approver must supply a value' };
-  // Report the most serious reason first.
-  if (!facts.dryRunPassed) return { verdict: 'refuse', explanation: 'Refused because the dry run did not succeed' };
+function findRefusal(policy: Policy, flags: BandFlags, facts: PolicyFacts): string | undefined {
+  if (!facts.dryRunPassed) return 'the dry run did not succeed';
   const isExempt = (action: string) =>
     policy.irreversible_actions?.some((id) => id === action || (id === 'runbook.*' && action.startsWith('runbook.')));
   const mayBeIrreversible = isExempt(facts.action) || facts.irreversibleActions?.every(isExempt);
-  const lacksRollback = !facts.hasRollback || (facts.irreversible && !mayBeIrreversible);
-  if (lacksRollback && flags.rollback_required)
-    return { verdict: 'refuse', explanation: 'Refused because the band requires a rollback and the plan has none' };
-  if (lacksRollback && policy.rollback_required_for.includes(facts.risk))
-    return {
-      verdict: 'refuse',
-      explanation: `Refused because a ${facts.risk}-risk plan requires a rollback and this one has none`,
-    };
-  if (facts.irreversible)
-    return {
-      verdict: 'needs_approval',
-      explanation: 'Approval is required because a step cannot be undone or may lose data',
-    };
-  if (facts.inputs === 'supplied')
-    return { verdict: 'needs_approval', explanation: 'Approval is required because a value was entered by hand' };
-  if (facts.origin === 'external')
-    return { verdict: 'needs_approval', explanation: 'Approval is required for every submitted plan' };
-  if (facts.origin === 'llm')
-    return { verdict: 'needs_approval', explanation: 'Approval is required for every LLM-generated plan' };
-  if (facts.hasOpinion)
-    return { verdict: 'needs_approval', explanation: 'Approval is required because an LLM took part in the choice' };
-  if (facts.isFromUserRule)
-    return { verdict: 'needs_approval', explanation: 'Approval is required for every plan from a user-defined rule' };
-  if (facts.action === undoActionId)
-    return { verdict: 'needs_approval', explanation: 'Approval is required for every undo of a fix' };
-  if (isRevertAction(facts.action) || facts.overridesReason)
-    return {
-      verdict: 'needs_approval',
-      explanation: 'Approval is required because the change may have been deliberate',
-    };
-  if (facts.warnings || facts.needsConfirmation)
-    return { verdict: 'needs_approval', explanation: 'Approval is required because the safety check has a warning' };
-  if (policy.resolution_requires_approval)
-    return { verdict: 'needs_approval', explanation: 'Approval is required for every plan' };
-  if (flags.requires_approval)
-    return { verdict: 'needs_approval', explanation: 'Approval is required by the matching policy rule' };
-  if (!flags.can_auto_apply)
-    return {
-      verdict: 'needs_approval',
-      explanation: 'Approval is required because the band does not allow auto-apply',
-    };
-  return { verdict: 'allow', explanation: 'Auto-approved because the band allows auto-apply' };
+  if (facts.hasRollback && (!facts.irreversible || mayBeIrreversible)) return undefined;
+  if (flags.rollback_required) return 'the band requires a rollback and the plan has none';
+  return policy.rollback_required_for.includes(facts.risk)
+    ? `a ${facts.risk}-risk plan requires a rollback and this one has none`
+    : undefined;
+}
+
+/** Finds a reason why a plan needs approval in any band. */
+function findNeedForApproval(policy: Policy, facts: PolicyFacts): string | undefined {
+  const always = findReason(planReasons, {
+    irreversible: facts.irreversible,
+    enteredValue: facts.inputs,
+    submitted: facts.origin === 'external',
+    llm: facts.origin === 'llm',
+    opinion: facts.hasOpinion,
+    userRule: facts.isFromUserRule,
+    undo: facts.action === undoActionId,
+    revert: isRevertAction(facts.action),
+    warning: facts.warnings || facts.needsConfirmation,
+  });
+  if (always !== undefined) return always;
+  if (facts.overridesReason) return 'the plan reverses a change whose author stated a reason';
+  return policy.resolution_requires_approval ? 'the rules require it for every plan' : undefined;
 }
 
 /** Fails closed if an unvalidated policy refers to an unknown band. */

@@ -1,9 +1,10 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { toLocalTime } from '../../contracts/common/time-zone.ts';
-import type { Freeze, Policy, PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { type Freeze, formatPeriod, type Policy } from '../../contracts/remediation/policy.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
+import { conclude, type Stage } from './stage.ts';
 
 /** Compares wall-clock times, so that daylight saving time needs no special case. */
 function isActive({ timeZone, start, end, weekly }: Freeze, now: Instant): boolean {
@@ -19,12 +20,7 @@ function findFreeze({ freezes = [] }: Policy, facts: PolicyFacts, now: Instant):
   return active.find(({ allowApproved }) => !allowApproved) ?? active[0];
 }
 
-function describeFreeze({ name, timeZone, end, weekly }: Freeze): string {
-  const dayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
-  const days = weekly?.days.map((day) => dayNames[day]).join(', ');
-  const period = weekly ? `${days} ${weekly.from} to ${weekly.to}` : `until ${end?.replace('T', ' ')}`;
-  return `freeze "${name}" is in effect (${period}, ${timeZone})`;
-}
+const describeFreeze = (freeze: Freeze): string => `freeze "${freeze.name}" is in effect (${formatPeriod(freeze)})`;
 
 /** Describes the freeze that keeps even an approved plan from starting, if there is one. */
 export function findBlockingFreeze(policy: Policy, facts: PolicyFacts, now: Instant): string | undefined {
@@ -32,23 +28,17 @@ export function findBlockingFreeze(policy: Policy, facts: PolicyFacts, now: Inst
   return freeze && !freeze.allowApproved ? describeFreeze(freeze) : undefined;
 }
 
-/** Requires approval during a freeze, so that a person learns of the plan. Apply it after overrides and autonomy. */
-export function applyFreezes(
-  decision: PolicyDecision,
-  policy: Policy,
-  facts: PolicyFacts,
-  now: Instant,
-): PolicyDecision {
+/** Requires approval during a freeze, so that a person learns of the plan. */
+export const applyFreezes: Stage = (decision, { policy }, { facts, now, isRunning }) => {
   const freeze = findFreeze(policy, facts, now);
-  if (freeze === undefined || decision.verdict === 'refuse') return decision;
+  if (freeze === undefined || isRunning) return decision;
   const description = describeFreeze(freeze);
   return {
     ...decision,
-    verdict: 'needs_approval',
-    ...(decision.verdict === 'allow' && { reason: `Approval is required because ${description}.` }),
+    ...(decision.verdict === 'allow' && conclude('needs_approval', description)),
     ...(!freeze.allowApproved && {
       warning:
         `${decision.warning ?? ''} This plan cannot start while ${description}. You can approve it to run later.`.trim(),
     }),
   };
-}
+};

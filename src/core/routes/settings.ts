@@ -7,13 +7,14 @@ import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { RunbookName } from '../../contracts/runbooks/definition.ts';
 import type { SettingVersion } from '../../contracts/store/items.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
-import { replayPolicy, simulatePolicy } from '../approvals/policy-review/preview.ts';
 import {
   assertReachableQuorum,
   assertValidGuardrails,
   assertValidPolicy,
+  warnOfBroadApproval,
 } from '../approvals/policy-review/validate.ts';
 import { assertValidRules } from '../diagnosis/causes/user-rules/validate.ts';
+import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
 import { listRunbooks } from '../planning/runbooks/store.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -132,6 +133,7 @@ export const settingHandlers = defineHandlers('settings', {
     });
     const warnings =
       name === 'rules' ? await listUnknownRunbooks(store, tenant, settingSchemas.rules.parse(document)) : [];
+    if (name === 'policy') warnings.push(...warnOfBroadApproval(settingSchemas.policy.parse(document)));
     return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
   },
 });

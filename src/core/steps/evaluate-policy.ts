@@ -2,7 +2,6 @@ import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import { getWaitSeconds, planDeadlines } from '../approvals/follow-ups.ts';
 import { decideProposal } from '../incidents/proposals/decide.ts';
 import { buildRemediationUpdate, loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
-import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
@@ -35,7 +34,12 @@ export const evaluatePolicyStep = defineStep({
           return { output: { verdict: 'ask_again', waitSeconds: 0, notBefore: now } };
         if (editQuestion && dryRun?.ok) return { output: { verdict: 'find_edit', waitSeconds: 0, notBefore: now } };
         const workflow = (await ports.settings.read(tenant, 'workflow')).value;
-        const decision = await decideProposal(ports, context.incident.value, context.proposal.value, now);
+        const { policy: decision, notBefore } = await decideProposal(
+          ports,
+          context.incident.value,
+          context.proposal.value,
+          now,
+        );
         if (plan.runbook?.isDryRun) {
           const reason = `the dry run ${dryRun?.ok ? 'passed' : 'failed'} and nothing was changed; policy: ${decision.reason}`;
           return {
@@ -53,7 +57,6 @@ export const evaluatePolicyStep = defineStep({
         const verdict = edit && decision.verdict === 'refuse' ? 'ask_again' : decision.verdict;
         const next =
           verdict === 'refuse' ? { outcome: 'refused' as const, reason: decision.reason } : { reason: decision.reason };
-        const notBefore = getEarliestRunTime(workflow.windows, now);
         const approvalTimeoutSeconds = workflow.approvalTimeoutSeconds[context.proposal.value.plan.action.risk];
         return {
           output: {

@@ -43,7 +43,8 @@ export const executePlan = defineStep({
     // A checkpoint or a restart can delay the first change until a freeze has begun.
     const policy = (await ports.settings.read(tenant, 'policy')).value;
     const freeze = findBlockingFreeze(policy, getProposalFacts(context), ports.clock.now());
-    const result = await executeNextStep(ports, proposal, now, { freeze, lapse: await findStepLapse(ports, context) });
+    const lapse = await findStepLapse(ports, context, now);
+    const result = await executeNextStep(ports, proposal, now, { freeze, lapse });
     if (result.verdict === 'continue') return result;
     if ('done' in result) return commit(store, endScope, () => buildEnding(store, input, result));
     return commit<Output>(store, { tenant, incident }, async () => {

@@ -20,7 +20,7 @@ import {
   RemediationInput,
 } from '../incidents/remediation.ts';
 import { combine, findFiringAlert, type Transition } from '../incidents/transitions.ts';
-import { decideApproval } from '../learning/autonomy.ts';
+import { decideAgain } from '../learning/track-record.ts';
 import { findNewObjection } from '../planning/check-plan.ts';
 import { checkLivePlan } from '../planning/live-state.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
@@ -114,7 +114,8 @@ export const revalidatePreconditions = defineStep({
 
 async function reevaluatePolicy(ports: StepPorts<typeof id>, context: RemediationContext) {
   const { policy: original } = context.proposal.value;
-  const current = await decideApproval(ports, context.proposal.value, getProposalFacts(context), ports.clock.now());
+  const input = { facts: getProposalFacts(context), now: ports.clock.now() };
+  const current = await decideAgain(ports, context.proposal.value, input);
   return original === undefined ? current : pickStricterDecision(original, current);
 }
 

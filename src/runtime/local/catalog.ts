@@ -5,7 +5,7 @@ import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
 import { Policy } from '../../contracts/remediation/policy.ts';
 import { actions } from '../../core/actions/registry.ts';
-import { assertValidPolicy } from '../../core/approvals/policy-review/validate.ts';
+import { assertValidPolicy, warnOfBroadApproval } from '../../core/approvals/policy-review/validate.ts';
 import { listCausesFixedBy } from '../../core/diagnosis/causes/derive.ts';
 import { listKnownCauses } from '../../core/planning/cause-catalog.ts';
 
@@ -41,24 +41,25 @@ export function getCatalog(name: string): { id: string; title: string; [field: s
 }
 
 /**
- * Parses the JSON text of a policy, with the checks that saving it makes.
+ * Parses the JSON text of a setting.
  *
  * @throws MendgateError `InvalidInput`, listing the invalid fields.
  */
-export function parsePolicy(text: string): Policy {
+export function parseSetting<T>(schema: z.ZodType<T>, text: string): T {
   let value: unknown;
   try {
     value = parseTrustedJson(text);
   } catch (error) {
-    throw new MendgateError(
-      'InvalidInput',
-      `invalid JSON: ${error instanceof Error ? error.message : error}`,
-      'Correct the file.',
-    );
+    throw new MendgateError('InvalidInput', `invalid JSON: ${(error as Error).message}`, 'Correct the file.');
   }
-  const parsed = Policy.safeParse(value);
-  if (!parsed.success)
-    throw new MendgateError('InvalidInput', formatIssues(parsed.error), 'Correct the listed fields.');
-  assertValidPolicy(parsed.data);
-  return parsed.data;
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  throw new MendgateError('InvalidInput', formatIssues(parsed.error), 'Correct the listed fields.');
+}
+
+/** Makes the checks that saving a policy makes, and returns the warnings. Throws `InvalidInput` for a problem. */
+export function checkPolicy(text: string): string[] {
+  const policy = parseSetting(Policy, text);
+  assertValidPolicy(policy);
+  return warnOfBroadApproval(policy);
 }

@@ -16,6 +16,7 @@ import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import { createPatternBudget } from '../../platform/common/patterns.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
+import { evaluatePolicy } from '../../policy/evaluate.ts';
 import { listApprovers } from '../approvers.ts';
 
 /** Every action that a plan can call or amount to, apart from runbooks. */
@@ -106,6 +107,19 @@ export function assertValidPolicy(policy: Policy): void {
     Object.keys(types).map((field) => `${name}.${field}`),
   );
   throw new MendgateError('InvalidInput', problem, `Correct the policy. Conditions can read ${fields.join(', ')}.`);
+}
+
+/** Warns if a policy approves plans whose action, cause, cluster and namespace none of its conditions can have named. */
+export function warnOfBroadApproval(policy: Policy): string[] {
+  const names = { action: '?', cause: '?', cluster: '?', namespace: '?' };
+  const plan = { ...names, demo: false, confidence: 1, workloads: 1, hasRollback: true, dryRunPassed: true };
+  const by = { document: 'policy', version: 0, sha256: '' };
+  const risks = Risk.options.filter((risk) =>
+    Severity.options.some((severity) => evaluatePolicy(policy, { ...plan, risk, severity }, by).verdict === 'allow'),
+  );
+  if (risks.length === 0) return [];
+  const plans = risks.length === Risk.options.length ? 'plans of every risk' : `${risks.join(' and ')} risk plans`;
+  return [`These rules can approve ${plans} automatically, whatever they do and wherever they run.`];
 }
 
 /**

@@ -1,30 +1,67 @@
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
-import type { PolicyDecision } from '../../../contracts/remediation/policy.ts';
-import type { Proposal } from '../../../contracts/remediation/remediation.ts';
-import { decideApproval } from '../../learning/autonomy.ts';
+import { type Episode, hasFailed } from '../../../contracts/learning/episode.ts';
+import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
+import { loadEpisodes } from '../../learning/memory.ts';
+import { loadTrackRecord } from '../../learning/track-record.ts';
 import { findUnownedTarget } from '../../platform/access/tenancy/plans.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
-import { isAllowedBySeverity } from '../../policy/evaluate.ts';
+import { incidentPartition, prefixes } from '../../platform/store/keys.ts';
+import { loadItems } from '../../platform/store/read.ts';
+import { schemas } from '../../platform/store/schemas.ts';
+import { type Decision, decide } from '../../policy/decide.ts';
 import { getProposalFacts } from '../../policy/facts.ts';
-import { applySafeguards } from './safeguards.ts';
+import { type DecisionInput, loadRules } from '../../policy/stage.ts';
+import { loadRemediations } from '../transitions.ts';
 
 type DecisionPorts = Pick<Ports, 'store' | 'settings'>;
 
-/** Decides whether a proposal runs, needs approval or is refused: by policy, earned autonomy and the incident's safeguards. */
+/** Makes the first decision on a proposal, with the current settings. */
 export async function decideProposal(
-  ports: DecisionPorts,
+  { store, settings }: DecisionPorts,
   incident: Incident,
   proposal: Proposal,
   now: Instant,
-): Promise<PolicyDecision> {
+): Promise<Decision> {
+  const input = await loadDecisionInput(store, incident, proposal, now);
+  return decide(await loadRules(settings, incident.tenant), input);
+}
+
+/**
+ * Loads what the first decision on a proposal reads.
+ *
+ * @param isEarlier - Selects the incident's attempts that count, by the time at which they ended.
+ */
+export async function loadDecisionInput(
+  store: Store,
+  incident: Incident,
+  proposal: Proposal,
+  now: Instant,
+  isEarlier: (endedAt: Instant | undefined) => boolean = () => true,
+): Promise<DecisionInput> {
+  const { tenant, id } = incident;
   const facts = getProposalFacts({ incident: { value: incident }, proposal: { value: proposal } });
-  const decision = askAgain(await decideApproval(ports, proposal, facts, now), proposal);
-  const policy = await ports.settings.read(incident.tenant, 'policy');
-  const isAllowed = isAllowedBySeverity(policy.value, facts, policy.stamp);
-  const checked = await applySafeguards(ports.store, incident, decision, isAllowed);
-  return facts.chosen?.isRequested ? limitToProject(ports.store, incident, proposal, checked) : checked;
+  const episodes = (await loadEpisodes(store, tenant, id)).filter(({ at }) => isEarlier(at));
+  const alerts = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
+  const stored = incident.investigation === undefined ? [] : await loadRemediations(store, incident);
+  const remediations = stored.map(({ value }) => value).filter(({ endedAt }) => isEarlier(endedAt));
+  const circumstances = {
+    incident,
+    alerts: alerts.map(({ value }) => value.alert),
+    hasFailedFix: hasFailedFix(incident, episodes, remediations),
+    lapse: proposal.previousLapse,
+    unownedTarget: facts.chosen?.isRequested ? await findUnownedTarget(store, incident, proposal.plan) : undefined,
+  };
+  return { facts, record: await loadTrackRecord(store, proposal, episodes), circumstances, now };
+}
+
+function hasFailedFix({ investigation }: Incident, episodes: Episode[], remediations: Remediation[]): boolean {
+  // Whoever rejected a plan expects to decide on the next one too.
+  if (episodes.some(({ decision }) => decision === 'rejected')) return true;
+  if (investigation === undefined) return false;
+  const harmless = ['pending', 'recovered', 'withdrawn', 'refused', 'expired'];
+  return remediations.some(({ outcome }) => !harmless.includes(outcome)) || episodes.some(hasFailed);
 }
 
 /** Whether a drafted proposal would wait for a user, or be refused, even if it passed its dry run. */
@@ -36,28 +73,5 @@ export async function wouldNeedApproval(
 ): Promise<boolean> {
   const passed = { ok: true, message: '' };
   const dryRun = { at: now, ok: true, forward: passed, rollback: passed, warnings: [], limitations: [] };
-  return (await decideProposal(ports, incident, { ...proposal, dryRun }, now)).verdict !== 'allow';
-}
-
-/** A plan whose approval has lapsed needs a new one from users, who must see why. */
-function askAgain(decision: PolicyDecision, { previousLapse }: Proposal): PolicyDecision {
-  if (previousLapse === undefined || decision.verdict === 'refuse') return decision;
-  const notice = `This plan needs a new approval, because ${previousLapse}.`;
-  return {
-    ...decision,
-    ...(decision.verdict === 'allow' && { verdict: 'needs_approval', reason: notice }),
-    warning: [notice, decision.warning].filter(Boolean).join(' '),
-  };
-}
-
-/** A member of a project must not get around a tenant-wide approver by requesting a runbook that the policy allows. */
-async function limitToProject(
-  store: Store,
-  incident: Incident,
-  { plan }: Proposal,
-  decision: PolicyDecision,
-): Promise<PolicyDecision> {
-  const name = decision.verdict === 'allow' && (await findUnownedTarget(store, incident, plan));
-  if (!name) return decision;
-  return { ...decision, verdict: 'needs_approval', reason: `Approval is required because no project owns ${name}.` };
+  return (await decideProposal(ports, incident, { ...proposal, dryRun }, now)).policy.verdict !== 'allow';
 }

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../../src/contracts/learning/episode.ts';
 import { loadIncidentDetails } from '../../../../src/core/incidents/details.ts';
-import { decideApproval } from '../../../../src/core/learning/autonomy.ts';
 import { getProblem, getStrategyName } from '../../../../src/core/learning/fixes.ts';
 import { listSolutions } from '../../../../src/core/learning/graph.ts';
 import { buildEpisodeWrites, loadStrategies } from '../../../../src/core/learning/memory.ts';
+import { decideAgain } from '../../../../src/core/learning/track-record.ts';
 import { buildPolicyFacts } from '../../../../src/core/policy/facts.ts';
 import { startApi, startRunbookServer } from '../../../support/server/executions.ts';
 import { tenant } from '../../../support/server/test-server.ts';
@@ -53,7 +53,7 @@ async function openHistory(server: Server) {
     return episode;
   }
   const facts = buildPolicyFacts({ plan, dryRun, demo: false, severity: 'high' });
-  const explain = async () => (await decideApproval(server.ports, proposal, facts, createdAt)).reason;
+  const explain = async () => (await decideAgain(server.ports, proposal, { facts, now: createdAt })).reason;
   return { problem, now: createdAt, record, explain };
 }
 

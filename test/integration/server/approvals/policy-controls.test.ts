@@ -151,7 +151,7 @@ test('a replay reports changes across pages, and the CLI prints replays and simu
   const progress: number[] = [];
   const limits = [{ name: 'all', maxExecutionsPerHour: 1 }];
   const report = await runReplay(
-    { ...server.policy, ...only('false'), defaultBand: 'AUTO', limits },
+    { policy: { ...server.policy, ...only('false'), defaultBand: 'AUTO', limits } },
     {
       maxIncidents: 2,
       fetchPage: async (body) =>

@@ -52,7 +52,7 @@ async function start(others: readonly string[] = []) {
 test('says at once that nobody can approve a plan, and the remedy lets its submitter approve it', async () => {
   const { server, setMode, submit, approve, show } = await start();
   const blocker = expect.stringMatching(
-    /^Nobody can approve.* owner submitted it.*Settings > Approvers.*singleApprover=true/,
+    /^Nobody can approve.* owner submitted it.*Settings > Approval rules.*singleApprover=true/,
   );
   const { incident, proposals } = await submit();
   expect(proposals).toMatchObject([{ blocker }]);

@@ -197,7 +197,7 @@ describe('an undo', () => {
     const { code } = await server.pending();
     expect(await server.findUndo()).toMatchObject({
       plan: { rootCause: expect.stringMatching(/^bob asked to undo .*"too costly"/) },
-      policy: { reason: expect.stringContaining('every undo') },
+      policy: { reason: expect.stringContaining('undoes an earlier fix') },
     });
     await server.resolve(cart);
     await server.pass(120);

@@ -9,7 +9,7 @@ import { isSingleApprover } from '../../../../src/core/approvals/quorum.ts';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { findApprovalLapse } from '../../../../src/core/execution/authorization.ts';
 import { checkPreconditions } from '../../../../src/core/execution/preconditions.ts';
-import { decideApproval } from '../../../../src/core/learning/autonomy.ts';
+import { decideAgain } from '../../../../src/core/learning/track-record.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
 import { createConnectionLookup } from '../../../../src/core/platform/access/connections/lookup.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -125,7 +125,8 @@ test('assistant mode for the failing resource, the target or the object of any s
   const { plan } = proposal;
   const pinned = { ...plan.target, name: 'pinned' };
   const decide = async (changes: object) =>
-    (await decideApproval(server.ports, { ...proposal, plan: { ...plan, ...changes } }, facts, server.now())).verdict;
+    (await decideAgain(server.ports, { ...proposal, plan: { ...plan, ...changes } }, { facts, now: server.now() }))
+      .verdict;
   const withStep = (ref: object) => ({ steps: [...plan.steps, { ...plan.steps[0], ref }] });
   expect(await decide({ preconditions: [{ ...plan.preconditions[0], object: pinned }] })).toBe('refuse');
   expect(await decide({ target: pinned })).toBe('refuse');

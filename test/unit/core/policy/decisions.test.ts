@@ -7,8 +7,7 @@ import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.t
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import type { PolicyDecision } from '../../../../src/contracts/remediation/policy.ts';
 import { decideProposal } from '../../../../src/core/incidents/proposals/decide.ts';
-import { decideApproval, evaluateWithAutonomy } from '../../../../src/core/learning/autonomy.ts';
-import { getEarliestRunTime } from '../../../../src/core/platform/common/maintenance-window.ts';
+import { decideAgain } from '../../../../src/core/learning/track-record.ts';
 import type { Store } from '../../../../src/core/platform/ports/storage.ts';
 import { createSettingsReader } from '../../../../src/core/platform/store/settings.ts';
 import { getProposalFacts } from '../../../../src/core/policy/facts.ts';
@@ -27,16 +26,13 @@ async function decideCase(store: Store, seed: number): Promise<string> {
   const { config, incident, proposal, now } = await storeCase(store, seed);
   const ports = { store, settings: createSettingsReader(store, config) };
   const facts = getProposalFacts({ incident: { value: incident }, proposal: { value: proposal } });
-  const first = await decideProposal(ports, incident, proposal, now);
-  const atStart = await decideApproval(ports, proposal, facts, now);
-  const atStep = await evaluateWithAutonomy(
-    ports,
-    proposal,
-    facts,
-    await ports.settings.read(proposal.tenant, 'policy'),
-  );
-  const approvals = first.verdict === 'needs_approval' ? (config.workflow.approvals?.[facts.risk] ?? 1) : 0;
-  const notBefore = getEarliestRunTime(config.workflow.windows, now);
+  const {
+    policy: first,
+    requiredApprovals: approvals,
+    notBefore,
+  } = await decideProposal(ports, incident, proposal, now);
+  const atStart = await decideAgain(ports, proposal, { facts, now });
+  const atStep = await decideAgain(ports, proposal, { facts, now, isRunning: true });
   const start = await prepareStart(store, proposal, { policy: config.policy, facts, now });
   const hold = 'blocked' in start ? start.blocked[0] : start.writes.length;
   const [text, ...later] = [first, atStart, atStep].map(formatDecision);

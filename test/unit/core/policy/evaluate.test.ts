@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../../../src/contracts/remediation/plan.ts';
 import { type BandFlags, Policy } from '../../../../src/contracts/remediation/policy.ts';
-import { applyBandOverride } from '../../../../src/core/policy/band-override.ts';
 import { appliesTo } from '../../../../src/core/policy/conditions.ts';
 import { evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
@@ -88,9 +87,7 @@ describe('evaluatePolicy', () => {
 
   test('records the band, condition and policy version', () => {
     const decision = evaluatePolicy(policy, facts, by);
-    expect(decision.reason).toBe(
-      'Auto-approved because the band allows auto-apply: condition "demo" matched, so band "AUTO" applies.',
-    );
+    expect(decision.reason).toBe('Auto-approved because the plan matches the rule "demo".');
     expect(decision.by).toEqual(by);
     expect(evaluatePolicy(policy, { ...facts, dryRunPassed: false }, by).reason).toContain('dry run did not succeed');
   });
@@ -213,28 +210,6 @@ describe('policy validation reports the field for', () => {
   ])('%s', (_, change, field) => {
     const parsed = Policy.safeParse({ ...policy, ...change });
     expect(parsed.success ? [] : parsed.error.issues.map(({ path }) => path.join('.'))).toContain(field);
-  });
-});
-
-describe('a band override', () => {
-  function override({ band = 'AUTO', canSkipApproval = true, requiredApprovals = 1, isRequested = false }) {
-    const chosen = { reason: 'a caller started it', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
-    const context = { policy, facts: { ...facts, chosen }, requiredApprovals };
-    const decision = evaluatePolicy(policy, { ...facts, demo: false }, by);
-    return applyBandOverride(decision, { band, by: 'ada', canSkipApproval }, context);
-  }
-
-  test('replaces a single approval', () => {
-    expect(override({})).toMatchObject({ band: 'AUTO', verdict: 'allow' });
-  });
-
-  test.each([
-    ['its user may not skip approvals', { canSkipApproval: false }],
-    ['the plan needs two approvals', { requiredApprovals: 2 }],
-    ['a caller requested the runbook', { isRequested: true }],
-  ])('can only select a band that needs approval if %s', (_, options) => {
-    expect(override(options)).toMatchObject({ band: 'PROPOSE', verdict: 'needs_approval' });
-    expect(override({ ...options, band: 'REVIEW' })).toMatchObject({ band: 'REVIEW', verdict: 'needs_approval' });
   });
 });
 

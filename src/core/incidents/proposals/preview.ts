@@ -3,48 +3,40 @@ import type {
   PolicyOutcome,
   ReplayPage,
   ReplayRequest,
+  RulesDraft,
   Simulation,
   SimulationRequest,
 } from '../../../contracts/api/policy.ts';
+import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import type { Json } from '../../../contracts/common/json.ts';
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
 import { Risk } from '../../../contracts/remediation/plan.ts';
-import type { Policy, SettingRef } from '../../../contracts/remediation/policy.ts';
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
+import { assertValidPolicy, findUnknownValue, warnOfBroadApproval } from '../../approvals/policy-review/validate.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Item, Store } from '../../platform/ports/storage.ts';
-import { hashJson } from '../../platform/store/hash.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { parseItem, schemas } from '../../platform/store/schemas.ts';
-import { evaluatePolicy } from '../../policy/evaluate.ts';
-import { getProposalFacts, type PolicyFacts } from '../../policy/facts.ts';
-import { applyFreezes } from '../../policy/freezes.ts';
+import { type Decision, decide } from '../../policy/decide.ts';
 import { listHourlyLimits } from '../../policy/limits.ts';
-import { assertValidPolicy, findUnknownValue } from './validate.ts';
+import { type ApprovalRules, loadRules } from '../../policy/stage.ts';
+import { loadDecisionInput } from './decide.ts';
 
-type VersionedPolicy = { value: Policy; stamp: SettingRef };
-
-function toDraft(value: Policy, saved: VersionedPolicy): VersionedPolicy {
-  assertValidPolicy(value);
-  return { value, stamp: { document: 'draft', version: saved.stamp.version + 1, sha256: hashJson(value as Json) } };
+function applyDraft(saved: ApprovalRules, { policy, autonomy }: RulesDraft): ApprovalRules {
+  if (policy) assertValidPolicy(policy);
+  return { ...saved, policy: policy ?? saved.policy, autonomy: autonomy ?? saved.autonomy };
 }
 
-function getOutcome({ value, stamp }: VersionedPolicy, facts: PolicyFacts, at: Instant): PolicyOutcome {
-  const { band, matched, verdict, reason, warning } = applyFreezes(
-    evaluatePolicy(value, facts, stamp),
-    value,
-    facts,
-    at,
-  );
-  return { band, matched, verdict: warning ? 'frozen' : verdict, reason: warning ?? reason };
+function toOutcome({ policy: { band, matched, verdict, reason, warning }, freeze }: Decision): PolicyOutcome {
+  if (freeze === undefined || verdict === 'refuse') return { band, matched, verdict, reason };
+  return { band, matched, verdict: 'frozen', reason: warning ?? reason };
 }
 
 /**
- * Triages an alert and evaluates the policy for an assumed plan whose dry run passed. It reads only settings.
+ * Triages an alert and decides on an assumed plan that passed its dry run and has no track record. It reads only settings.
  *
  * @throws MendgateError `InvalidInput` for an invalid draft, or an unknown action or cause.
  */
@@ -53,20 +45,21 @@ export async function simulatePolicy(
   tenant: string,
   request: SimulationRequest,
 ): Promise<Simulation> {
-  const saved = await settings.read(tenant, 'policy');
-  const policy = request.policy ? toDraft(request.policy, saved) : saved;
-  const { approvals } = (await settings.read(tenant, 'workflow')).value;
+  const rules = applyDraft(await loadRules(settings, tenant), request);
   const at = toInstant(toMillis(request.at ?? clock.now()));
   const alert = redactAlert({ ...request.alert, source: 'generic', senderId: '', status: 'firing', labels: {} });
   const triage = triageAlerts([alert], (await settings.read(tenant, 'triage')).value);
   const { cluster, namespace } = alert;
   const target = { cluster, demo: cluster === 'demo', ...(namespace && { namespace }) };
+  const resource = { kind: '', name: '', ...(namespace && { namespace }) };
+  const record = { cluster: cluster ?? '', failing: resource, target: resource, changed: [], successes: 0 };
   const outcomes = listAssumedPlans(request.plan).map((plan) => {
     const facts = { ...plan, ...target, severity: triage.severity, hasRollback: true, dryRunPassed: true };
-    const outcome = getOutcome(policy, facts, at);
-    const needsApproval = outcome.verdict === 'needs_approval' || outcome.verdict === 'frozen';
-    const hourlyLimits = listHourlyLimits(policy.value, facts).map(({ name }) => name);
-    return { ...outcome, plan, requiredApprovals: needsApproval ? (approvals?.[plan.risk] ?? 1) : 0, hourlyLimits };
+    const canEarnAutonomy = !plan.irreversible && !isRevertAction(plan.action) && plan.action !== undoActionId;
+    const decision = decide(rules, { facts, record: { ...record, confidence: plan.confidence, canEarnAutonomy }, now: at });
+    const { requiredApprovals, notBefore } = decision;
+    const hourlyLimits = listHourlyLimits(rules.policy, facts).map(({ name }) => name);
+    return { ...toOutcome(decision), plan, requiredApprovals, notBefore, hourlyLimits };
   });
   return { at, triage, outcomes: triage.actionable ? outcomes : [] };
 }
@@ -90,36 +83,39 @@ function listAssumedPlans(given: SimulationRequest['plan'] = {}) {
 }
 
 /**
- * Evaluates the saved policy and a draft for the plans of one page of incidents, each at the time that it was made.
+ * Decides on the plans of one page of incidents with the saved rules and with a draft. Each plan is decided at the time
+ * that it was made, but with today's track record of its fix, because earlier records are not kept.
  *
  * @throws MendgateError `InvalidInput` for an invalid draft.
  */
 export async function replayPolicy(
-  { store, settings }: Pick<Ports, 'store' | 'settings'>,
+  { store, settings, clock }: Pick<Ports, 'store' | 'settings' | 'clock'>,
   tenant: string,
-  { policy, limit, cursor }: ReplayRequest,
+  { limit, cursor, ...edits }: ReplayRequest,
 ): Promise<ReplayPage> {
-  const saved = await settings.read(tenant, 'policy');
-  const draft = toDraft(policy, saved);
+  const saved = await loadRules(settings, tenant);
+  const draft = applyDraft(saved, edits);
   const page = await store.queryIndex({
     list: indexes.incidents(tenant),
     newestFirst: true,
     limit,
     ...(cursor && { cursor }),
   });
-  const plans = (await pMap(page.items, (item) => loadEvaluatedPlans(store, item), { concurrency: 25 })).flat();
+  const plans = (
+    await pMap(page.items, (item) => loadDecidedPlans(store, item, clock.now()), { concurrency: 25 })
+  ).flat();
   const changes: ReplayPage['changes'] = [];
   const starts: ReplayPage['starts'] = [];
   const matched = new Set<string>();
-  for (const { proposal, facts } of plans) {
+  for (const { proposal, input } of plans) {
     const { incident, plan, status, createdAt: at } = proposal;
-    const before = getOutcome(saved, facts, at);
-    const after = getOutcome(draft, facts, at);
+    const before = toOutcome(decide(saved, input));
+    const after = toOutcome(decide(draft, input));
     matched.add(after.matched);
     if (before.verdict !== after.verdict || before.band !== after.band)
       changes.push({ incident, title: plan.title, at, before, after });
     if (after.verdict === 'allow' || (after.verdict === 'needs_approval' && status === 'executed'))
-      starts.push(...listHourlyLimits(policy, facts).map(({ name }) => ({ limit: name, at })));
+      starts.push(...listHourlyLimits(draft.policy, input.facts).map(({ name }) => ({ limit: name, at })));
   }
   return {
     incidents: page.items.length,
@@ -127,14 +123,20 @@ export async function replayPolicy(
     changes,
     starts,
     matched: [...matched],
+    warnings: warnOfBroadApproval(draft.policy),
     cursor: page.cursor ?? null,
   };
 }
 
-async function loadEvaluatedPlans(store: Store, item: Item) {
-  const incident = parseItem(schemas.incident, item);
-  const proposals = await loadItems(store, schemas.proposal, item.pk, prefixes.proposal);
-  return proposals
-    .filter(({ value }) => value.policy !== undefined)
-    .map((proposal) => ({ proposal: proposal.value, facts: getProposalFacts({ incident, proposal }) }));
+async function loadDecidedPlans(store: Store, item: Item, today: Instant) {
+  const incident = parseItem(schemas.incident, item).value;
+  const stored = await loadItems(store, schemas.proposal, item.pk, prefixes.proposal);
+  const decided = stored.map(({ value }) => value).filter(({ policy }) => policy !== undefined);
+  return pMap(decided, async (proposal) => {
+    const { createdAt } = proposal;
+    // The plan's own outcome, and those after it, were not known when it was decided.
+    const isEarlier = (endedAt: Instant | undefined) => endedAt !== undefined && endedAt <= createdAt;
+    const input = await loadDecisionInput(store, incident, { ...proposal, createdAt: today }, createdAt, isEarlier);
+    return { proposal, input };
+  });
 }

@@ -1,0 +1,76 @@
+import { secondsBetween } from '../../contracts/common/time.ts';
+import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
+import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
+import { planReasons } from '../../contracts/remediation/approval-reasons.ts';
+import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import type { Proposal } from '../../contracts/remediation/remediation.ts';
+import type { Ports } from '../platform/ports/ports.ts';
+import type { Store } from '../platform/ports/storage.ts';
+import { decide } from '../policy/decide.ts';
+import { type DecisionInput, loadRules, type TrackRecord } from '../policy/stage.ts';
+import { canEarnAutonomy, getProblem, getStrategyName, hashFix, listConnections } from './fixes.ts';
+import { loadEpisodes, loadStrategies } from './memory.ts';
+import { isRevoked } from './strategies.ts';
+import { isSuspended } from './suspensions.ts';
+
+/** A fix that keeps being needed hides a problem, or is fighting whoever undoes it. */
+const maxRunsPerDay = 3;
+
+/** Decides again on a plan that has had its first decision, with the current settings and track record. */
+export async function decideAgain(
+  { store, settings }: Pick<Ports, 'store' | 'settings'>,
+  proposal: Proposal,
+  input: Pick<DecisionInput, 'facts' | 'now' | 'isRunning'>,
+): Promise<PolicyDecision> {
+  const { tenant, incident } = proposal;
+  const record = await loadTrackRecord(store, proposal, await loadEpisodes(store, tenant, incident));
+  return decide(await loadRules(settings, tenant), { ...input, record }).policy;
+}
+
+/** Loads the record of a plan's strategy. `episodes` are the incident's earlier attempts. */
+export async function loadTrackRecord(store: Store, proposal: Proposal, episodes: Episode[]): Promise<TrackRecord> {
+  const { plan } = proposal;
+  const problem = getProblem(proposal);
+  // Read before the strategies, because one transaction ends the suspension and revokes the grant.
+  const suspension = (await isSuspended(store, proposal)) ? 'this strategy has just failed in another plan' : undefined;
+  const records = (await loadStrategies(store, problem)).filter(({ name }) => name === getStrategyName(plan));
+  const granted = records.find(({ autonomy }) => autonomy?.status === 'granted');
+  const failure = episodes.every(hasEndedSymptom) ? undefined : 'an earlier plan for this incident did not succeed';
+  return {
+    cluster: problem.cluster,
+    failing: problem.resource,
+    target: plan.target,
+    changed: plan.steps.map(({ ref }) => ref).filter(({ kind }) => kind !== 'Connection'),
+    confidence: plan.confidence,
+    canEarnAutonomy: canEarnAutonomy(proposal),
+    successes: records[0]?.results.filter(Boolean).length ?? 0,
+    grant: granted && `${granted.autonomy?.by} granted autonomy to ${granted.name} for ${formatScope(granted.scope)}`,
+    doubt: findDoubt(proposal, episodes),
+    setback: failure ?? suspension ?? findRevocation(records) ?? findLocalSetback(proposal, records),
+    newConnection: listConnections(plan).find((name) => !(granted ?? records[0])?.connections.includes(name)),
+  };
+}
+
+function findDoubt({ plan }: Proposal, episodes: readonly Episode[]): string | undefined {
+  if (plan.warnings) return planReasons.warning;
+  if (plan.opinion && plan.opinion.verdict !== 'missing') return planReasons.opinion;
+  if (plan.strategy?.reason === 'remembered') return 'the values come from an earlier incident';
+  return episodes.some(({ reflection }) => reflection?.origin === 'llm') ? 'an LLM advised on this attempt' : undefined;
+}
+
+/** The narrowest grant or revocation decides. */
+function findRevocation(records: readonly Strategy[]): string | undefined {
+  const narrowest = records.findLast((record) => isRevoked(record) || record.autonomy?.status === 'granted');
+  return narrowest && isRevoked(narrowest) ? `autonomy was revoked for ${formatScope(narrowest.scope)}` : undefined;
+}
+
+/** A good record elsewhere does not outweigh what last happened on this resource. */
+function findLocalSetback(proposal: Proposal, records: readonly Strategy[]): string | undefined {
+  const { fixes = [], results = [], recent = [] } = records.find(({ scope }) => scope.level === 'resource') ?? {};
+  const hash = hashFix(proposal.plan);
+  if (fixes.some((fix) => fix.hash === hash && fix.last?.worked === false)) return 'this fix failed here the last time';
+  if (results.at(-1) === false) return 'this strategy failed, did not last or was declined here the last time';
+  if (recent[0]?.outcome === 'unknown') return 'the result of its last run here is unknown';
+  const runs = recent.filter(({ at }) => secondsBetween(at, proposal.createdAt) < 86_400).length;
+  return runs >= maxRunsPerDay ? `this strategy has already run here ${runs} times in 24 hours` : undefined;
+}

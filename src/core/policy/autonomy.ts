@@ -1,0 +1,80 @@
+import type { Resource } from '../../contracts/common/resource.ts';
+import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../contracts/learning/settings.ts';
+import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';
+
+/** Applies the operating mode, always-safe actions and earned autonomy. */
+export const applyAutonomy: Stage = (decision, rules, input) => {
+  // Autonomy must not waive an approval that a user asked for.
+  if (input.facts.bandOverride !== undefined && decision.verdict !== 'allow') return decision;
+  const change = findChange(decision, rules, input);
+  if (change === undefined) return decision;
+  const waived = { can_auto_apply: true, requires_approval: false, notification_required: true };
+  const flags = { ...decision.flags, ...(change.verdict === 'allow' && waived) };
+  return { ...decision, ...change, flags, autonomyVersion: rules.autonomyVersion };
+};
+
+function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRules, input: DecisionInput) {
+  const { record } = input;
+  const mode = getMode(autonomy, input);
+  if (mode === 'assistant') return conclude('refuse', 'Assistant mode only drafts plans. Apply the fix by hand');
+  const isUnsure = record.confidence < autonomy.minConfidence;
+  const doubt = isUnsure
+    ? `the confidence of ${record.confidence.toFixed(2)} is below the minimum of ${autonomy.minConfidence}`
+    : record.doubt;
+  if (decision.verdict === 'allow') return doubt === undefined ? undefined : conclude('needs_approval', doubt);
+  if (!record.canEarnAutonomy || policy.resolution_requires_approval) return undefined;
+  const waiver = findWaiver(mode, autonomy, input);
+  if (waiver === undefined)
+    return mode === 'autonomous'
+      ? conclude('needs_approval', 'the failure is novel: this fix has too few successes for it')
+      : undefined;
+  const exception = doubt ?? findException(decision, autonomy, input);
+  return exception === undefined ? conclude('allow', waiver) : conclude('needs_approval', exception);
+}
+
+function matches({ cluster, namespace, name }: ResourceMatcher, actualCluster: string, resource: Resource): boolean {
+  const pairs = [
+    [cluster, actualCluster],
+    [namespace, resource.namespace],
+    [name, resource.name],
+  ];
+  return pairs.every(([wanted, actual]) => wanted === undefined || wanted === actual);
+}
+
+/** The most cautious mode among the failing resource and everything that the plan changes. */
+function getMode(settings: AutonomySettings, { facts, record }: DecisionInput): OperatingMode {
+  const modes = [record.failing, record.target, ...record.changed].map(
+    (resource) => settings.overrides.find((item) => matches(item, record.cluster, resource))?.mode ?? settings.mode,
+  );
+  if (facts.chosen?.hasChosenTarget) modes.push(settings.mode);
+  return (['assistant', 'supervised'] as const).find((mode) => modes.includes(mode)) ?? 'autonomous';
+}
+
+function isAlwaysSafe({ alwaysSafe }: AutonomySettings, { facts: { action }, record }: DecisionInput): boolean {
+  const { cluster, confidence, target } = record;
+  return alwaysSafe.some(
+    (item) => item.action === action && confidence >= (item.minConfidence ?? 0) && matches(item, cluster, target),
+  );
+}
+
+function findWaiver(mode: OperatingMode, settings: AutonomySettings, input: DecisionInput): string | undefined {
+  if (isAlwaysSafe(settings, input)) return `${input.facts.action} is on the always-safe list`;
+  const isKnown = mode === 'autonomous' && input.record.successes >= settings.minSuccesses;
+  return input.record.grant ?? (isKnown ? 'the mode is autonomous and the fix is known' : undefined);
+}
+
+/** Finds a reason why a waiver does not cover this plan. */
+function findException({ band, matched }: PolicyDecision, settings: AutonomySettings, input: DecisionInput) {
+  const { facts, record } = input;
+  const isSafe = isAlwaysSafe(settings, input);
+  if (!settings.bands.includes(band) && !(matched === 'defaultBand' && isSafe))
+    return `the plan is in the band ${band}, which autonomy does not cover`;
+  if (facts.chosen?.isRequested) return facts.chosen.reason;
+  if (!facts.hasRollback) return 'the plan has no tested rollback';
+  if (facts.otherNamespaces?.length || facts.namespace !== record.failing.namespace)
+    return 'the plan changes another namespace';
+  // An alert label can select a runbook's connection, so a record on a test database must not cover a production one.
+  if (record.newConnection && !isSafe) return `the runbook has not yet worked on connection ${record.newConnection}`;
+  return record.setback;
+}

@@ -1,0 +1,37 @@
+import type { Instant } from '../../contracts/common/time.ts';
+import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
+import { applyAutonomy } from './autonomy.ts';
+import { applyBandOverride, evaluatePolicy } from './evaluate.ts';
+import { applyFreezes, findBlockingFreeze } from './freezes.ts';
+import { applySafeguards } from './safeguards.ts';
+import type { ApprovalRules, DecisionInput, Stage } from './stage.ts';
+
+/** What follows the conditions, in order. Only the first two can waive an approval, and none runs after a refusal. */
+const stages: readonly Stage[] = [applyBandOverride, applyAutonomy, applySafeguards, applyFreezes];
+
+/** Whether a plan may run, who must agree, and when it may start. */
+export interface Decision {
+  policy: PolicyDecision;
+  /** 0 if the plan is auto-approved or refused. */
+  requiredApprovals: number;
+  /** The time of the decision, or the start of the next maintenance window. */
+  notBefore: Instant;
+  /** Describes the freeze that holds the plan even after approval. */
+  freeze: string | undefined;
+}
+
+/** Makes the whole decision on a plan. Hourly limits are counted later, in the transaction that starts it. */
+export function decide(rules: ApprovalRules, input: DecisionInput): Decision {
+  const { facts, now } = input;
+  const policy = stages.reduce(
+    (decision, stage) => (decision.verdict === 'refuse' ? decision : stage(decision, rules, input)),
+    evaluatePolicy(rules.policy, facts, rules.by),
+  );
+  return {
+    policy,
+    requiredApprovals: policy.verdict === 'needs_approval' ? (rules.workflow.approvals?.[facts.risk] ?? 1) : 0,
+    notBefore: getEarliestRunTime(rules.workflow.windows, now),
+    freeze: findBlockingFreeze(rules.policy, facts, now),
+  };
+}

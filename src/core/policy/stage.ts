@@ -1,0 +1,77 @@
+import type { Alert } from '../../contracts/alerts/alert.ts';
+import type { Resource } from '../../contracts/common/resource.ts';
+import type { Instant } from '../../contracts/common/time.ts';
+import type { WorkflowSettings } from '../../contracts/config/settings.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { AutonomySettings } from '../../contracts/learning/settings.ts';
+import type { Policy, PolicyDecision, SettingRef } from '../../contracts/remediation/policy.ts';
+import type { Settings } from '../platform/ports/configuration.ts';
+import type { PolicyFacts } from './facts.ts';
+
+/** The settings that decide on a plan, and their versions. */
+export interface ApprovalRules {
+  policy: Policy;
+  by: SettingRef;
+  autonomy: AutonomySettings;
+  autonomyVersion: number;
+  workflow: WorkflowSettings;
+}
+
+/** Reads a tenant's current rules. */
+export async function loadRules(settings: Settings, tenant: string): Promise<ApprovalRules> {
+  const { value: policy, stamp: by } = await settings.read(tenant, 'policy');
+  const { value: autonomy, stamp } = await settings.read(tenant, 'autonomy');
+  const { value: workflow } = await settings.read(tenant, 'workflow');
+  return { policy, by, autonomy, autonomyVersion: stamp.version, workflow };
+}
+
+/** Where a fix acts, and how it has done before. No setting affects this. Each text completes "because". */
+export interface TrackRecord {
+  cluster: string;
+  failing: Resource;
+  target: Resource;
+  changed: Resource[];
+  confidence: number;
+  canEarnAutonomy: boolean;
+  successes: number;
+  grant?: string | undefined;
+  /** Why a user should decide, even if a rule approves the plan. */
+  doubt?: string | undefined;
+  /** Why autonomy does not cover the fix at present. */
+  setback?: string | undefined;
+  /** A connection on which the runbook has not worked yet. */
+  newConnection?: string | undefined;
+}
+
+/** How a plan came about. */
+export interface Circumstances {
+  incident: Incident;
+  alerts: readonly Alert[];
+  hasFailedFix: boolean;
+  /** Why an earlier approval of the plan no longer counts. */
+  lapse: string | undefined;
+  /** Something that a requested runbook changes although no project owns it. */
+  unownedTarget: string | undefined;
+}
+
+/** Everything that a decision reads besides the settings. */
+export interface DecisionInput {
+  facts: PolicyFacts;
+  record: TrackRecord;
+  now: Instant;
+  /** Only the first decision on a plan has them. Its result stays in force when the plan is checked again. */
+  circumstances?: Circumstances;
+  /** Set between the steps of a plan, when a freeze no longer withdraws an auto-approval. */
+  isRunning?: boolean;
+}
+
+/** One stage of a decision. It never receives a refusal. */
+export type Stage = (decision: PolicyDecision, rules: ApprovalRules, input: DecisionInput) => PolicyDecision;
+
+const openings = { allow: 'Auto-approved', needs_approval: 'Approval is required', refuse: 'Refused' };
+
+/** Returns a verdict with its reason. `why` completes "because". */
+export const conclude = (verdict: PolicyDecision['verdict'], why: string) => ({
+  verdict,
+  reason: `${openings[verdict]} because ${why}.`,
+});
