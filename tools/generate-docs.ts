@@ -17,6 +17,7 @@ import { errorCodes } from '../src/contracts/common/errors.ts';
 import { metricCatalog, metricPrefix } from '../src/contracts/deployment/metrics.ts';
 import { stepWiring } from '../src/contracts/deployment/wiring.ts';
 import { buildOpenApiDocument } from '../src/contracts/openapi/document.ts';
+import { alwaysNeedsApproval } from '../src/contracts/remediation/approval-reasons.ts';
 import { buildRunbookJsonSchema } from '../src/contracts/runbooks/definition.ts';
 import { actions } from '../src/core/actions/registry.ts';
 import { workloadKinds } from '../src/core/evidence/cluster/workloads/kinds.ts';
@@ -152,6 +153,11 @@ const documents: Readonly<Record<string, () => string>> = {
   'docs/reference/catalog.md': renderCatalog,
   'docs/reference/lifetimes.md': renderLifetimes,
   'docs/reference/causes.md': renderCauses,
+  'docs/reference/policy.md': () =>
+    readFileSync(join(root, 'docs/reference/policy.md'), 'utf8').replace(
+      /(?<=<!-- Generated list -->\n).*(?=<!-- End of)/s,
+      `${alwaysNeedsApproval.map((reason) => `- ${reason}`).join(';\n')}.\n`,
+    ),
   'docs/reference/openapi.json': () => `${JSON.stringify(buildOpenApiDocument(routes), null, 1)}\n`,
   'docs/reference/alert.schema.json': () => `${JSON.stringify(buildAlertJsonSchema(), null, 1)}\n`,
   'docs/reference/ticket.schema.json': () => `${JSON.stringify(buildTicketJsonSchema(), null, 1)}\n`,

@@ -6,8 +6,7 @@ import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { canApprove, useSiteConfig } from '../app/session.ts';
-import type { TableHeading } from '../components/data-table.tsx';
+import { useSiteConfig } from '../app/session.ts';
 import { confirm, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
@@ -23,16 +22,7 @@ const signInLabels: Record<SignInState, string> = {
 const linkNote = 'For plans that need several approvers, an approval through this link also counts as yours.';
 
 /** Lets owners add, edit and remove users. */
-export const UsersPage = (): ReactNode => (
-  <UserTable
-    variant="h1"
-    title="Users"
-    description="Viewers read, approvers also decide on plans, and owners also administer Mendgate."
-  />
-);
-
-/** Manages all users, or only those who can approve. */
-export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyApprovers?: boolean }): ReactNode {
+export function UsersPage(): ReactNode {
   const { data, error, refetch } = useFullList('list-users');
   const { signIn } = useSiteConfig();
   const [secret, setSecret] = useState<NewSecret>();
@@ -52,13 +42,15 @@ export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyAp
     if (created.signIn) showLink(created.signIn);
     showWarning(created);
   };
-  const fields = [idField, ...listFields(undefined, onlyApprovers ? 'approver' : 'viewer')];
+  const fields = [idField, ...listFields()];
   return (
     <ResourceTable
-      {...heading}
+      variant="h1"
+      title="Users"
+      description="Viewers read, approvers also decide on plans, and owners also administer Mendgate."
       empty="No users"
       notice={secret && <SecretAlert secret={secret} onDismiss={() => setSecret(undefined)} />}
-      query={{ data: onlyApprovers ? data?.filter(canApprove) : data, error, refetch }}
+      query={{ data, error, refetch }}
       getName={({ id }) => id}
       columns={{
         ID: (user) => user.id,
@@ -86,10 +78,10 @@ const idField: Field = {
   validate: (value) => UserId.safeParse(value).error?.issues[0]?.message,
 };
 
-const listFields = (user?: UserView, defaultRole: Role = 'viewer'): Field[] => [
+const listFields = (user?: UserView): Field[] => [
   { name: 'name', label: 'Name', required: true, initial: user?.name },
   { name: 'email', label: 'Email', description: 'For signing in and for notifications.', initial: user?.email },
-  { name: 'role', label: 'Role', options: Role.options, initial: getRole(user) ?? defaultRole },
+  { name: 'role', label: 'Role', options: Role.options, initial: getRole(user) ?? 'viewer' },
   { ...projectsField, initial: user?.projects?.join(', ') },
 ];
 

@@ -11,7 +11,6 @@ import { datasetNotices, listLearningMetrics, listOutcomeMetrics } from '../../s
 import { useReport } from '../api/analytics.ts';
 import { useSiteConfig } from '../app/session.ts';
 import { EmptyState, QueryContent } from '../components/section.tsx';
-import { Autonomy } from './autonomy.tsx';
 import { CalibrationChart, CostChart, KeyMetrics, OutcomeChart, RecoveryChart, TrendChart } from './charts.tsx';
 import { Episodes } from './episodes.tsx';
 import { Patterns, RecurringCauses } from './patterns.tsx';
@@ -34,16 +33,7 @@ export function AnalyticsPage(): ReactNode {
   const period = { dataset, days };
   const tabs = [
     { id: 'overview', label: 'Overview', content: <Overview {...period} /> },
-    {
-      id: 'fixes',
-      label: 'Fixes',
-      content: (
-        <div className="mg-stack">
-          <Strategies dataset={dataset} />
-          <Autonomy dataset={dataset} />
-        </div>
-      ),
-    },
+    { id: 'fixes', label: 'Fixes', content: <Strategies dataset={dataset} /> },
     { id: 'details', label: 'Details', content: <Details {...period} /> },
   ];
   const activeTab = tabs.find(({ id }) => id === tab)?.id ?? 'overview';

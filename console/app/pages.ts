@@ -41,9 +41,7 @@ const pages: readonly PageLink[] = [
   { href: '/silences', name: 'Silences', parent: incidents, access: 'tenant' },
   { href: '/executions', name: 'Executions', parent: runbooks, key: 'e' },
   ...listSettings('Approval', [
-    ['mode', 'Operating mode', 'Whether fixes need approval, by namespace.'],
-    ['approvers', 'Approvers', 'Who approves a plan, and how many must.'],
-    ['freezes', 'Change freezes', 'Periods in which no fix starts.'],
+    ['approval-rules', 'Approval rules', 'What runs without approval, the operating mode, freezes and quorums.'],
   ]),
   ...listSettings('Alerts and notifications', [
     ['webhooks', 'Alert webhooks', 'Where your monitoring sends alerts.', 'owner'],

@@ -24,9 +24,8 @@ const loaders: Record<string, () => Promise<ComponentType>> = {
   '/analytics/:tab?': () => import('../analytics/analytics-page.tsx').then((m) => m.AnalyticsPage),
   '/cli-login': () => import('../access/cli-login-page.tsx').then((m) => m.CliLoginPage),
   '/settings': () => import('../settings/settings-page.tsx').then((m) => m.SettingsPage),
-  '/settings/mode': () => import('../settings/mode-page.tsx').then((m) => m.ModePage),
-  '/settings/approvers': () => import('../settings/approvers-page.tsx').then((m) => m.ApproversPage),
-  '/settings/freezes': () => import('../settings/freezes-page.tsx').then((m) => m.FreezesPage),
+  '/settings/approval-rules': () =>
+    import('../approval-rules/approval-rules-page.tsx').then((m) => m.ApprovalRulesPage),
   '/settings/webhooks': () => import('../webhooks/webhooks-page.tsx').then((m) => m.WebhooksPage),
   '/settings/dead-letters': () => import('../dead-letters/dead-letter-list-page.tsx').then((m) => m.DeadLetterListPage),
   '/settings/dead-letters/:id': () =>

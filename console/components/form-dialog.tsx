@@ -9,7 +9,7 @@ import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { type ComponentType, type ReactNode, useState } from 'react';
 import { ErrorAlert } from './section.tsx';
 import { InlineText } from './untrusted-text.tsx';
 
@@ -40,6 +40,8 @@ export interface Field {
   options?: readonly string[];
   /** The label of an extra option that leaves the select blank. */
   blankOption?: string;
+  /** Replaces the standard input. */
+  control?: ComponentType<ControlProps>;
   /** Returns an error message for an invalid value. */
   validate?(value: string): string | undefined;
 }
@@ -79,6 +81,7 @@ export function FormDialog(props: FormDialogProps): ReactNode {
       onDismiss={onClose}
       closeAriaLabel="Close"
       header={title}
+      size={fields.some(({ control }) => control) ? 'large' : 'medium'}
       footer={
         <Box float="right">
           <SpaceBetween direction="horizontal" size="xs">
@@ -104,6 +107,7 @@ export function FormDialog(props: FormDialogProps): ReactNode {
             key={field.name}
             label={field.label}
             description={field.description}
+            stretch={field.control !== undefined}
             constraintText={field.required && !field.choices && 'Required'}
             errorText={filled.includes(field) && field.validate?.(getValue(field))}
           >
@@ -131,16 +135,16 @@ export const confirm = (title: string, text: string, submit: () => Promise<unkno
   </FormDialog>
 );
 
-/** The input that suits a field. */
-export function Control({
-  field,
-  value,
-  onChange,
-}: {
+/** A field and its current value. */
+export interface ControlProps {
   field: Field;
   value: string;
   onChange(value: string): void;
-}): ReactNode {
+}
+
+/** The input that suits a field. */
+export function Control({ field, value, onChange }: ControlProps): ReactNode {
+  if (field.control) return <field.control field={field} value={value} onChange={onChange} />;
   const blank = field.blankOption === undefined ? undefined : { value: '', label: field.blankOption };
   const { choices } = field;
   if (choices && !field.multiple)

@@ -4,7 +4,6 @@ import Button from '@cloudscape-design/components/button';
 import FormField from '@cloudscape-design/components/form-field';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { json } from '@codemirror/lang-json';
-import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useState } from 'react';
 import type * as z from 'zod';
 import type { Setting } from '../../src/contracts/api/settings.ts';
@@ -15,7 +14,7 @@ import { CodeEditor, type EditorProblem } from '../components/code-editor.tsx';
 import { ErrorAlert } from '../components/section.tsx';
 import { TextBlock } from '../components/untrusted-text.tsx';
 import { locateProblem, validateSettingDraft } from '../view-models/setting-validation.ts';
-import { findPolicyError, PolicyReplay, usePolicyReplay } from './policy-replay.tsx';
+import { PolicyReplay, useIsReplaying } from './policy-replay.tsx';
 import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
 
 interface EditorProps {
@@ -51,30 +50,19 @@ export function SettingEditor(props: EditorProps): ReactNode {
   );
 }
 
-/** Holds the edited text and the result of checking it. Only the server can check the conditions of a policy. */
-function useDraft(name: SettingName, initial: string) {
-  const [text, setText] = useState(initial);
-  const check = useMutation({
-    mutationFn: async (source: string) =>
-      validateSettingDraft(name, source) ?? (name === 'policy' ? await findPolicyError(source) : undefined),
-  });
-  const { mutateAsync } = check;
-  const validate = useCallback(
-    async (source: string): Promise<EditorProblem[]> => {
-      const message = await mutateAsync(source);
-      return message === undefined ? [] : [{ severity: 'error', message, ...locateProblem(source, message) }];
-    },
-    [mutateAsync],
-  );
-  const isValid = check.isSuccess && check.variables === text && check.data === undefined;
-  return { text, setText, validate, isValid, error: check.data };
-}
-
 function DraftEditor({ name, setting, onClose }: EditorProps & { onClose(): void }): ReactNode {
   const [base] = useState({ text: JSON.stringify(setting.document, null, 2), version: setting.version });
-  const { text, setText, validate, isValid, error } = useDraft(name, base.text);
+  const [text, setText] = useState(base.text);
+  const error = validateSettingDraft(name, text);
+  const validate = useCallback(
+    async (source: string): Promise<EditorProblem[]> => {
+      const message = validateSettingDraft(name, source);
+      return message === undefined ? [] : [{ severity: 'error', message, ...locateProblem(source, message) }];
+    },
+    [name],
+  );
+  const isReplaying = useIsReplaying();
   const save = useSaveSetting(name, base.version);
-  const replay = usePolicyReplay(text, name === 'policy' && isValid && text !== base.text);
   const isStale = !save.isPending && base.version !== setting.version;
   return (
     <SpaceBetween size="s">
@@ -87,7 +75,7 @@ function DraftEditor({ name, setting, onClose }: EditorProps & { onClose(): void
           validate={validate}
         />
       </FormField>
-      {name === 'policy' && <PolicyReplay {...replay} />}
+      {!error && text !== base.text && <PolicyReplay name={name} draft={JSON.parse(text)} />}
       {isStale && (
         <Alert type="warning" header="A newer version was saved">
           Copy your changes, cancel, and apply them to the latest version.
@@ -99,7 +87,7 @@ function DraftEditor({ name, setting, onClose }: EditorProps & { onClose(): void
       <SpaceBetween direction="horizontal" size="xs">
         <Button
           variant="primary"
-          disabled={!isValid || isStale || replay.isRunning}
+          disabled={error !== undefined || isStale || isReplaying}
           loading={save.isPending}
           onClick={() => save.mutate(JSON.parse(text), { onSuccess: onClose })}
         >

@@ -4,7 +4,7 @@ import Header from '@cloudscape-design/components/header';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
 import { type ReactNode, useState } from 'react';
 import type { ZodNumber } from 'zod';
-import { type SettingName, type SettingValue, settingSchemas } from '../../src/contracts/config/settings.ts';
+import type { SettingName, SettingValue } from '../../src/contracts/config/settings.ts';
 import { useSetting } from '../api/queries.ts';
 import { isOwner, useCurrentUser } from '../app/session.ts';
 import { type Field, FormDialog, type FormValues, splitChoices } from '../components/form-dialog.tsx';
@@ -12,13 +12,13 @@ import { RouterLink } from '../components/router-link.tsx';
 import { QueryContent, Section } from '../components/section.tsx';
 import { formatCount } from '../view-models/format.ts';
 import { validateNumber } from '../view-models/setting-forms.ts';
-import { PolicyReplay, usePolicyReplay } from './policy-replay.tsx';
+import { PolicyReplay, useIsReplaying } from './policy-replay.tsx';
 import { InvalidSettingAlert, useSaveSetting } from './save-setting.tsx';
 
 /** A change to a part of a setting. */
 interface Edit {
   title: string;
-  note?: string;
+  note?: ReactNode;
   fields?: readonly Field[] | ((edits: FormValues) => readonly Field[]);
   /** Returns the top-level properties to replace. All others are kept, and the server validates the result. */
   toChanges(values: FormValues): object;
@@ -46,22 +46,13 @@ export function SettingFormPage<N extends SettingName>({
   description,
   children,
 }: PageProps<N>): ReactNode {
-  const query = useSetting(name);
   const canEdit = isOwner(useCurrentUser());
   return (
     <div className="mg-stack">
       <Header variant="h1" description={description}>
         {title}
       </Header>
-      <QueryContent query={query} label={`The ${name} setting`} lines={8}>
-        {(body) => {
-          if ('problem' in body) return <InvalidSettingAlert problem={body.problem} />;
-          const edit = (change: Edit) =>
-            canEdit && ((onClose: () => void) => <EditDialog {...change} name={name} saved={body} onClose={onClose} />);
-          const form = { document: body.document as SettingValue<N>, edit, refetch: query.refetch };
-          return <div className="mg-stack">{children(form)}</div>;
-        }}
-      </QueryContent>
+      <SettingContent name={name}>{children}</SettingContent>
       <Box color="text-body-secondary">
         {!canEdit && 'Only owners can edit settings. '}
         <RouterLink href={`/settings/advanced/${name}`} variant="primary">
@@ -69,6 +60,24 @@ export function SettingFormPage<N extends SettingName>({
         </RouterLink>
       </Box>
     </div>
+  );
+}
+
+/** Loads a setting for the parts of a page that show and edit it. */
+export function SettingContent<N extends SettingName>(props: Pick<PageProps<N>, 'name' | 'children'>): ReactNode {
+  const { name, children } = props;
+  const query = useSetting(name);
+  const canEdit = isOwner(useCurrentUser());
+  return (
+    <QueryContent query={query} label={`The ${name} setting`} lines={8}>
+      {(body) => {
+        if ('problem' in body) return <InvalidSettingAlert problem={body.problem} />;
+        const edit = (change: Edit) =>
+          canEdit && ((onClose: () => void) => <EditDialog {...change} name={name} saved={body} onClose={onClose} />);
+        const form = { document: body.document as SettingValue<N>, edit, refetch: query.refetch };
+        return <div className="mg-stack">{children(form)}</div>;
+      }}
+    </QueryContent>
   );
 }
 
@@ -83,7 +92,8 @@ function EditDialog(
     <FormDialog
       title={title}
       fields={fields}
-      preview={name === 'policy' ? (values) => <Replay draft={toDocument(values)} /> : undefined}
+      disabled={useIsReplaying()}
+      preview={(values) => <PolicyReplay name={name} draft={toDocument(values)} />}
       submit={(values) => save.mutateAsync(toDocument(values))}
       onClose={props.onClose}
     >
@@ -91,10 +101,6 @@ function EditDialog(
     </FormDialog>
   );
 }
-
-const Replay = ({ draft }: { draft: object }): ReactNode => (
-  <PolicyReplay {...usePolicyReplay(JSON.stringify(draft), settingSchemas.policy.safeParse(draft).success)} />
-);
 
 interface SectionProps extends Omit<Edit, 'fields' | 'note'> {
   form: Pick<SettingForm<SettingName>, 'edit'>;

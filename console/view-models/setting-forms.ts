@@ -1,11 +1,8 @@
 import type { ZodNumber } from 'zod';
-import type { AutonomySettings } from '../../src/contracts/learning/settings.ts';
-import type { Freeze } from '../../src/contracts/remediation/policy.ts';
+import type { AutonomySettings, ResourceMatcher } from '../../src/contracts/learning/settings.ts';
+import type { Policy } from '../../src/contracts/remediation/policy.ts';
 
 type Override = AutonomySettings['overrides'][number];
-
-/** The names of the days of a weekly window, by number. */
-export const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 
 /** Adds an override before the first one that matches all of its resources, because the first match applies. */
 export function addOverride(overrides: readonly Override[], added: Override): Override[] {
@@ -30,17 +27,16 @@ export const validateExactName = (text: string): string | undefined =>
   /[*?,]/.test(text) ? 'Enter one exact name. Patterns and lists are not supported.' : undefined;
 
 /** Formats the resources of an override, for example `namespace shop in cluster prod`. */
-export const formatMatcher = ({ cluster, namespace, name }: Override): string =>
+export const formatMatcher = ({ cluster, namespace, name }: ResourceMatcher): string =>
   [name, namespace && `namespace ${namespace}`, cluster && `cluster ${cluster}`].filter(Boolean).join(' in ') ||
   'all resources';
 
-/** Formats the period of a freeze, for example `Mon, Tue 20:00 to 07:00 (UTC)`. */
-export function formatFreeze({ start, end, weekly, timeZone }: Freeze): string {
-  const days = weekly?.days.map((day) => dayNames[day]?.slice(0, 3)).join(', ');
-  const parts = [
-    weekly && `${days} ${weekly.from} to ${weekly.to}`,
-    start && `from ${start.replace('T', ' ')}`,
-    end && `until ${end.replace('T', ' ')}`,
-  ];
-  return `${parts.filter(Boolean).join(' ')} (${timeZone})`;
+/** Says what keeps a rule from approving plans automatically, if a setting does. */
+export function describeOverruling(policy: Policy, { mode, overrides }: AutonomySettings): string | undefined {
+  if (mode === 'assistant')
+    return 'The operating mode is Assistant, which overrules these rules: plans are only drafted, unless an exception sets another mode.';
+  if (policy.resolution_requires_approval)
+    return 'Approval is required for every plan, which overrules these rules. Change that under Bands and their flags.';
+  const places = overrides.filter((item) => item.mode === 'assistant').map(formatMatcher);
+  return places.length > 0 ? `Assistant mode overrules these rules for ${places.join(', ')}.` : undefined;
 }

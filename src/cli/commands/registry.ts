@@ -112,7 +112,7 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
     ),
     group(
       'learning',
-      'See which fixes work, and let proven ones run unattended',
+      'See which fixes work',
       command(
         'analytics',
         'Report on the outcomes of fixes',
@@ -255,7 +255,11 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'config',
       'View and change settings, and try out approval policies',
       async () => (await import('./config.ts')).configCommand,
-      command('policy', 'Check and try out approval policies', async () => (await import('./policy.ts')).policyCommand),
+      command(
+        'policy',
+        'Try out approval rules, and grant autonomy',
+        async () => (await import('./policy.ts')).policyCommand,
+      ),
     ),
     command('audit', 'Show and verify audit logs', async () => (await import('./audit.ts')).auditCommand),
     group(

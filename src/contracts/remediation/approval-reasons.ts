@@ -11,6 +11,12 @@ export const planReasons = {
   warning: 'the safety check has a warning',
 };
 
+/** What always needs approval because of earlier attempts. */
+export const historyReasons = {
+  remembered: 'the values come from an earlier incident',
+  llmAdvice: 'an LLM advised on this attempt',
+};
+
 /** What always needs approval because of the incident. */
 export const incidentReasons = {
   guessedAlert: 'the fields of an alert were guessed',
@@ -23,7 +29,7 @@ export const incidentReasons = {
 };
 
 /** Everything that needs approval whatever the settings say, as the console and the documentation list it. */
-export const alwaysNeedsApproval = Object.values({ ...planReasons, ...incidentReasons });
+export const alwaysNeedsApproval = Object.values({ ...planReasons, ...historyReasons, ...incidentReasons });
 
 /** Returns the first reason that holds. The type makes the caller check every reason in the table. */
 export const findReason = <K extends string>(reasons: Record<K, string>, holds: Record<NoInfer<K>, unknown>) =>

@@ -1,7 +1,7 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import { type Episode, hasEndedSymptom } from '../../contracts/learning/episode.ts';
 import { formatScope, type Strategy } from '../../contracts/learning/strategy.ts';
-import { planReasons } from '../../contracts/remediation/approval-reasons.ts';
+import { findReason, historyReasons, planReasons } from '../../contracts/remediation/approval-reasons.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
 import type { Proposal } from '../../contracts/remediation/remediation.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -54,8 +54,10 @@ export async function loadTrackRecord(store: Store, proposal: Proposal, episodes
 function findDoubt({ plan }: Proposal, episodes: readonly Episode[]): string | undefined {
   if (plan.warnings) return planReasons.warning;
   if (plan.opinion && plan.opinion.verdict !== 'missing') return planReasons.opinion;
-  if (plan.strategy?.reason === 'remembered') return 'the values come from an earlier incident';
-  return episodes.some(({ reflection }) => reflection?.origin === 'llm') ? 'an LLM advised on this attempt' : undefined;
+  return findReason(historyReasons, {
+    remembered: plan.strategy?.reason === 'remembered',
+    llmAdvice: episodes.some(({ reflection }) => reflection?.origin === 'llm'),
+  });
 }
 
 /** The narrowest grant or revocation decides. */

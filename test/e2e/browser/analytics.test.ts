@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { MetricsReport } from '../../../src/contracts/api/analytics.ts';
 import { addHistory, signInToConsole, startDemoServer } from '../../support/browser/demo-server.ts';
-import { findAccessibilityViolations, getScreenshotDir, setUpBrowser } from './browser.ts';
+import { findAccessibilityViolations, getScreenshotDir, setUpBrowser, submitDialog } from './browser.ts';
 
 const browser = setUpBrowser();
 
@@ -34,14 +34,16 @@ test('an owner explores the history, rolls back a strategy, grants autonomy and 
   await expectScreen('details', 'Nightly workload');
 
   await click('tab', 'Fixes');
-  await click('button', 'Grant');
-  await click('button', 'Grant auto-approval');
-  await page.getByRole('dialog').waitFor({ state: 'hidden' });
-  await expectScreen('fixes', 'granted by');
+  await expectScreen('fixes', /^Version/);
   await click('button', /^Version/);
   await click('button', 'Roll back');
   await click('button', 'Roll back to version');
   await expectScreen('versions', /rolled back/i);
+
+  await page.goto(`${server.address}/settings/approval-rules`);
+  await click('button', /^Grant /);
+  await submitDialog(page, 'Grant autonomy');
+  await page.getByText('granted by').waitFor();
 
   const { incident } = await server.waitForApprovalRequest();
   await page.goto(`${server.address}/incidents/${incident}/timeline`);

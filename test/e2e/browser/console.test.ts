@@ -256,7 +256,7 @@ describe('keyboard access and permissions', () => {
     await page.getByRole('link', { name: 'Settings' }).click();
     await page.getByRole('link', { name: 'Tokens' }).waitFor();
     expect(await page.getByRole('link', { name: /Users|Alert webhooks|Git repositories/ }).count()).toBe(0);
-    for (const path of ['mode', 'advanced/policy']) {
+    for (const path of ['approval-rules', 'advanced/policy']) {
       await page.goto(`${server.address}/settings/${path}`);
       await page
         .getByText(/Supervised|can_auto_apply/)

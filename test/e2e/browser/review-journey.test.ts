@@ -128,7 +128,10 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await button('Generate plan').click();
   await button('Approve').waitFor();
   await button('Additional details').first().click();
-  await page.getByText('band "ON_CALL_').first().waitFor();
+  await page
+    .getByText(/ON_CALL_\w+: Approval is required/)
+    .first()
+    .waitFor();
   await button('Approve').click();
   await confirm('Approve');
   await openTab('Timeline');

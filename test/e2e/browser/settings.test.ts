@@ -50,7 +50,7 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   expect(await page.getByRole('navigation', { name: 'Main navigation' }).getByRole('link').count()).toBe(7);
 
   await page.keyboard.press('Control+k');
-  await page.getByRole('combobox').pressSequentially('operating mode');
+  await page.getByRole('combobox').pressSequentially('approval rules');
   await page.keyboard.press('Enter');
   const addException = async () => {
     await click('Add exception');
@@ -68,7 +68,6 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   const overrides = [{ namespace: 'staging', mode: 'autonomous' }];
   expect(await read('autonomy')).toEqual({ ...autonomy, minSuccesses: 3, overrides });
 
-  await openSettings(page, 'Change freezes');
   await click('Add freeze');
   await page.getByRole('radio', { name: 'Every week' }).check();
   for (const name of ['Sunday', 'Saturday']) await page.getByRole('checkbox', { name }).check();
@@ -79,11 +78,8 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await see('Choose a time after the start.');
   await fill('From', '');
   await see('Effect on past incidents');
-  await fill('Condition', "incident.severity == 'critcal'");
-  await click('Add freeze');
-  await see('The request failed');
-  await submitDialog(page, 'Add freeze', { Condition: '' });
-  await see('Sun, Sat 00:00 to 24:00 until 2099-01-01 00:00 (Europe/Berlin)');
+  await submitDialog(page, 'Add freeze');
+  await see('Sun, Sat 00:00 to 24:00 until 2099-01-01 00:00, Europe/Berlin');
   const weekly = { days: [0, 6], from: '00:00', to: '24:00' };
   const freezes = [{ name: 'Weekend', timeZone: 'Europe/Berlin', end: '2099-01-01T00:00', weekly }];
   expect(await read('policy')).toEqual({ ...policy, freezes });
@@ -92,15 +88,12 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await submitDialog(page, 'Remove freeze');
   expect(await read('policy')).toEqual(policy);
 
-  await openSettings(page, 'Approvers');
   await click('Edit required approvals');
   await fill('Critical risk', '3');
   await click('Save required approvals');
   await see('3 approvals are required, but at most 1 can be given');
-  await submitDialog(page, 'Save required approvals', { 'Critical risk': '1' });
-  await click('Edit single-approver mode');
   await page.getByRole('radio', { name: 'On', exact: true }).check();
-  await submitDialog(page, 'Save single-approver mode');
+  await submitDialog(page, 'Save required approvals', { 'Critical risk': '1' });
   expect(await read('workflow')).toMatchObject({ approvals: { high: 2, critical: 1 }, singleApprover: true });
 
   await openSettings(page, 'LLM');

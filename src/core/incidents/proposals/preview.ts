@@ -56,7 +56,11 @@ export async function simulatePolicy(
   const outcomes = listAssumedPlans(request.plan).map((plan) => {
     const facts = { ...plan, ...target, severity: triage.severity, hasRollback: true, dryRunPassed: true };
     const canEarnAutonomy = !plan.irreversible && !isRevertAction(plan.action) && plan.action !== undoActionId;
-    const decision = decide(rules, { facts, record: { ...record, confidence: plan.confidence, canEarnAutonomy }, now: at });
+    const decision = decide(rules, {
+      facts,
+      record: { ...record, confidence: plan.confidence, canEarnAutonomy },
+      now: at,
+    });
     const { requiredApprovals, notBefore } = decision;
     const hourlyLimits = listHourlyLimits(rules.policy, facts).map(({ name }) => name);
     return { ...toOutcome(decision), plan, requiredApprovals, notBefore, hourlyLimits };

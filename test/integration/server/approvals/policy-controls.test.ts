@@ -176,6 +176,34 @@ test('a replay reports changes across pages, and the CLI prints replays and simu
   expect((await run('simulate', 'Slow', '--action', 'workload.restart', '--replicas', '2')).stdout).toContain(
     'Auto-approved (AUTO)',
   );
+  expect((await run('autonomy')).stdout).toContain('No strategy has earned');
+});
+
+test('a preview applies a draft policy and draft autonomy together, and ignores what happened after a plan', async () => {
+  const server = await start();
+  const request = await server.openApprovalRequest();
+  await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash, comment: 'No' } });
+  await server.waitFor('remediation_closed');
+  const saved = (await server.ports.settings.read(tenant, 'autonomy')).value;
+  const policy = { ...server.policy, ...automatic };
+  const replay = async (body: object) => ReplayPage.parse(await server.call('POST', 'settings/policy/replays', body));
+  const replayWith = async (changes: object) =>
+    (await replay({ policy, autonomy: { ...saved, ...changes } })).changes[0]?.after;
+  expect(await replayWith({})).toMatchObject({ verdict: 'allow' });
+  expect(await replayWith({ mode: 'assistant' })).toMatchObject({ verdict: 'refuse' });
+  expect((await replayWith({ minConfidence: 1 }))?.reason).toContain('below the minimum');
+
+  const autonomy = { ...saved, alwaysSafe: [{ action: 'workload.restart', namespace: 'shop' }] };
+  for (const [namespace, verdict] of Object.entries({ shop: 'allow', pay: 'needs_approval' })) {
+    const body = { alert: { title: 'Slow', namespace }, plan: { action: 'workload.restart' }, autonomy };
+    expect(await server.call('POST', 'settings/policy/simulations', body)).toMatchObject({ outcomes: [{ verdict }] });
+  }
+
+  const warn = async (when: string) => (await replay({ policy: { ...server.policy, ...only(when) } })).warnings.join();
+  for (const when of ['true', "target.namespace != 'prod'", 'plan.confidence >= 0.5'])
+    expect(await warn(when)).toContain('plans of every risk');
+  expect(await warn("plan.risk == 'low'")).toContain('low risk plans');
+  expect(await warn("plan.risk == 'low' && target.namespace == 'shop'")).toBe('');
 });
 
 test('a plan that a freeze holds does not run once its approver is removed', async () => {

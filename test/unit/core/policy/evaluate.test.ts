@@ -4,8 +4,9 @@ import { Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../../../src/contracts/remediation/plan.ts';
 import { type BandFlags, Policy } from '../../../../src/contracts/remediation/policy.ts';
 import { appliesTo } from '../../../../src/core/policy/conditions.ts';
-import { evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
+import { applyBandOverride, evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
+import type { ApprovalRules, DecisionInput } from '../../../../src/core/policy/stage.ts';
 
 const by = { document: 'policy', version: 7, sha256: 'ab' };
 const flags = (overrides: Partial<BandFlags> = {}): BandFlags => ({
@@ -210,6 +211,28 @@ describe('policy validation reports the field for', () => {
   ])('%s', (_, change, field) => {
     const parsed = Policy.safeParse({ ...policy, ...change });
     expect(parsed.success ? [] : parsed.error.issues.map(({ path }) => path.join('.'))).toContain(field);
+  });
+});
+
+describe('a band override', () => {
+  function override({ band = 'AUTO', canSkipApproval = true, requiredApprovals = 1, isRequested = false }) {
+    const chosen = { reason: 'a caller started it', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
+    const rules = { policy, workflow: { approvals: { medium: requiredApprovals } } } as ApprovalRules;
+    const input = { facts: { ...facts, chosen, bandOverride: { band, by: 'ada', canSkipApproval } } } as DecisionInput;
+    return applyBandOverride(evaluatePolicy(policy, { ...facts, demo: false }, by), rules, input);
+  }
+
+  test('replaces a single approval', () => {
+    expect(override({})).toMatchObject({ band: 'AUTO', verdict: 'allow' });
+  });
+
+  test.each([
+    ['its user may not skip approvals', { canSkipApproval: false }],
+    ['the plan needs two approvals', { requiredApprovals: 2 }],
+    ['a caller requested the runbook', { isRequested: true }],
+  ])('can only select a band that needs approval if %s', (_, options) => {
+    expect(override(options)).toMatchObject({ band: 'PROPOSE', verdict: 'needs_approval' });
+    expect(override({ ...options, band: 'REVIEW' })).toMatchObject({ band: 'REVIEW', verdict: 'needs_approval' });
   });
 });
 
