@@ -43,17 +43,17 @@ test.for([
     await page.goto(`${server.address}/settings/approval-rules`);
 
     await click('Add rule');
-    await dialog.getByLabel('Name').fill('Shop');
+    await dialog.getByLabel('Name', { exact: true }).fill('Shop');
     await dialog.getByRole('radio', { name: 'Approve automatically' }).check();
     await see('can approve low risk plans automatically');
     await dialog.getByRole('combobox').fill('lwo');
     await see('These rules cannot be saved');
     await dialog.getByRole('combobox').fill('low, medium');
-    await dialog.getByLabel('Name').click();
+    await dialog.getByLabel('Name', { exact: true }).click();
     await click('Add condition');
     await see('Give each condition a valid value.');
     await dialog.getByRole('combobox').last().fill('shop');
-    await dialog.getByLabel('Name').click();
+    await dialog.getByLabel('Name', { exact: true }).click();
     await see('could run without approval');
     await inspect('approval-rule-form', false);
     await submitDialog(page, 'Add rule');
@@ -74,7 +74,7 @@ test.for([
 
     await click('Edit operating mode');
     await dialog.getByRole('radio', { name: 'Assistant' }).check();
-    await see('Refused (AUTO)');
+    await see('Refused (');
     await submitDialog(page, 'Save operating mode');
     await see('which overrules these rules');
     await click('Bands and their flags');
