@@ -44,7 +44,7 @@ export interface TrackRecord {
 }
 
 /** How a plan came about. */
-export interface Circumstances {
+interface Circumstances {
   incident: Incident;
   alerts: readonly Alert[];
   hasFailedFix: boolean;
