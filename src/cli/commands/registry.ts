@@ -110,15 +110,6 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'Load and search pages, tickets, chats and logs',
       async () => (await import('./knowledge.ts')).knowledgeCommand,
     ),
-    group(
-      'learning',
-      'Let proven fixes run unattended',
-      command(
-        'autonomy',
-        'Let proven fixes run without approval',
-        async () => (await import('./reflexion.ts')).autonomyCommand,
-      ),
-    ),
   ],
   Connect: [
     command(
@@ -211,7 +202,11 @@ export const commandsByTask: Readonly<Record<string, readonly CommandEntry[]>> =
       'config',
       'View and change settings, and try out approval policies',
       async () => (await import('./config.ts')).configCommand,
-      command('policy', 'Check and try out approval policies', async () => (await import('./policy.ts')).policyCommand),
+      command(
+        'policy',
+        'Try out approval rules, and grant autonomy',
+        async () => (await import('./policy.ts')).policyCommand,
+      ),
     ),
     command('audit', 'Show and verify audit logs', async () => (await import('./audit.ts')).auditCommand),
     group(

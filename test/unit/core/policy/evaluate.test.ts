@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { Severity } from '../../../../src/contracts/alerts/alert.ts';
 import { Risk } from '../../../../src/contracts/remediation/plan.ts';
 import { type BandFlags, Policy } from '../../../../src/contracts/remediation/policy.ts';
-import { applyBandOverride } from '../../../../src/core/policy/band-override.ts';
 import { appliesTo } from '../../../../src/core/policy/conditions.ts';
-import { evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
+import { applyBandOverride, evaluatePolicy, pickStricterDecision } from '../../../../src/core/policy/evaluate.ts';
 import type { PolicyFacts } from '../../../../src/core/policy/facts.ts';
+import type { ApprovalRules, DecisionInput } from '../../../../src/core/policy/stage.ts';
 
 const by = { document: 'policy', version: 7, sha256: 'ab' };
 const flags = (overrides: Partial<BandFlags> = {}): BandFlags => ({
@@ -88,9 +88,7 @@ describe('evaluatePolicy', () => {
 
   test('records the band, condition and policy version', () => {
     const decision = evaluatePolicy(policy, facts, by);
-    expect(decision.reason).toBe(
-      'Auto-approved because the band allows auto-apply: condition "demo" matched, so band "AUTO" applies.',
-    );
+    expect(decision.reason).toBe('Auto-approved because the plan matches the rule "demo".');
     expect(decision.by).toEqual(by);
     expect(evaluatePolicy(policy, { ...facts, dryRunPassed: false }, by).reason).toContain('dry run did not succeed');
   });
@@ -219,9 +217,9 @@ describe('policy validation reports the field for', () => {
 describe('a band override', () => {
   function override({ band = 'AUTO', canSkipApproval = true, requiredApprovals = 1, isRequested = false }) {
     const chosen = { reason: 'a caller started it', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
-    const context = { policy, facts: { ...facts, chosen }, requiredApprovals };
-    const decision = evaluatePolicy(policy, { ...facts, demo: false }, by);
-    return applyBandOverride(decision, { band, by: 'ada', canSkipApproval }, context);
+    const rules = { policy, workflow: { approvals: { medium: requiredApprovals } } } as ApprovalRules;
+    const input = { facts: { ...facts, chosen, bandOverride: { band, by: 'ada', canSkipApproval } } } as DecisionInput;
+    return applyBandOverride(evaluatePolicy(policy, { ...facts, demo: false }, by), rules, input);
   }
 
   test('replaces a single approval', () => {
