@@ -7,6 +7,8 @@ services:
       dockerfile: deploy/Dockerfile
     environment:
       MENDGATE_CONFIG: /etc/mendgate/mendgate.yaml
+      # How the commands that the console and the CLI suggest begin.
+      MENDGATE_COMMAND: docker compose exec mendgate mendgate
     env_file:
       - path: secrets.env
         required: false

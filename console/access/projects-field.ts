@@ -6,6 +6,3 @@ export const projectsField: Field = {
   label: 'Projects',
   description: 'Separated by commas. Leave it empty for all projects.',
 };
-
-/** Parses the value of `projectsField`. */
-export const parseProjects = (text: string | undefined): string[] | undefined => text?.split(/[\s,]+/).filter(Boolean);

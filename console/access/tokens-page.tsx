@@ -6,11 +6,18 @@ import { toCallerCredential } from '../../src/contracts/auth/token.ts';
 import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
-import { confirm, type Field, FormDialog, type FormValues, splitChoices } from '../components/form-dialog.tsx';
+import {
+  confirm,
+  type Field,
+  FormDialog,
+  type FormValues,
+  splitChoices,
+  splitList,
+} from '../components/form-dialog.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
 import { Time } from '../components/time.tsx';
-import { parseProjects, projectsField } from './projects-field.ts';
+import { projectsField } from './projects-field.ts';
 
 const describe = (token: TokenView): string => describeCredential(toCallerCredential(token));
 
@@ -24,7 +31,7 @@ export function TokensPage(): ReactNode {
       name,
       scopes: splitChoices(scopes) as TokenScope[],
       days: Number(days),
-      projects: parseProjects(projects),
+      projects: splitList(projects),
     };
     const { token } = await api.call('create-token', { body });
     const note = 'Set it as MENDGATE_TOKEN, or send it as a bearer token.';

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from 'react';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
-import { type SignInLink, type SignInState, UserId, type UserView } from '../../src/contracts/api/users.ts';
+import { CreateUserRequest, type SignInLink, type SignInState, type UserView } from '../../src/contracts/api/users.ts';
 import { Role } from '../../src/contracts/auth/user.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
@@ -8,10 +8,10 @@ import { useFullList } from '../api/full-list.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useSiteConfig } from '../app/session.ts';
 import type { TableHeading } from '../components/data-table.tsx';
-import { confirm, type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { confirm, type Field, FormDialog, type FormValues, splitList } from '../components/form-dialog.tsx';
 import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
-import { parseProjects, projectsField } from './projects-field.ts';
+import { projectsField } from './projects-field.ts';
 
 const signInLabels: Record<SignInState, string> = {
   link: 'Link',
@@ -46,13 +46,23 @@ export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyAp
     if (signIn.email) return 'Email';
     return signIn.sso ? signInLabels.invited : signInLabels.link;
   };
-  const add = async ({ role, projects, ...values }: FormValues) => {
-    const body = { ...values, roles: [role], projects: parseProjects(projects) };
-    const created = await api.call('add-user', { body: body as RequestBody<'add-user'> });
-    if (created.signIn) showLink(created.signIn);
-    showWarning(created);
-  };
-  const fields = [idField, ...listFields(undefined, onlyApprovers ? 'approver' : 'viewer')];
+  async function add({ users, role, projects }: FormValues): Promise<void> {
+    const links: Record<string, string> = {};
+    try {
+      for (const user of parseUsers(users)) {
+        const created = await api.call('add-user', {
+          body: { ...user, roles: [role as Role], projects: splitList(projects) },
+        });
+        if (created.signIn) links[user.id] = created.signIn.link;
+        if (user.id === parseUsers(users).at(-1)?.id) showWarning(created);
+      }
+    } finally {
+      // If one user is refused, those before it still need their links.
+      if (Object.keys(links).length > 0) setSecret({ title: 'Sign-in links', note: linkNote, values: links });
+      await refetch();
+    }
+  }
+  const fields = [buildUsersField(data ?? []), ...listAccessFields(onlyApprovers ? 'approver' : 'viewer')];
   return (
     <ResourceTable
       {...heading}
@@ -69,7 +79,7 @@ export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyAp
         'Sign-in': describeSignIn,
       }}
       create={{
-        'Add user': (onClose) => <FormDialog title="Add user" fields={fields} submit={add} onClose={onClose} />,
+        'Add users': (onClose) => <FormDialog title="Add users" fields={fields} submit={add} onClose={onClose} />,
       }}
       edit={(user) => listDialogs(user, showLink, showWarning)}
     />
@@ -79,18 +89,38 @@ export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyAp
 /** Each role includes those before it. */
 const getRole = (user: UserView | undefined) => Role.options.findLast((role) => user?.roles.includes(role));
 
-const idField: Field = {
-  name: 'id',
-  label: 'User ID',
-  required: true,
-  validate: (value) => UserId.safeParse(value).error?.issues[0]?.message,
-};
+/** An email address is also the user's ID, as far as its characters allow. */
+const parseUsers = (text: string | undefined) =>
+  [...new Set(splitList(text?.toLowerCase()))].map((entry) => ({
+    id: entry.replace(/[+']/g, '-'),
+    name: entry.replace(/@.*/, ''),
+    ...(entry.includes('@') && { email: entry }),
+  }));
 
-const listFields = (user?: UserView, defaultRole: Role = 'viewer'): Field[] => [
-  { name: 'name', label: 'Name', required: true, initial: user?.name },
-  { name: 'email', label: 'Email', description: 'For signing in and for notifications.', initial: user?.email },
-  { name: 'role', label: 'Role', options: Role.options, initial: getRole(user) ?? defaultRole },
-  { ...projectsField, initial: user?.projects?.join(', ') },
+const buildUsersField = (existing: readonly UserView[]): Field => ({
+  name: 'users',
+  label: 'Email addresses',
+  description: 'Separated by commas or line breaks. For someone without an address, enter a user name.',
+  required: true,
+  multiline: true,
+  validate(text) {
+    const users = parseUsers(text);
+    const invalid = users.find((user) => !CreateUserRequest.safeParse({ ...user, roles: ['viewer'] }).success);
+    if (invalid) return `${invalid.id} is not a valid email address or user name.`;
+    const taken = users.find(({ id }) => existing.some((user) => user.id === id || user.email === id));
+    return taken && `${taken.id} is already a user.`;
+  },
+});
+
+const listAccessFields = (role: Role, projects?: string): Field[] => [
+  { name: 'role', label: 'Role', options: Role.options, initial: role },
+  { ...projectsField, initial: projects },
+];
+
+const listFields = (user: UserView): Field[] => [
+  { name: 'name', label: 'Name', required: true, initial: user.name },
+  { name: 'email', label: 'Email', description: 'For signing in and for notifications.', initial: user.email },
+  ...listAccessFields(getRole(user) ?? 'viewer', user.projects?.join(', ')),
 ];
 
 function listDialogs(
@@ -106,7 +136,7 @@ function listDialogs(
       name,
       email: email || null,
       ...(role !== getRole(user) && { roles: [role as Role] }),
-      ...(projects !== (user.projects?.join(', ') ?? '') && { projects: projects ? parseProjects(projects) : null }),
+      ...(projects !== (user.projects?.join(', ') ?? '') && { projects: projects ? splitList(projects) : null }),
     });
   const hasAccess = user.roles.length > 0;
   return {

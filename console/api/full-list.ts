@@ -3,5 +3,5 @@ import type { RouteRequest } from '../../src/contracts/api/client.ts';
 import { api } from './client.ts';
 
 /** Queries every page of a list that is small enough to filter in the browser. */
-export const useFullList = <Id extends 'list-users' | 'list-tokens' | 'list-webhooks'>(id: Id) =>
+export const useFullList = <Id extends 'list-users' | 'list-tokens'>(id: Id) =>
   useQuery({ queryKey: ['full-list', id], queryFn: ({ signal }) => api.listAll(id, { signal } as RouteRequest<Id>) });

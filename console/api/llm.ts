@@ -35,10 +35,3 @@ export const useLlmCalls = (incident: string, pollIntervalMs: number) =>
     queryKey: queryKeys.llmCalls(incident),
     refetchInterval: pollIntervalMs,
   });
-
-/** Queries the LLM usage of the last days. */
-export const useLlmUsage = (days: string) =>
-  useQuery({
-    queryKey: queryKeys.llmUsage(days),
-    queryFn: ({ signal }) => api.call('get-llm-usage', { query: { days }, signal }),
-  });

@@ -15,10 +15,6 @@ export const queryKeys = {
   activeIncidents: ['active-incidents'],
   incidentSearch: (filters: object) => ['incident-search', filters],
   runbooks: ['runbooks'],
-  connections: ['connections'],
-  repositories: ['repositories'],
-  evidenceSources: ['evidence-sources'],
-  credentials: ['credentials'],
   silences: ['silences'],
   suppressedAlerts: (search: string) => ['suppressed-alerts', search],
   approvals: ['approvals'],
@@ -26,10 +22,8 @@ export const queryKeys = {
   backlog: ['backlog'],
   setting: (name: string) => ['setting', name],
   deadLetters: ['dead-letters'],
-  deadLetter: (id: string) => ['dead-letter', id],
   link: (link: string) => ['link', link],
   knowledge: (...parts: unknown[]) => ['knowledge', ...parts],
-  llmUsage: (days: string) => ['llm-usage', days],
   // These extend the incident's key, so that its events refresh them.
   conversations: (id: string) => ['incident', id, 'conversations'],
   observation: (id: string, digest: string) => ['observation', id, digest],
@@ -139,11 +133,4 @@ export const useDeadLetters = (pollIntervalMs: number) =>
     queryKey: queryKeys.deadLetters,
     queryFn: ({ signal }) => api.call('list-dead-letters', { query: { limit: 200 }, signal }),
     refetchInterval: pollIntervalMs,
-  });
-
-/** Queries a dead letter and its payload. */
-export const useDeadLetter = (id: string) =>
-  useQuery({
-    queryKey: queryKeys.deadLetter(id),
-    queryFn: ({ signal }) => api.call('get-dead-letter', { params: { deadLetter: id }, signal }),
   });

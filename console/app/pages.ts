@@ -45,26 +45,20 @@ const pages: readonly PageLink[] = [
     ['approvers', 'Approvers', 'Who approves a plan, and how many must.'],
     ['freezes', 'Change freezes', 'Periods in which no fix starts.'],
   ]),
-  ...listSettings('Alerts and notifications', [
-    ['webhooks', 'Alert webhooks', 'Where your monitoring sends alerts.', 'owner'],
-    ['dead-letters', 'Dead letters', 'Alerts that could not be parsed.', 'tenant'],
-    ['channels', 'Channels', 'Slack, Teams, PagerDuty and outgoing webhooks.'],
-  ]),
   ...listSettings('Your systems', [
-    ['clusters', 'Clusters', 'The Kubernetes clusters that Mendgate can reach.'],
-    ['evidence-sources', 'Evidence sources', 'Metrics and stored logs for investigations.', 'owner'],
-    ['connections', 'Connections', 'Hosts, databases and APIs for runbooks.'],
-    ['repositories', 'Git repositories', 'Where fixes become pull requests.', 'owner'],
+    [
+      'integrations',
+      'Integrations',
+      'Clusters, alert sources, channels, the LLM and everything else that is connected.',
+    ],
   ]),
   ...listSettings('Access', [
     ['users', 'Users', 'Roles and sign-in.', 'owner'],
     ['tokens', 'Tokens', 'Service tokens, CLI logins and sessions.'],
     ['projects', 'Projects', 'Separate teams and tenants.'],
   ]),
-  ...listSettings('Language model', [
-    ['llm', 'LLM', 'The provider, its budget and what it is sent.'],
-    ['llm-usage', 'LLM usage', 'Tokens and cost.', 'tenant'],
-  ]),
+  { href: '/settings/dead-letters', name: 'Dead letters', parent: settings, access: 'tenant' },
+  { href: '/settings/llm', name: 'LLM budget and usage', parent: settings },
   ...listSettings('Advanced', [['advanced', 'All settings (JSON)', 'Policy, guardrails, timeouts and the rest.']]),
   {
     href: '/docs',

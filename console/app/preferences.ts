@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from 'react';
 
 /** A feature that is on until the user turns it off in this browser. */
-type Preference = 'approval-alerts' | 'shortcuts' | 'checklist';
+type Preference = 'approval-alerts' | 'shortcuts';
 
 /** Holds the choices until the next reload if the browser blocks storage. */
 const unsaved = new Map<Preference, boolean>();

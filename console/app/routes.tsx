@@ -27,20 +27,12 @@ const loaders: Record<string, () => Promise<ComponentType>> = {
   '/settings/mode': () => import('../settings/mode-page.tsx').then((m) => m.ModePage),
   '/settings/approvers': () => import('../settings/approvers-page.tsx').then((m) => m.ApproversPage),
   '/settings/freezes': () => import('../settings/freezes-page.tsx').then((m) => m.FreezesPage),
-  '/settings/webhooks': () => import('../webhooks/webhooks-page.tsx').then((m) => m.WebhooksPage),
-  '/settings/dead-letters': () => import('../dead-letters/dead-letter-list-page.tsx').then((m) => m.DeadLetterListPage),
-  '/settings/dead-letters/:id': () =>
-    import('../dead-letters/dead-letter-detail-page.tsx').then((m) => m.DeadLetterDetailPage),
-  '/settings/channels': () => import('../channels/channels-page.tsx').then((m) => m.ChannelsPage),
-  '/settings/clusters': () => import('../tenancy/clusters-page.tsx').then((m) => m.ClustersPage),
-  '/settings/evidence-sources': () => import('../connections/evidence-sources.tsx').then((m) => m.EvidenceSourcesPage),
-  '/settings/connections': () => import('../connections/connections-page.tsx').then((m) => m.ConnectionsPage),
-  '/settings/repositories': () => import('../connections/repositories.tsx').then((m) => m.RepositoriesPage),
+  '/settings/integrations': () => import('../integrations/integrations-page.tsx').then((m) => m.IntegrationsPage),
+  '/settings/dead-letters': () => import('../integrations/dead-letters-page.tsx').then((m) => m.DeadLettersPage),
   '/settings/users': () => import('../access/users-page.tsx').then((m) => m.UsersPage),
   '/settings/tokens': () => import('../access/tokens-page.tsx').then((m) => m.TokensPage),
   '/settings/projects': () => import('../tenancy/projects-page.tsx').then((m) => m.ProjectsPage),
   '/settings/llm': () => import('../settings/llm-page.tsx').then((m) => m.LlmPage),
-  '/settings/llm-usage': () => import('../llm/usage-page.tsx').then((m) => m.LlmUsagePage),
   '/settings/advanced/:name?': () => import('../settings/advanced-page.tsx').then((m) => m.AdvancedPage),
 };
 const lazyRoutes = Object.entries(loaders).map(([path, load]) => {

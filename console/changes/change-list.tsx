@@ -72,7 +72,7 @@ export function ChangeList({
       )}
       {shown.length === items.length && omitted > 0 && (
         <Box color="text-body-secondary">
-          {pluralize(omitted, 'more change')} can be listed with <code>mendgate incidents changes</code>.
+          {pluralize(omitted, 'more change')} can be listed with <Message text="`mendgate incidents changes`" />.
         </Box>
       )}
       {commits.map((range) => (

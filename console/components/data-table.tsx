@@ -14,7 +14,7 @@ export interface RowsProps<T> {
   items: readonly T[];
   columns: Columns<T>;
   /** Shown instead of a table without rows, with an optional hint. */
-  empty: string;
+  empty?: string;
   hint?: ReactNode;
   /** Content below a row, across all columns. */
   details?(item: T): ReactNode;
@@ -59,7 +59,7 @@ export function TableFrame(props: TableHeading & { notice?: ReactNode; children:
 /** A table whose rows become labeled lists on a phone. */
 export function Rows<T>({ title, items, columns, empty, hint, details, pageSize = Infinity }: RowsProps<T>): ReactNode {
   const [{ text, page }, setView] = useState({ text: '', page: 1 });
-  if (items.length === 0) return <EmptyState title={empty}>{hint}</EmptyState>;
+  if (items.length === 0) return empty && <EmptyState title={empty}>{hint}</EmptyState>;
   const isMatch = (cell: ReactNode) => typeof cell === 'string' && cell.toLowerCase().includes(text.toLowerCase());
   const matches = items.filter((item) => !text || Object.values(columns).some((render) => isMatch(render(item))));
   const pages = Math.max(1, Math.ceil(matches.length / pageSize));

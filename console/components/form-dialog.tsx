@@ -25,7 +25,7 @@ interface Choice {
 export interface Field {
   name: string;
   label: string;
-  description?: string;
+  description?: ReactNode;
   initial?: string | undefined;
   required?: boolean;
   multiline?: boolean;
@@ -124,12 +124,17 @@ export function FormDialog(props: FormDialogProps): ReactNode {
 /** Returns the checked values of a field with `multiple`. */
 export const splitChoices = (value = ''): string[] => value.split(',').filter(Boolean);
 
-/** Returns a function that renders a confirmation. */
-export const confirm = (title: string, text: string, submit: () => Promise<unknown>) => (onClose: () => void) => (
-  <FormDialog title={title} fields={[]} submit={submit} onClose={onClose}>
-    <InlineText text={text} maxLength={1000} />
-  </FormDialog>
-);
+/** Parses a field whose items are separated by commas or white space. */
+export const splitList = (text: string | undefined): string[] | undefined => text?.split(/[\s,]+/).filter(Boolean);
+
+/** Returns a function that renders a confirmation, which can ask for further values. */
+export const confirm =
+  (title: string, text: string, submit: FormDialogProps['submit'], fields: readonly Field[] = []) =>
+  (onClose: () => void) => (
+    <FormDialog title={title} fields={fields} submit={submit} onClose={onClose}>
+      <InlineText text={text} maxLength={1000} />
+    </FormDialog>
+  );
 
 /** The input that suits a field. */
 export function Control({

@@ -12,6 +12,9 @@ export type Dialog = (onClose: () => void, test: (name: string) => void) => Reac
 /** Dialogs by the label of their button. `false` hides the button. */
 export type Dialogs = Record<string, Dialog | false>;
 
+/** Tests an item by name, and returns the result of each check. */
+export type Test = (name: string) => Promise<readonly { ok: boolean; message: string }[]>;
+
 interface Props<T> extends Omit<RowsProps<T>, 'items'>, Omit<TableHeading, 'actions'> {
   query: QueryState<readonly T[]>;
   /** Identifies an item, also in the accessible names of its buttons. */
@@ -22,7 +25,9 @@ interface Props<T> extends Omit<RowsProps<T>, 'items'>, Omit<TableHeading, 'acti
   create?: Dialogs;
   /** The buttons in a row. */
   edit?(item: T): Dialogs;
-  test?: false | ((name: string) => Promise<readonly { ok: boolean; message: string }[]>);
+  test?: Test | false;
+  /** Shown below the rows. */
+  children?: ReactNode;
 }
 
 /** Lists what a user has set up, with dialogs to change it and a connection test. It reloads after each. */
@@ -102,6 +107,7 @@ export function ResourceTable<T>(props: Props<T>): ReactNode {
           />
         )}
       </QueryContent>
+      {props.children}
       {dialog ? dialog(close, test.mutate) : null}
     </TableFrame>
   );

@@ -1,6 +1,7 @@
 import Button from '@cloudscape-design/components/button';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
 import { maxDisplayLength, toDisplayLine, toDisplayText } from '../view-models/text.ts';
+import { InlineCode } from './command.tsx';
 
 /** Renders untrusted text, such as an alert title or log message, as one sanitized line. */
 export const InlineText = ({ text, maxLength }: { text: string; maxLength?: number }): ReactNode => (
@@ -9,8 +10,10 @@ export const InlineText = ({ text, maxLength }: { text: string; maxLength?: numb
 
 /** Shows what is between a pair of backticks on one line as code. */
 const renderCode = (text: string): ReactNode[] =>
-  // biome-ignore lint/suspicious/noArrayIndexKey: the parts are never reordered
-  text.split(/(?<!`)`([^`\n]+)`(?!`)/).map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>));
+  text.split(/(?<!`)`([^`\n]+)`(?!`)/).map((part, index) =>
+    // biome-ignore lint/suspicious/noArrayIndexKey: the parts are never reordered
+    index % 2 === 0 ? part : <InlineCode key={index} text={part} />,
+  );
 
 /**
  * Like `InlineText`, for a sentence that marks code with backticks. Commands, values and log lines need `InlineText`,

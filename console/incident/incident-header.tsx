@@ -1,6 +1,5 @@
 import Button from '@cloudscape-design/components/button';
 import Container from '@cloudscape-design/components/container';
-import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
 import Link from '@cloudscape-design/components/link';
 import StatusIndicator, { type StatusIndicatorProps } from '@cloudscape-design/components/status-indicator';
 import { type ReactNode, useState } from 'react';
@@ -9,6 +8,7 @@ import { getStatusName } from '../../src/contracts/incidents/incident.ts';
 import { formatStatus, type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
+import { Command } from '../components/command.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
@@ -175,17 +175,4 @@ const Seen = ({ lines }: { lines: readonly string[] }): ReactNode => (
       ))}
     </dd>
   </dl>
-);
-
-const Command = ({ command }: { command: string }): ReactNode => (
-  <div className="mg-copyable">
-    <code>{command}</code>
-    <CopyToClipboard
-      variant="icon"
-      textToCopy={command}
-      copyButtonAriaLabel={`Copy ${command}`}
-      copySuccessText="Copied"
-      copyErrorText="Failed to copy"
-    />
-  </div>
 );

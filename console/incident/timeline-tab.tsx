@@ -30,7 +30,7 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
           <>
             Incident <span className="mg-code">{incident.id}</span>
             {incident.project && ` of project ${incident.project}`}.
-            {isFull && ' To check the hashes of its audit log, run mendgate audit verify.'}
+            {isFull && <Message text=" To check the hashes of its audit log, run `mendgate audit verify`." />}
           </>
         }
         actions={

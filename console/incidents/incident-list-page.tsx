@@ -15,8 +15,7 @@ import {
 import { useApprovalRequests } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { PageButton } from '../app/navigation.tsx';
-import { usePreference } from '../app/preferences.ts';
-import { canApprove, isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
+import { canApprove, isOwner, useCurrentUser } from '../app/session.ts';
 import { useShortcuts } from '../app/use-shortcuts.ts';
 import { ErrorBoundary } from '../components/error-boundary.tsx';
 import { RouterLink } from '../components/router-link.tsx';
@@ -27,17 +26,12 @@ import { IncidentFilter } from './incident-filter.tsx';
 import { IncidentTable } from './incident-table.tsx';
 import { OverviewCards } from './overview-cards.tsx';
 
-/** The start page: the setup checklist, the overview cards and the incident list. */
+/** The start page: the overview cards and the incident list. */
 export function IncidentListPage(): ReactNode {
   const list = useIncidentList(usePollIntervalMs());
   const active = useActiveIncidents(list.loaded);
-  const [wantsChecklist, hideChecklist] = usePreference('checklist');
-  const { demo } = useSiteConfig();
-  const showsChecklist = isOwner(useCurrentUser()) && wantsChecklist && !demo && !list.isLoading;
-  const hasAlerts = [...list.loaded.rows.values()].some(({ alerts, source }) => alerts > 0 && source !== 'manual');
   return (
     <div className="mg-stack">
-      <Suspense>{showsChecklist && <SetupChecklist hasAlerts={hasAlerts} onHide={hideChecklist} />}</Suspense>
       <OverviewCards rows={active.data && list.loaded.rows} />
       <IncidentList list={list} />
     </div>
@@ -166,9 +160,6 @@ function useSelection(rows: readonly { id: string }[]) {
   };
 }
 
-const SetupChecklist = lazy(() =>
-  import('./setup-checklist.tsx').then((module) => ({ default: module.SetupChecklist })),
-);
 const BulkActions = lazy(() => import('./bulk-actions.tsx').then((module) => ({ default: module.BulkActions })));
 const CreateIncidentDialog = lazy(() =>
   import('./create-incident-dialog.tsx').then((module) => ({ default: module.CreateIncidentDialog })),
@@ -212,8 +203,8 @@ function EmptyList({
     <EmptyState title="No incidents">
       An incident opens when your monitoring sends an alert.{' '}
       {isOwner(me) && (
-        <RouterLink href="/settings/webhooks" variant="primary">
-          Connect an alert source
+        <RouterLink href="/settings/integrations" variant="primary">
+          Connect a cluster and an alert source
         </RouterLink>
       )}
     </EmptyState>

@@ -9,6 +9,7 @@ import type { CitedText, LlmTriage, ReasoningNote } from '../../src/contracts/ll
 import { useSiteConfig } from '../app/session.ts';
 import { EvidenceLines, QuotationLink } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
+import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { InlineText, Message, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
 import { formatDuration, pluralize } from '../view-models/format.ts';
@@ -20,8 +21,12 @@ export function LlmSetupHint(): ReactNode {
   if (llm) return null;
   return (
     <Alert header="No LLM is configured">
-      An LLM can investigate incidents that no rule explains, with read-only access, and answer your questions. To
-      connect one, see <span className="mg-code">docs/guides/connect-llm.md</span>.
+      An LLM can investigate incidents that no rule explains, with read-only access, and answer your questions. An owner
+      can set one up under{' '}
+      <RouterLink href="/settings/integrations" variant="primary">
+        Integrations
+      </RouterLink>
+      .
     </Alert>
   );
 }

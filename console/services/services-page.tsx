@@ -28,9 +28,7 @@ export function ServicesPage(): ReactNode {
         {(manifests) => (
           <SpaceBetween size="l">
             {manifests.length === 0 && (
-              <EmptyState title="No services are probed">
-                An owner can add a manifest here, or with <code>mendgate services set services.yaml</code>.
-              </EmptyState>
+              <EmptyState title="No services are probed">An owner can add a manifest here.</EmptyState>
             )}
             {manifests.map((manifest) => (
               <ManifestSection

@@ -1,13 +1,11 @@
-import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { LlmSettings } from '../../src/contracts/config/llm.ts';
-import { LlmTask, LlmTier } from '../../src/contracts/llm/call.ts';
-import { api } from '../api/client.ts';
-import { isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
+import { LlmTask } from '../../src/contracts/llm/call.ts';
+import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
+import { useCurrentUser } from '../app/session.ts';
 import { splitChoices } from '../components/form-dialog.tsx';
-import { ResourceTable } from '../components/resource-table.tsx';
-import { QueryContent, Section } from '../components/section.tsx';
 import { LlmSetupHint } from '../llm/reasoning.tsx';
+import { LlmUsage } from '../llm/usage.tsx';
 import { FieldSection, numberField, type SettingForm, SettingFormPage } from './setting-form.tsx';
 
 const taskLabels: Record<LlmTask, string> = {
@@ -31,59 +29,20 @@ const logChoices = [
   },
 ];
 
-/** Shows the LLM provider, and edits the budget and what the LLM is used for. */
+/** The details of the LLM integration: its budget, what it is used for, and what it has cost. */
 export function LlmPage(): ReactNode {
-  const { llm, mode } = useSiteConfig();
+  const showsUsage = !getProjectLimit(useCurrentUser());
   return (
-    <SettingFormPage
-      name="llm"
-      title="LLM"
-      description="The provider, models and API key are part of the deployment, and cannot be changed here."
-    >
+    <SettingFormPage name="llm" title="LLM budget and usage" description="The models are listed under Integrations.">
       {(form) => (
         <>
           <LlmSetupHint />
-          {llm && (mode === 'aws' ? <LastCall /> : <Models />)}
           <Budget {...form} />
           <Uses {...form} />
+          {showsUsage && <LlmUsage />}
         </>
       )}
     </SettingFormPage>
-  );
-}
-
-function Models(): ReactNode {
-  const query = useQuery({
-    queryKey: ['llm-models'],
-    queryFn: async ({ signal }) => (await api.call('list-llm-models', { signal })).items,
-  });
-  return (
-    <ResourceTable
-      title="Models"
-      description="A test sends a short prompt without incident data, and counts toward the budget."
-      empty="No models"
-      query={query}
-      getName={({ tier }) => tier}
-      columns={{ Model: ({ model }) => model, Tier: ({ tier }) => tier, Provider: ({ provider }) => provider ?? '-' }}
-      test={
-        isOwner(useCurrentUser()) &&
-        (async (tier) => [await api.call('test-llm-model', { body: { tier: LlmTier.parse(tier) } })])
-      }
-    />
-  );
-}
-
-/** On AWS, the functions that serve the API may not call a model, so the last call stands in for a test. */
-function LastCall(): ReactNode {
-  const query = useQuery({ queryKey: ['health'], queryFn: ({ signal }) => api.call('api-health', { signal }) });
-  return (
-    <Section title="Models" description="The stack configuration names the provider and the models.">
-      <QueryContent query={query} label="The last call" lines={1}>
-        {({ dependencies: { llm } }) =>
-          llm === 'unknown' ? 'No call has been made yet.' : `Result of the last call: ${llm}`
-        }
-      </QueryContent>
-    </Section>
   );
 }
 

@@ -11,8 +11,10 @@ import { type ReactNode, useState } from 'react';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import { api } from '../api/client.ts';
+import { Copyable } from '../components/command.tsx';
 import { DemoLabel } from '../components/labels.tsx';
 import { ErrorAlert, LoadError } from '../components/section.tsx';
+import { getHostCommand } from '../view-models/setup-steps.ts';
 import { savePendingSignIn } from './return-path.ts';
 
 /** Offers the ways to sign in that the server has: single sign-on, email, or else a link from the CLI. */
@@ -29,7 +31,7 @@ export function SignInPrompt({ site }: { site: SiteConfig }): ReactNode {
       <SpaceBetween size="m">
         {sso && <ProviderButton site={site} label={email ? 'Sign in with SSO' : 'Sign in'} />}
         {email && <EmailForm isPrimary={!sso} />}
-        {!sso && !email && <LinkInstructions />}
+        {!sso && !email && <LinkInstructions site={site} />}
         {(email || !sso) && <Button onClick={() => location.reload()}>I have signed in</Button>}
       </SpaceBetween>
     </Container>
@@ -48,7 +50,7 @@ export function SignInButtons({ site, email: address, approvalLink }: SignInButt
   const { sso, email: sendsEmail } = getMethods(site);
   const email = sendsEmail ? address : undefined;
   const request = useEmailRequest();
-  if (email === undefined && !sso) return <LinkInstructions />;
+  if (email === undefined && !sso) return <LinkInstructions site={site} />;
   return (
     <SpaceBetween size="xs">
       {sso && <ProviderButton site={site} label={email ? 'Sign in with SSO' : 'Sign in to decide'} />}
@@ -159,10 +161,10 @@ export function AddressForm({ action, isPrimary = true, isBusy = false, onSubmit
   );
 }
 
-const LinkInstructions = (): ReactNode => (
+const LinkInstructions = ({ site }: { site: SiteConfig }): ReactNode => (
   <SpaceBetween size="xs">
     <Box>This server uses single-use sign-in links. To create one, run this command on the server:</Box>
-    <pre className="mg-block">mendgate access users sign-in-link</pre>
+    <Copyable text={`${getHostCommand(site)} access users sign-in-link`} />
     <Box color="text-body-secondary">
       If you do not have access, ask an owner for a link. Open it in this browser, then return to this page.
     </Box>

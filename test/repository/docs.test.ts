@@ -44,6 +44,10 @@ test('the documentation has no broken references', () => {
   expect(files.flatMap((file) => findBrokenReferences(file, readText(file)))).toEqual([]);
 });
 
+test('the console shows no path of a document, which its users cannot open', () => {
+  expect(listFiles('console/**/*.{ts,tsx}').filter((file) => /docs\/[\w/-]+\.md/.test(readText(file)))).toEqual([]);
+});
+
 test.each(['[a](missing.md)', '[a](quick-start.md#missing)', '`src/missing.ts`', 'npm run missing'])(
   'reports %s',
   (text) => {

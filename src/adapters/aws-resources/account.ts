@@ -74,7 +74,11 @@ export async function openAccount(
     async apply(ref, { state, settings = {} }, change) {
       const { write } = getReader(ref.kind);
       if (!actions.includes(change.action) || write === undefined)
-        throw new MendgateError('Forbidden', `${change.action} is not enabled`, 'See docs/guides/aws-resources.md.');
+        throw new MendgateError(
+          'Forbidden',
+          `${change.action} is not enabled`,
+          'Add it to awsActions or --aws-action.',
+        );
       const request = getAwsAction(change.action).buildRequest(change, { ...ref, state, settings });
       // The SDK would repeat a write whose response was lost.
       await call(formatAwsRef(ref), write({ ...session, config: { ...config, maxAttempts: 1 } }, request));

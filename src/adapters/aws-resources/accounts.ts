@@ -13,7 +13,7 @@ export interface AwsAccess extends ReadLimits {
   connect(identity: 'reader' | 'executor', attribution: Attribution | undefined): Promise<Connection>;
 }
 
-const hint = 'See docs/guides/aws-resources.md.';
+const hint = 'Check the AWS account under Settings > Integrations.';
 const refuse = (message: string) => new MendgateError('Forbidden', message, hint);
 
 /** Creates the `Aws` port. Without `access`, it refuses every request. The SDK is loaded on first use. */
@@ -27,7 +27,7 @@ export function createAws(access?: AwsAccess): Aws {
         throw new MendgateError(
           'Forbidden',
           'access to AWS resources is not enabled',
-          `To enable it, set awsRegions (in local mode, --aws-region). ${hint}`,
+          'To enable it, set awsRegions (in local mode, --aws-region).',
         );
       // Names are unique only within an account and Region, so a default could select the wrong resource.
       if ((account === undefined && !isOwnAccount) || region === undefined)

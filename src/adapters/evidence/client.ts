@@ -8,7 +8,6 @@ import { type EvidenceConfig, getEvidenceSource } from './registry.ts';
 import { readSample } from './sample.ts';
 import type { SourceAccess, SourceContext } from './source.ts';
 
-const guideHint = 'See docs/guides/evidence-sources.md.';
 /** Lets a source that stops at its budget return what it has read. */
 const graceMilliseconds = 500;
 /** Beyond `budget.calls`, which a source counts itself so that it can return a partial result. */
@@ -69,7 +68,7 @@ export function createEvidenceClient(name: string, config: EvidenceConfig, acces
           onIncomplete?.(typeof reason === 'string' ? mask.text(reason) : toSourceError(name, reason, mask));
         const items = await reader.read(signal, { ...query, onIncomplete: report });
         if (signal === 'metrics' && items?.length === 0 && !access.isDefault)
-          report(`source ${name} has no metrics for this scope. Check that it monitors this cluster. ${guideHint}`);
+          report(`source ${name} has no metrics for this scope. Check that it monitors this cluster.`);
         return items;
       }),
     queryMetrics: (query) => call(query.budget, (reader) => reader.queryMetrics(query)),
@@ -145,14 +144,18 @@ function createContext(
 }
 
 function refuseAws(): never {
-  throw new MendgateError('Forbidden', 'this source has no AWS identity', guideHint);
+  throw new MendgateError(
+    'Forbidden',
+    'this source has no AWS identity',
+    'Set up the AWS account under Settings > Integrations.',
+  );
 }
 
 /** `extra.evidenceSource` lets an evidence gap name the source and give its remedy. */
 function toSourceError(name: string, error: unknown, mask: CredentialMask): MendgateError {
   const message = truncateText(mask.text(error instanceof Error ? error.message : String(error)), maxErrorLength);
   const known = error instanceof MendgateError ? error : undefined;
-  const hint = mask.text(known?.hint ?? `Check the source's address and options. ${guideHint}`);
+  const hint = mask.text(known?.hint ?? "Check the source's address and options.");
   // Collection takes `NotFound` to mean that there is no such evidence, which would read as healthy.
   const code = known?.code === 'NotFound' ? 'Unprocessable' : (known?.code ?? 'Unavailable');
   const mapped =

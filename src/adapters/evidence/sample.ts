@@ -41,7 +41,7 @@ export async function readSample(
   throw new MendgateError(
     'Unprocessable',
     'it has nothing to read with these options',
-    'See docs/guides/evidence-sources.md.',
+    'Set the options that name the metrics or logs to read.',
   );
 }
 

@@ -38,7 +38,7 @@ const unavailable = (feature: string) => async (): Promise<never> => {
   throw new MendgateError(
     'Unsupported',
     `${feature} are not enabled on this server`,
-    'See "With a server" in docs/guides/service-probes.md.',
+    'Start the server with --docker for containers, or with --probe-command for a command.',
   );
 };
 

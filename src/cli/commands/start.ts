@@ -206,6 +206,7 @@ async function runServer(options: StartOptions, session: Session, entries: Confi
 function toServerOptions(options: StartOptions, session: Session): ServerOptions {
   const given = resolveCluster(options);
   const clusters = loadClusters(given ? [given] : [], session.data, options.clusters);
+  const [namespace, release] = process.env.MENDGATE_HELM_RELEASE?.split('/') ?? [];
   return {
     data: session.data,
     port: parseInteger('--port', options.port, 65_535),
@@ -239,6 +240,7 @@ function toServerOptions(options: StartOptions, session: Session): ServerOptions
     },
     metricsToken: process.env.MENDGATE_METRICS_TOKEN,
     command: session.commandPrefix,
+    ...(namespace && release && { helm: { namespace, release } }),
     print: printLine,
     onError: (context, error) => printStderr(`${context}: ${toMendgateError(error).message}`),
   };

@@ -98,7 +98,7 @@ export function parseSecret({ name, type, field }: Credential, stored: string): 
     new MendgateError(
       'InvalidInput',
       `the value of credential ${name} ${reason}`,
-      'See docs/reference/integrations.md for the format of each type.',
+      'Store it again. Its form under Settings > Integrations describes the format.',
     );
   const text = field === undefined ? stored : parseSecretObject(stored)?.[field];
   if (typeof text !== 'string') throw invalid(`has no text field "${field}"`);

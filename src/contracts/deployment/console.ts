@@ -26,7 +26,6 @@ export const consolePaths = [
   '/settings',
   '/settings/:page',
   '/settings/advanced/:name',
-  '/settings/dead-letters/:deadLetter',
   '/sign-in',
   '/cli-login',
 ] as const;

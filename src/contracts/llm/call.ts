@@ -57,7 +57,7 @@ export const transientReasons: ReadonlySet<LlmFailure['reason']> = new Set(['thr
 export const notConfigured: LlmFailure = {
   reason: 'disabled',
   message: 'no LLM is configured',
-  hint: 'Set LLM_MODEL, and LLM_BASE_URL or LLM_PROVIDER. See docs/guides/connect-llm.md.',
+  hint: 'Set LLM_MODEL, and LLM_BASE_URL or LLM_PROVIDER. Settings > Integrations shows how.',
 };
 
 /** Tokens and their cost in US dollars. */

@@ -65,7 +65,7 @@ export function describeRunbookStatus({ active, archived, latestVersion }: Runbo
 
 /** Says who can see and run a runbook. */
 export const describeRunbookAudience = ({ limitedTo }: Runbook): string =>
-  limitedTo === undefined ? 'all projects' : limitedTo.join(', ') || 'tenant-wide users';
+  limitedTo === undefined ? 'all projects' : limitedTo.join(', ') || 'users with access to all projects';
 
 /** Says how a draft was made. Relevance is about the choice of the source, and says nothing about the steps. */
 export function describeRunbookOrigin({ method, relevance, consistency }: RunbookOrigin): string {

@@ -54,11 +54,7 @@ export function parseManifest(source: string, file: string, environment: Variabl
 export function readYaml(source: string, file: string): { value: unknown; reject(problems: Problem[]): MendgateError } {
   const invalid = (lines: string[]) => {
     const shown = lines.slice(0, maxProblems).map((line) => normalizeLine(line, 500));
-    return new MendgateError(
-      'InvalidInput',
-      shown.join('\n  '),
-      'Correct the file. See "Probes" in docs/reference/integrations.md.',
-    );
+    return new MendgateError('InvalidInput', shown.join('\n  '), 'Correct the listed fields of the manifest.');
   };
   const { document, lineCounter } = parseYamlDocument(source, { merge: true });
   const locate = (offset: number) => {

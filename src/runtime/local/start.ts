@@ -100,6 +100,7 @@ export interface StartOptions extends EmailOptions {
   url?: string;
   /** CLI invocation to use in suggested commands, such as `npx mendgate`. */
   command: string;
+  helm?: SiteConfig['helm'];
   metricsToken?: string | undefined;
   /** Nothing is logged by default. */
   log?: Log;
@@ -201,6 +202,8 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     let siteInfo: SiteConfig = {
       mode: 'local',
       demo: options.demo,
+      command: options.command,
+      ...(options.helm && { helm: options.helm }),
       ...(llm.models !== undefined && { llm: true }),
       signIn: { kind: 'link', ...(hasEmail && { email: true }), ...(sso && { sso: true }) },
       webSocketPath: '/live',

@@ -57,8 +57,8 @@ test('a new owner logs in through single sign-on, then manages users, tokens and
   expectCliError(await mendgate('--server', server.address, '--token', token, 'access', 'whoami'), 2, /invalid token/);
 
   await openSettings(page, 'Users');
-  await click('Add user');
-  await submitDialog(page, 'Add user', { 'User ID': 'amy', Name: 'Amy' });
+  await click('Add users');
+  await submitDialog(page, 'Add users', { 'Email addresses': 'amy' });
   await click('Edit amy');
   await submitDialog(page, 'Edit user', { Email: 'amy@example.com' });
   await inspect('users', 'amy@example.com');
@@ -72,24 +72,24 @@ test('a new owner logs in through single sign-on, then manages users, tokens and
   await submitDialog(page, 'Revoke token');
   await page.getByText('read, propose').waitFor({ state: 'hidden' });
 
-  await openSettings(page, 'Alert webhooks');
-  await click('Add webhook');
-  await submitDialog(page, 'Add webhook', { 'Webhook ID': 'prod' });
+  await openSettings(page, 'Integrations');
+  await click('Add alert source');
+  await submitDialog(page, 'Add alert source', { Name: 'prod' });
   await click('Test prod');
   await submitDialog(page, 'Send test');
   await inspect('webhooks', '1 test alert queued');
-  await page.getByRole('link', { name: 'View incidents' }).click();
+  await page.getByRole('navigation').getByRole('link', { name: 'Incidents' }).click();
   await page.getByText('Test alert for webhook prod').waitFor();
 
-  await openSettings(page, 'Alert webhooks');
+  await openSettings(page, 'Integrations');
   const webhook = page.getByRole('row', { name: /^prod / });
   for (const action of ['Disable', 'Enable']) {
     await click(`${action} prod`);
-    await submitDialog(page, `${action} webhook`);
+    await submitDialog(page, `${action} alert source`);
     await webhook.getByText(`${action}d`, { exact: true }).waitFor();
   }
   await click('Remove prod');
   await inspect('remove-webhook', 'Its incidents are kept');
-  await submitDialog(page, 'Remove webhook');
+  await submitDialog(page, 'Remove alert source');
   await webhook.waitFor({ state: 'detached' });
 });

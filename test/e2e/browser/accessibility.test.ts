@@ -20,7 +20,7 @@ interface Screen {
   after?: (page: Page) => Promise<void>;
 }
 
-function listScreens(incident: string, deadLetterId: string): Screen[] {
+function listScreens(incident: string): Screen[] {
   const tabPath = (tab: string) => `/incidents/${incident}/${tab}`;
   return [
     { name: 'no-matches', path: '/incidents?q=nothing-like-this', ready: /No matching incidents/ },
@@ -36,7 +36,7 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
       },
     },
     { name: 'analytics', path: '/analytics', ready: /Best fix/ },
-    { name: 'llm-usage', path: '/settings/llm-usage', ready: /By model tier/ },
+    { name: 'llm-usage', path: '/settings/llm', ready: /By model tier/ },
     { name: 'search', path: '/knowledge/search?q=OOMKilled', ready: /best match first/ },
     {
       name: 'document',
@@ -78,21 +78,24 @@ function listScreens(incident: string, deadLetterId: string): Screen[] {
       ready: /Expired plans do not run/,
       after: (page) => page.keyboard.press('Control+k'),
     },
-    { name: 'clusters', path: '/settings/clusters', ready: /^demo$/ },
+    { name: 'integrations', path: '/settings/integrations', ready: /^1 dead letter$/ },
     { name: 'projects', path: '/settings/projects', ready: /No projects/ },
     { name: 'users', path: '/settings/users', ready: /^owner$/ },
     { name: 'tokens', path: '/settings/tokens', ready: /this session/ },
-    { name: 'webhooks', path: '/settings/webhooks', ready: /alertmanager/ },
-    { name: 'channels', path: '/settings/channels', ready: /No channels/ },
-    { name: 'connections', path: '/settings/connections', ready: /No connections/ },
     { name: 'silences', path: '/silences', ready: /No suppressed alerts/ },
     { name: 'executions', path: '/executions', ready: /No executions/ },
-    { name: 'dead-letters', path: '/settings/dead-letters', ready: /not replayed/ },
-    { name: 'dead-letter', path: `/settings/dead-letters/${deadLetterId}`, ready: /Replay original/ },
-    { name: 'settings', path: '/settings', ready: /Git repositories/ },
+    {
+      name: 'dead-letter',
+      path: '/settings/dead-letters',
+      ready: /not replayed/,
+      after: async (page) => {
+        await page.getByRole('button', { name: /^Open / }).click();
+        await page.getByLabel('Payload').waitFor();
+      },
+    },
+    { name: 'settings', path: '/settings', ready: /^Integrations$/ },
     { name: 'mode', path: '/settings/mode', ready: /No exceptions/ },
     { name: 'approvers', path: '/settings/approvers', ready: /^owner$/ },
-    { name: 'llm-settings', path: '/settings/llm', ready: /^large$/ },
     {
       name: 'freeze',
       path: '/settings/freezes',
@@ -153,12 +156,11 @@ async function inspectScreen(page: Page, name: string): Promise<string[]> {
   return found;
 }
 
-/** Sends an invalid payload and returns the ID of its dead letter. */
-async function createDeadLetter(server: DemoServer): Promise<string> {
+/** Sends an invalid payload and waits for its dead letter. */
+async function createDeadLetter(server: DemoServer): Promise<void> {
   expect(await server.sendAlert({ version: '4', alerts: 'none' })).toBe(400);
   const listDeadLetters = () => server.get<{ items: { id: string }[] }>('/api/v1/dead-letters');
   await expect.poll(async () => (await listDeadLetters()).items.length, { timeout: 120_000 }).toBe(1);
-  return (await listDeadLetters()).items[0]?.id ?? '';
 }
 
 describe('every screen', () => {
@@ -167,7 +169,8 @@ describe('every screen', () => {
     const { incident } = await server.waitForApprovalRequest();
     await server.send('POST', `/api/v1/incidents/${incident}/questions`, { text: 'Why does it restart?' });
     await addHistory(server);
-    const screens = listScreens(incident, await createDeadLetter(server));
+    await createDeadLetter(server);
+    const screens = listScreens(incident);
     const { page } = await browser.open();
     // One screen is for an unknown incident.
     allowPageErrors(page, failedRequest(404));

@@ -255,7 +255,12 @@ describe('keyboard access and permissions', () => {
       expect(await page.getByRole('button', { name }).count()).toBe(0);
     await page.getByRole('link', { name: 'Settings' }).click();
     await page.getByRole('link', { name: 'Tokens' }).waitFor();
-    expect(await page.getByRole('link', { name: /Users|Alert webhooks|Git repositories/ }).count()).toBe(0);
+    expect(await page.getByRole('link', { name: 'Users' }).count()).toBe(0);
+    await openSettings(page, 'Integrations');
+    await page.getByRole('cell', { name: 'demo', exact: true }).waitFor();
+    const sections = await page.getByRole('main').getByRole('heading', { level: 2 }).allInnerTexts();
+    expect(sections).toEqual(['Clusters', 'LLM', 'Connections']);
+    expect(await page.getByRole('button', { name: /^(Add|Set up|Test)/ }).count()).toBe(0);
     for (const path of ['mode', 'advanced/policy']) {
       await page.goto(`${server.address}/settings/${path}`);
       await page
@@ -317,15 +322,16 @@ test('a dead letter can be edited and replayed', async () => {
   const { page } = await browser.open();
   expect(await server.sendAlert({ version: '4', alerts: 'none' })).toBe(400);
   await signInToConsole(page, server);
-  await openSettings(page, 'Dead letters');
-  await page.getByRole('link', { name: /alerts/ }).click();
+  await openSettings(page, 'Integrations');
+  await page.getByRole('link', { name: '1 dead letter' }).click();
+  await page.getByRole('button', { name: /^Open / }).click();
+  await page.getByLabel('Payload').waitFor();
   allowPageErrors(page, failedRequest(400), failedRequest(422));
-  await page.getByRole('button', { name: 'Replay original' }).click();
-  await page.getByText(/Replay failed/).waitFor();
-  await page.getByRole('button', { name: 'Edit and replay' }).click();
+  await page.getByRole('button', { name: 'Replay', exact: true }).click();
+  await page.getByText('The request failed').waitFor();
   const raw = await server.get<IncidentDetails>(`/api/v1/incidents/${approvalRequest.incident}`);
   const labels = { ...raw.alerts[0]?.alert.labels, alertname: 'Corrected' };
-  await page.getByLabel('Edited payload').fill(
+  await page.getByLabel('Payload').fill(
     JSON.stringify({
       version: '4',
       groupKey: 'g',
@@ -348,6 +354,6 @@ test('a dead letter can be edited and replayed', async () => {
       ],
     }),
   );
-  await page.getByRole('button', { name: 'Replay edited payload' }).click();
+  await page.getByRole('button', { name: 'Replay', exact: true }).click();
   await page.getByText('Replayed 1 alert').waitFor();
 });

@@ -1,15 +1,8 @@
-import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createSignInCode } from '../../../src/core/platform/access/auth/tokens.ts';
 import { startHttpServer } from '../../../src/runtime/local/http/server.ts';
 import { createTestServer, tenant } from '../../support/server/test-server.ts';
-import {
-  allowPageErrors,
-  failedRequest,
-  findAccessibilityViolations,
-  getScreenshotDir,
-  setUpBrowser,
-} from './browser.ts';
+import { allowPageErrors, failedRequest, setUpBrowser } from './browser.ts';
 import { seedIncidents } from './seed-incidents.ts';
 
 /** Starts an HTTP server with `count` incidents and returns its address and a sign-in link. */
@@ -82,17 +75,10 @@ test('filters across all pages, including those not yet loaded', async () => {
   await page.getByRole('heading', { name: /\d matching\)$/ }).waitFor();
 });
 
-test('a new installation shows a checklist until the owner hides it', async () => {
+test('a new installation leads its owner to the integrations', async () => {
   const server = await startServerWithIncidents(0);
   const { page } = await browser.open();
-  await page.route('**/config.json', async (route) =>
-    route.fulfill({ json: { ...(await (await route.fetch()).json()), demo: false } }),
-  );
   await page.goto(server.signIn);
-  const step = page.getByRole('listitem').filter({ hasText: 'Receive an alert' });
-  await step.getByRole('img', { name: 'To do' }).waitFor();
-  await page.screenshot({ path: join(getScreenshotDir(), 'first-run.png') });
-  expect(await findAccessibilityViolations(page)).toEqual([]);
-  await page.getByRole('button', { name: 'Hide the checklist' }).click();
-  await step.waitFor({ state: 'hidden' });
+  await page.getByRole('link', { name: 'Connect a cluster and an alert source' }).click();
+  await page.getByRole('button', { name: 'Add alert source' }).waitFor();
 });

@@ -49,7 +49,8 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await call.getByText('Why does it restart?').waitFor();
   expect(await page.content()).not.toContain('hunter2');
 
-  await openSettings(page, 'LLM usage');
+  await openSettings(page, 'Integrations');
+  await page.getByRole('link', { name: 'Budget and usage' }).click();
   await page.getByRole('row', { name: 'cheap 1 100 20 $0.0002 $0.002 $0.0018 (90%)' }).waitFor();
   await page.getByRole('link', { name: incident }).click();
 

@@ -103,9 +103,10 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await submitDialog(page, 'Save single-approver mode');
   expect(await read('workflow')).toMatchObject({ approvals: { high: 2, critical: 1 }, singleApprover: true });
 
-  await openSettings(page, 'LLM');
+  await openSettings(page, 'Integrations');
   await click('Test strong');
   await see('large answered a test call');
+  await page.getByRole('link', { name: 'Budget and usage' }).click();
   await click('Edit tasks and data');
   await page.getByRole('checkbox', { name: 'Draft runbooks' }).uncheck();
   await page.getByRole('radio', { name: 'Never sent' }).check();
@@ -132,10 +133,11 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   const server = await startDemoServer();
   const { page } = await browser.open();
   const { click, see, fill, choose, inspect } = drive(page);
+  const waitForRemoval = (name: string) => page.getByRole('cell', { name, exact: true }).waitFor({ state: 'detached' });
   await signInToConsole(page, server);
 
   const target = await serve(({ url }, response) => response.writeHead(url === '/health' ? 200 : 404).end());
-  await openSettings(page, 'Connections');
+  await openSettings(page, 'Integrations');
   await click('Add credential');
   await choose('Type', 'token');
   await submitDialog(page, 'Add credential', { Name: 'flags-token', Value: 'planted' });
@@ -154,12 +156,11 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   await inspect('connections');
   await click('Remove flags');
   await submitDialog(page, 'Remove connection');
-  await see('No connections');
+  await waitForRemoval('flags');
 
   const host = await startGitHost('deploy', { 'overlays/prod/kustomization.yaml': '' });
   onTestFinished(host.stop);
   const mapping = 'cluster=prod,namespace=shop,path=overlays/';
-  await openSettings(page, 'Git repositories');
   await click('Add repository');
   await submitDialog(page, 'Add repository', {
     Name: 'deploy',
@@ -177,11 +178,10 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   await inspect('repositories');
   await click('Remove deploy');
   await submitDialog(page, 'Remove repository');
-  await see('No repositories');
+  await waitForRemoval('deploy');
 
   // An evidence source is tested at once, and its credential is not sent to a new address.
   const prometheus = await startFakePrometheus([]);
-  await openSettings(page, 'Evidence sources');
   await click('Add evidence source');
   await submitDialog(page, 'Add evidence source', { Name: 'metrics', URL: prometheus.url, Credential: 'planted' });
   await see('can read metrics');
@@ -196,17 +196,17 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   await inspect('evidence-sources');
   await click('Remove metrics');
   await submitDialog(page, 'Remove evidence source');
-  await see('No evidence sources');
+  await waitForRemoval('metrics');
 
   const receiver = await startReceiver();
-  await openSettings(page, 'Channels');
   await click('Add channel');
   await choose('Type', 'teams');
   await submitDialog(page, 'Add channel', { Name: 'ops', 'Workflows webhook URL': receiver.url });
   await click('Test ops');
   await see('Last delivered');
   await click('Edit ops');
-  await submitDialog(page, 'Save channel', { Events: 'none' });
+  for (const box of await page.getByRole('dialog').getByRole('checkbox').all()) await box.uncheck();
+  await submitDialog(page, 'Update ops');
   await see('escalation chains only');
   receiver.reply.status = 404;
   await click('Test ops');
@@ -222,7 +222,7 @@ test('an owner sets up and tests a connection, repository, evidence source, chan
   await submitDialog(page, 'Create tenant', { Name: 'acme', 'User ID of the first owner': 'ana' });
   await see('/sign-in#');
   await inspect('projects');
-  await openSettings(page, 'Clusters');
+  await openSettings(page, 'Integrations');
   await page.getByRole('row', { name: 'FINANCE' }).getByRole('button', { name: 'Test demo' }).click();
   await see('executor: can read workloads');
 }, 300_000);

@@ -37,6 +37,8 @@ spec:
           args: [start]
           env:
             - { name: MENDGATE_CONFIG, value: /etc/mendgate/config/mendgate.yaml }
+            # The console shows commands for this release.
+            - { name: MENDGATE_HELM_RELEASE, value: {{ printf "%s/%s" .Release.Namespace .Release.Name | quote }} }
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}

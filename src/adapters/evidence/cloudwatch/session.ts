@@ -57,11 +57,7 @@ export function openSession(access: SessionAccess, budget: Pick<SignalBudget, 'c
 }
 
 function toError(error: unknown, subject: string, action: string): MendgateError {
-  const mapped = mapClusterAccessError(
-    error,
-    subject,
-    `Allow ${action} for the reader identity. See docs/guides/evidence-sources.md.`,
-  );
+  const mapped = mapClusterAccessError(error, subject, `Allow ${action} for the reader identity.`);
   const awsError = getAwsErrorName(error);
   // Here, `Throttled` means that Mendgate's own limit was reached.
   if (mapped.code === 'Throttled') return new MendgateError('Unavailable', mapped.message, mapped.hint, { awsError });

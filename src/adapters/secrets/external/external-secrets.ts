@@ -5,7 +5,7 @@ import type { ExternalSecret, ExternalSecrets } from '../../../core/platform/por
 import { fetchText } from '../../shared/http.ts';
 
 const limits = { maxBytes: 256 * 1024, timeoutMs: 10_000 };
-const hint = 'See "External stores" in docs/guides/connections.md.';
+const hint = "Check the store's address and login in the server's variables, such as VAULT_ADDR.";
 
 const optional = z.string().optional();
 const VaultConfig = z

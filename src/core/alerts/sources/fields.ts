@@ -5,7 +5,7 @@ import { type Instant, toInstant } from '../../../contracts/common/time.ts';
 import { foldName } from '../labels.ts';
 import { alertLimits, parseAlertTime } from '../normalize.ts';
 
-const hint = 'Correct the listed fields and retry. docs/reference/alerts.md describes the payloads.';
+const hint = 'Correct the listed fields and retry.';
 
 /** A template variable that the sender did not replace: `$HOSTNAME`, `$TAGS[env]`, `{Tags}` or `{{ state }}`. */
 const placeholder = /^(\$[A-Z_]+(\[[^\]]*\])?|\{[A-Z]\w+\}|\{\{[^{}]*\}\})$/;

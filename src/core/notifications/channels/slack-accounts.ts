@@ -62,7 +62,7 @@ export async function recordSlackEvent(
 
 /** The code is not part of the URL: a link that someone forwards must not be able to link their account to yours. */
 export function explainLinking({ site }: Pick<Ports, 'site'>, outcome: string, code: string): SlackReply {
-  const page = `${site.getConfig().url?.replace(/\/$/, '') ?? ''}/settings/channels`;
+  const page = `${site.getConfig().url?.replace(/\/$/, '') ?? ''}/settings/integrations`;
   const lines = [
     `${outcome}: your Slack account is not linked to a Mendgate user.`,
     `Open ${page}, choose "Link Slack account" and enter this code within ${codeMinutes} minutes. Then try again.`,

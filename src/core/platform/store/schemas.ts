@@ -349,7 +349,7 @@ export class UnreadableItemError extends MendgateError {
     super(
       'Internal',
       `the stored record ${pk} ${sk} (${type} version ${v}) cannot be read: ${reason}`,
-      'See "Unreadable records" in docs/guides/back-up.md.',
+      'Run `mendgate doctor` to list the damaged records, and restore a backup.',
     );
   }
 }

@@ -91,11 +91,7 @@ function assertStorable(manifest: ServiceManifest): void {
   if ([manifest, ...probes].some(({ timeoutSeconds = 0 }) => timeoutSeconds > limits.timeoutSeconds))
     throw reject(`a timeout above ${limits.timeoutSeconds} seconds`, 'Lower timeoutSeconds.');
   const exposed = manifest.services.find((service) => findLiteralCredential(listProbes(service)));
-  if (exposed)
-    throw reject(
-      `a credential, and ${exposed.name} has one`,
-      `Replace it with \${secret:NAME}. See docs/guides/service-probes.md.`,
-    );
+  if (exposed) throw reject(`a credential, and ${exposed.name} has one`, `Replace it with \${secret:NAME}.`);
 }
 
 /** Deletes a manifest. The next sweep has its alerts resolved and its reports deleted. */

@@ -8,13 +8,12 @@ import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { LlmUsageReport } from '../../src/contracts/api/llm.ts';
 import { connectionTestId, type LlmTotals } from '../../src/contracts/llm/call.ts';
-import { useLlmUsage } from '../api/llm.ts';
+import { useReport } from '../api/analytics.ts';
 import { DataTable } from '../components/data-table.tsx';
 import { RouterLink } from '../components/router-link.tsx';
-import { EmptyState, QueryContent, Section } from '../components/section.tsx';
+import { QueryContent, Section } from '../components/section.tsx';
 import { formatCost, formatCount, formatPercent, formatUsd, pluralize } from '../view-models/format.ts';
 import { BudgetBars } from './calls.tsx';
-import { LlmSetupHint } from './reasoning.tsx';
 
 const periods = [
   { id: '1', text: 'Today' },
@@ -24,46 +23,26 @@ const periods = [
 ];
 
 /** Reports tokens and cost by tier, incident and day, compared with using the strong model for every call. */
-export function LlmUsagePage(): ReactNode {
+export function LlmUsage(): ReactNode {
   const [days, setDays] = useState('7');
-  const query = useLlmUsage(days);
+  const query = useReport('get-llm-usage', { query: { days } });
+  const period = (
+    <SegmentedControl
+      label="Period"
+      options={periods}
+      selectedId={days}
+      onChange={({ detail }) => setDays(detail.selectedId)}
+    />
+  );
   return (
-    <SpaceBetween size="l">
-      <Header
-        variant="h1"
-        description={
-          <>
-            Costs are estimated from the prices in the{' '}
-            <RouterLink href="/settings/advanced/llm" variant="primary">
-              LLM settings
-            </RouterLink>
-            . Days are in UTC.
-          </>
-        }
-        actions={
-          <SegmentedControl
-            label="Period"
-            options={periods}
-            selectedId={days}
-            onChange={({ detail }) => setDays(detail.selectedId)}
-          />
-        }
-      >
-        LLM usage
+    <>
+      <Header description="Costs are estimated from the prices in the llm setting. Days are in UTC." actions={period}>
+        Usage
       </Header>
-      <LlmSetupHint />
       <QueryContent query={query} label="LLM usage" lines={8}>
-        {(report) =>
-          report.usage.total.calls === 0 ? (
-            <Container>
-              <EmptyState title="No LLM calls in this period">Rule-based diagnosis uses no tokens.</EmptyState>
-            </Container>
-          ) : (
-            <Report report={report} />
-          )
-        }
+        {(report) => (report.usage.total.calls === 0 ? 'No LLM calls in this period.' : <Report report={report} />)}
       </QueryContent>
-    </SpaceBetween>
+    </>
   );
 }
 
@@ -94,10 +73,7 @@ function Report({ report: { usage, budget, days, incidents } }: { report: LlmUsa
         />
       </Container>
       {days[0] && (
-        <Section
-          title="Today's budget"
-          description="When either limit is reached, incidents get the rule-based result."
-        >
+        <Section title="Today's budget">
           <BudgetBars used={days[0].usage.total} limit={budget.perDay} />
         </Section>
       )}

@@ -1,0 +1,105 @@
+import Button from '@cloudscape-design/components/button';
+import Header from '@cloudscape-design/components/header';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import { useBacklog } from '../api/queries.ts';
+import { useNotifications } from '../app/notifications.tsx';
+import { isOwner, useCurrentUser, useSiteConfig } from '../app/session.ts';
+import { confirm } from '../components/form-dialog.tsx';
+import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
+import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
+import { Message } from '../components/untrusted-text.tsx';
+import { alertSourceIntegration } from './alert-sources.tsx';
+import { channelIntegration, slackAccountIntegration } from './channels.tsx';
+import { connectionIntegration, credentialIntegration } from './connections.ts';
+import { awsIntegration, clusterIntegration, emailIntegration, llmIntegration, ssoIntegration } from './deployed.tsx';
+import { editItem, explainSetup } from './dialogs.tsx';
+import { evidenceSourceIntegration } from './evidence-sources.ts';
+import type { Integration, Item } from './integration.ts';
+import { repositoryIntegration } from './repositories.ts';
+
+/** In the order in which a team usually needs them. */
+const integrations: Integration[] = [
+  clusterIntegration,
+  alertSourceIntegration,
+  channelIntegration,
+  slackAccountIntegration,
+  emailIntegration,
+  ssoIntegration,
+  llmIntegration,
+  evidenceSourceIntegration,
+  awsIntegration,
+  repositoryIntegration,
+  connectionIntegration,
+  credentialIntegration,
+];
+
+/** Lists everything that Mendgate connects to, as far as the user may read it. */
+export function IntegrationsPage(): ReactNode {
+  const me = useCurrentUser();
+  return (
+    <div className="mg-stack">
+      <Header variant="h1">Integrations</Header>
+      {integrations
+        .filter(({ isVisible }) => isVisible?.(me) ?? true)
+        .map((integration) => (
+          <IntegrationSection key={integration.title} {...integration} />
+        ))}
+    </div>
+  );
+}
+
+function IntegrationSection({ title, noun, description, testsOnSave, load }: Integration): ReactNode {
+  const [secret, showSecret] = useState<NewSecret>();
+  const [showsBuiltIn, setShowsBuiltIn] = useState(false);
+  const context = { me: useCurrentUser(), site: useSiteConfig(), notify: useNotifications().notify, showSecret };
+  const { data, error } = useQuery({ queryKey: ['integrations', title], queryFn: () => load(context) });
+  const client = useQueryClient();
+  // One section's form can offer the items of another, such as credentials.
+  const refetch = () => client.invalidateQueries({ queryKey: ['integrations'] });
+  const { items = [], add, actions, test = false } = data ?? {};
+  const shown = items.filter(({ isBuiltIn }) => showsBuiltIn || !isBuiltIn);
+  const canEdit = isOwner(context.me);
+  const addLabel = `${Array.isArray(add) ? 'Set up' : 'Add'} ${noun}`;
+  const addDialog = Array.isArray(add)
+    ? explainSetup(addLabel, add)
+    : add && editItem(add, { title: addLabel, items, testsOnSave });
+  const listActions = ({ name, edit, remove, actions }: Item): Dialogs => ({
+    ...actions,
+    ...(canEdit && edit && { Edit: editItem(edit, { title: `Update ${name}`, name, items, testsOnSave }) }),
+    ...(canEdit && remove && { Remove: confirm(`Remove ${noun}`, remove.warning, remove.submit) }),
+  });
+  return (
+    <ResourceTable
+      title={title}
+      description={description}
+      notice={secret && <SecretAlert secret={secret} onDismiss={() => showSecret(undefined)} />}
+      query={{ data: data && shown, error, refetch }}
+      getName={({ name }) => name}
+      columns={{
+        Name: ({ name }) => name,
+        Details: ({ details }) => details.filter(Boolean).join(' · '),
+        Status: (item) => <ItemStatus targets={[`${noun} ${item.name}`]} {...item} />,
+      }}
+      create={{ ...actions, ...(canEdit && addDialog && { [addLabel]: addDialog }) }}
+      test={test}
+      edit={listActions}
+    >
+      {data && shown.length === 0 && <StatusIndicator type="not-started">None added</StatusIndicator>}
+      {shown.length < items.length && (
+        <Button variant="link" onClick={() => setShowsBuiltIn(true)}>
+          Show {items.length - shown.length} built-in
+        </Button>
+      )}
+    </ResourceTable>
+  );
+}
+
+function ItemStatus({ status = ['info', 'Configured'], targets }: Item): ReactNode {
+  const { unreadableTargets = [], openCircuits = [] } = useBacklog().data ?? {};
+  const problems = [...unreadableTargets, ...openCircuits.map(({ target }) => ({ target, reason: 'Not responding' }))];
+  const problem = problems.find(({ target }) => targets?.includes(target));
+  const [type, text] = problem ? (['error', problem.reason] as const) : status;
+  return <StatusIndicator type={type}>{typeof text === 'string' ? <Message text={text} /> : text}</StatusIndicator>;
+}
