@@ -6,8 +6,7 @@ import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
 import { useFullList } from '../api/full-list.ts';
 import { useNotifications } from '../app/notifications.tsx';
-import { canApprove, useSiteConfig } from '../app/session.ts';
-import type { TableHeading } from '../components/data-table.tsx';
+import { useSiteConfig } from '../app/session.ts';
 import { confirm, type Field, FormDialog, type FormValues, splitList } from '../components/form-dialog.tsx';
 import { type Dialogs, ResourceTable } from '../components/resource-table.tsx';
 import { type NewSecret, SecretAlert } from '../components/secret-alert.tsx';
@@ -23,17 +22,8 @@ const signInLabels: Record<SignInState, string> = {
 const linkNote = 'For plans that need several approvers, an approval through this link also counts as yours.';
 
 /** Lets owners add, edit and remove users. */
-export const UsersPage = (): ReactNode => (
-  <UserTable
-    variant="h1"
-    title="Users"
-    description="Viewers read, approvers also decide on plans, and owners also administer Mendgate."
-  />
-);
-
-/** Manages all users, or only those who can approve. */
-export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyApprovers?: boolean }): ReactNode {
-  const { data, error, refetch } = useFullList('list-users');
+export function UsersPage(): ReactNode {
+  const query = useFullList('list-users');
   const { signIn } = useSiteConfig();
   const [secret, setSecret] = useState<NewSecret>();
   const showLink = ({ user, link }: SignInLink) =>
@@ -48,27 +38,30 @@ export function UserTable({ onlyApprovers, ...heading }: TableHeading & { onlyAp
   };
   async function add({ users, role, projects }: FormValues): Promise<void> {
     const links: Record<string, string> = {};
+    let warning: string | undefined;
     try {
       for (const user of parseUsers(users)) {
-        const created = await api.call('add-user', {
-          body: { ...user, roles: [role as Role], projects: splitList(projects) },
-        });
+        const body = { ...user, roles: [role as Role], projects: splitList(projects) };
+        const created = await api.call('add-user', { body });
         if (created.signIn) links[user.id] = created.signIn.link;
-        if (user.id === parseUsers(users).at(-1)?.id) showWarning(created);
+        warning = created.warning;
       }
+      showWarning({ warning });
     } finally {
       // If one user is refused, those before it still need their links.
       if (Object.keys(links).length > 0) setSecret({ title: 'Sign-in links', note: linkNote, values: links });
-      await refetch();
+      await query.refetch();
     }
   }
-  const fields = [buildUsersField(data ?? []), ...listAccessFields(onlyApprovers ? 'approver' : 'viewer')];
+  const fields = [buildUsersField(query.data ?? []), ...listAccessFields('viewer')];
   return (
     <ResourceTable
-      {...heading}
+      variant="h1"
+      title="Users"
+      description="Viewers read, approvers also decide on plans, and owners also administer Mendgate."
       empty="No users"
       notice={secret && <SecretAlert secret={secret} onDismiss={() => setSecret(undefined)} />}
-      query={{ data: onlyApprovers ? data?.filter(canApprove) : data, error, refetch }}
+      query={query}
       getName={({ id }) => id}
       columns={{
         ID: (user) => user.id,

@@ -46,7 +46,10 @@ export const awsIntegration: Integration = {
         const { items } = await api.call('check-alert-coverage', { body: {} });
         const missed = items.filter(({ resource }) => resource === undefined);
         if (missed.length === 0) return [{ ok: true, message: `Alarms read and located: ${items.length}` }];
-        return missed.map(({ origin, name, missing }) => ({ ok: false, message: `${name ?? origin}: ${missing[0]}` }));
+        return missed.map(({ origin, name, missing }) => ({
+          ok: false,
+          message: `${name ?? origin}: ${missing.join(' ')}`,
+        }));
       },
     };
   },

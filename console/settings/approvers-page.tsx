@@ -1,8 +1,6 @@
 import type { ReactNode } from 'react';
 import { WorkflowSettings } from '../../src/contracts/config/settings.ts';
 import { Risk } from '../../src/contracts/remediation/plan.ts';
-import { UserTable } from '../access/users-page.tsx';
-import { isOwner, useCurrentUser } from '../app/session.ts';
 import { FieldSection, numberField, SettingFormPage } from './setting-form.tsx';
 
 const riskLabels: Record<Risk, string> = {
@@ -17,14 +15,13 @@ const singleApproverChoices = [
   { value: 'on', label: 'On', description: 'The only approver can approve any plan alone, including their own.' },
 ];
 
-/** Edits who can approve plans, and how many approvals a plan needs. */
+/** Edits how many approvals a plan needs. */
 export function ApproversPage(): ReactNode {
-  const canListUsers = isOwner(useCurrentUser());
   return (
     <SettingFormPage
       name="workflow"
       title="Approvers"
-      description="Approvers and owners can approve plans. Service tokens cannot."
+      description="Users with the role approver or owner can approve plans. Service tokens cannot."
     >
       {(form) => (
         <>
@@ -53,7 +50,6 @@ export function ApproversPage(): ReactNode {
             ]}
             toChanges={({ single }) => ({ singleApprover: single === 'on' })}
           />
-          {canListUsers && <UserTable title="Who can approve" onlyApprovers />}
         </>
       )}
     </SettingFormPage>

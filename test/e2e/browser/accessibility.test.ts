@@ -95,7 +95,7 @@ function listScreens(incident: string): Screen[] {
     },
     { name: 'settings', path: '/settings', ready: /^Integrations$/ },
     { name: 'mode', path: '/settings/mode', ready: /No exceptions/ },
-    { name: 'approvers', path: '/settings/approvers', ready: /^owner$/ },
+    { name: 'approvers', path: '/settings/approvers', ready: /Required approvals/ },
     {
       name: 'freeze',
       path: '/settings/freezes',
