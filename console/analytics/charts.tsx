@@ -6,7 +6,7 @@ import LineChart from '@cloudscape-design/components/line-chart';
 import type { ReactNode } from 'react';
 import { type MetricsReport, Phase } from '../../src/contracts/api/analytics.ts';
 import { formatRate, formatSeconds, type KeyMetric } from '../../src/contracts/learning/format.ts';
-import { useLlmUsage } from '../api/llm.ts';
+import { useReport } from '../api/analytics.ts';
 import { EmptyState, QueryContent, Section } from '../components/section.tsx';
 import { formatCost, formatUsd } from '../view-models/format.ts';
 
@@ -158,7 +158,7 @@ export function CalibrationChart({ report: { calibration } }: ChartProps): React
 
 /** Charts the daily cost of each model tier. */
 export function CostChart({ days }: { days: string }): ReactNode {
-  const query = useLlmUsage(days);
+  const query = useReport('get-llm-usage', { query: { days } });
   return (
     <Section title="LLM cost" description="Actual calls per UTC day, whichever history is selected.">
       <QueryContent query={query} label="LLM cost">

@@ -8,7 +8,7 @@ export interface SetupStep {
   code?: string;
 }
 
-type Installation = Pick<SiteConfig, 'mode' | 'url' | 'command' | 'helm'>;
+type Installation = Pick<SiteConfig, 'mode' | 'url' | 'command' | 'helm' | 'hasConfigFile'>;
 
 /** Returns the invocation of the CLI that has the server's data directory, and therefore needs no login. */
 export const getHostCommand = ({ helm, command = 'npx mendgate' }: Installation): string =>
@@ -34,8 +34,12 @@ function configure(site: Installation, props: string, options: Record<string, st
       { text: 'Upgrade the release from your clone, and keep the values in your values file.', code },
     ];
   }
+  if (site.hasConfigFile) {
+    const code = entries.map(([key, value]) => `${key}: ${value}`).join('\n');
+    return [...secrets, { text: "Set these in the server's configuration file, and restart it.", code }];
+  }
   const flags = entries.map(([key, value]) => `--${key.replace(/[A-Z]/g, '-$&').toLowerCase()} ${value}`).join(' ');
-  const text = 'Restart the server with these options besides its present ones, or add them to its configuration file.';
+  const text = 'Stop the server, and start it with these options in addition to its present ones.';
   return [...secrets, { text, code: `${getHostCommand(site)} start ${flags}` }];
 }
 

@@ -240,7 +240,7 @@ function toServerOptions(options: StartOptions, session: Session): ServerOptions
     },
     metricsToken: process.env.MENDGATE_METRICS_TOKEN,
     command: session.commandPrefix,
-    ...(namespace && release && { helm: { namespace, release } }),
+    installation: { hasConfigFile: !!options.config, ...(namespace && release && { helm: { namespace, release } }) },
     print: printLine,
     onError: (context, error) => printStderr(`${context}: ${toMendgateError(error).message}`),
   };

@@ -48,6 +48,8 @@ export const SiteConfig = z.strictObject({
   llm: z.boolean().optional(),
   /** In local mode, the invocation of the CLI on the server's host, such as `npx mendgate`. */
   command: z.string().optional(),
+  /** Whether a local server reads its options from a file. */
+  hasConfigFile: z.boolean().optional(),
   /** Set if the Helm chart installed the server. */
   helm: z.strictObject({ release: z.string(), namespace: z.string() }).optional(),
   signIn: SignInMethod,

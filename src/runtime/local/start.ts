@@ -100,7 +100,8 @@ export interface StartOptions extends EmailOptions {
   url?: string;
   /** CLI invocation to use in suggested commands, such as `npx mendgate`. */
   command: string;
-  helm?: SiteConfig['helm'];
+  /** Decides which commands the console shows. */
+  installation?: Pick<SiteConfig, 'helm' | 'hasConfigFile'>;
   metricsToken?: string | undefined;
   /** Nothing is logged by default. */
   log?: Log;
@@ -203,7 +204,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       mode: 'local',
       demo: options.demo,
       command: options.command,
-      ...(options.helm && { helm: options.helm }),
+      ...options.installation,
       ...(llm.models !== undefined && { llm: true }),
       signIn: { kind: 'link', ...(hasEmail && { email: true }), ...(sso && { sso: true }) },
       webSocketPath: '/live',

@@ -20,6 +20,7 @@ test.each([
 test.each([
   ['a clone', clone, `npx mendgate --data /srv/data start --url PUBLIC_URL --smtp smtp://USER@HOST:587 --email-from`],
   ['the Helm chart', { ...helm, url }, `sre deploy/helm/mendgate -n tools --reuse-values --set config.url=${url} `],
+  ['a service', { ...clone, hasConfigFile: true }, 'smtp: smtp://USER@HOST:587\nemailFrom: SENDER_ADDRESS'],
   ['AWS', aws, "emailFrom: 'SENDER_ADDRESS',"],
 ] as const)('email is set up in the way of %s', (_, site, code) => {
   expect(setupSteps.email(site).at(-1)?.code).toContain(code);
