@@ -95,7 +95,7 @@ export const emailIntegration: Integration = {
   noun: 'email',
   description: 'Sends approval requests to approvers.',
   isVisible: isOwner,
-  async load({ me: { email }, site }) {
+  async load({ site }) {
     const add = setupSteps.email(site);
     if (site.signIn.kind === 'oidc')
       return {
@@ -103,6 +103,8 @@ export const emailIntegration: Integration = {
         add,
       };
     async function test() {
+      // The cached user can predate a change of the address.
+      const { email } = await api.call('get-me');
       if (!email) return [{ ok: false, message: 'Add your own email address under Settings > Users first.' }];
       await api.call('request-sign-in-email', { body: { email } });
       return [{ ok: true, message: `Requested a sign-in link for ${email}. If none arrives, read the server's log.` }];

@@ -21,7 +21,7 @@ export type DeadLetterList = z.infer<typeof DeadLetterList>;
 nameSchema({ DeadLetterList }, 'A page of dead letters, newest first.');
 
 /** A dead letter with its redacted payload as text. `text` is null if the payload is no longer stored. */
-export const DeadLetterDetails = DeadLetter.extend({
+const DeadLetterDetails = DeadLetter.extend({
   text: z.string().nullable(),
   /** Set if `text` is only the start of the payload. A replay without a body uses all of it. */
   truncated: z.literal(true).optional(),
