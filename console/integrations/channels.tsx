@@ -44,7 +44,8 @@ export const channelIntegration: Integration = {
       },
     })),
     add: buildForm(context),
-    test: async (channel) => [await api.call('test-channel', { params: { channel } })],
+    // The status shows the result.
+    test: (channel) => api.call('test-channel', { params: { channel } }).then(() => []),
   }),
 };
 
