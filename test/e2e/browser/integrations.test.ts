@@ -68,7 +68,7 @@ test('an owner follows the guide "Set up a team" in the console', async () => {
   const [url = '', secret] = await page.locator('.mg-copyable code').allInnerTexts();
   const delivery = await fetch(url, {
     method: 'POST',
-    headers: { authorization: `Bearer ${secret}` },
+    headers: { authorization: `Bearer ${secret}`, 'content-type': 'application/json' },
     body: '{"alerts": 1}',
   });
   expect(delivery.status, 'the secret is accepted, and the payload is not').toBe(400);
