@@ -1,6 +1,5 @@
 import Button from '@cloudscape-design/components/button';
 import Container from '@cloudscape-design/components/container';
-import CopyToClipboard from '@cloudscape-design/components/copy-to-clipboard';
 import Link from '@cloudscape-design/components/link';
 import { type ReactNode, useState } from 'react';
 import { type IncidentDetails, listWaitingPlans } from '../../src/contracts/api/incidents.ts';
@@ -10,6 +9,7 @@ import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
 import { Exhibits } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel, Status } from '../components/labels.tsx';
+import { Command } from '../components/command.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
@@ -166,16 +166,3 @@ const MoreLines = ({ label, lines }: { label: string; lines: readonly string[] }
       </dd>
     </dl>
   );
-
-const Command = ({ command }: { command: string }): ReactNode => (
-  <div className="mg-copyable">
-    <code>{command}</code>
-    <CopyToClipboard
-      variant="icon"
-      textToCopy={command}
-      copyButtonAriaLabel={`Copy ${command}`}
-      copySuccessText="Copied"
-      copyErrorText="Failed to copy"
-    />
-  </div>
-);

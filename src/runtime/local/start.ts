@@ -100,6 +100,8 @@ export interface StartOptions extends EmailOptions {
   url?: string;
   /** CLI invocation to use in suggested commands, such as `npx mendgate`. */
   command: string;
+  /** Decides which commands the console shows. */
+  installation?: Pick<SiteConfig, 'helm' | 'hasConfigFile'>;
   metricsToken?: string | undefined;
   /** Nothing is logged by default. */
   log?: Log;
@@ -201,6 +203,8 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     let siteInfo: SiteConfig = {
       mode: 'local',
       demo: options.demo,
+      command: options.command,
+      ...options.installation,
       ...(llm.models !== undefined && { llm: true }),
       signIn: { kind: 'link', ...(hasEmail && { email: true }), ...(sso && { sso: true }) },
       webSocketPath: '/live',
