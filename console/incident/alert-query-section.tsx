@@ -9,7 +9,7 @@ import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { MetricChart } from '../../src/contracts/diagnosis/impact.ts';
 import { Section } from '../components/section.tsx';
 import { Message, TextBlock } from '../components/untrusted-text.tsx';
-import { listAlertQueries, selectSymptomMetric, toQueryChart } from '../view-models/incident-chart.ts';
+import { listAlertQueries, toQueryChart } from '../view-models/incident-chart.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { MetricFigure } from './incident-chart.tsx';
 
@@ -17,7 +17,7 @@ import { MetricFigure } from './incident-chart.tsx';
 export function AlertQuerySection({ details }: { details: IncidentDetails }): ReactNode {
   const queries = listAlertQueries(details);
   if (queries.length === 0) return null;
-  const shown = selectSymptomMetric(details)?.query;
+  const shown = details.reading?.query?.alert;
   return (
     <Section title={queries.length === 1 ? 'Alert query' : 'Alert queries'} description="At the time of the diagnosis.">
       <SpaceBetween size="l">
@@ -26,7 +26,7 @@ export function AlertQuerySection({ details }: { details: IncidentDetails }): Re
           return (
             <SpaceBetween key={alert} size="xs">
               {result && (
-                <QueryResult title={title} result={result} chart={query === shown ? undefined : toQueryChart(query)} />
+                <QueryResult title={title} result={result} chart={alert === shown ? undefined : toQueryChart(query)} />
               )}
               {gap !== undefined && (
                 <StatusIndicator type="warning">

@@ -3,7 +3,6 @@ import { lazy, type ReactNode, Suspense } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AnalysisResult, Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { formatTarget } from '../view-models/format.ts';
-import { selectSymptomMetric } from '../view-models/incident-chart.ts';
 import { MetricFigure } from './incident-chart.tsx';
 
 const GraphFigure = lazy(() => import('./graph-figure.tsx').then((module) => ({ default: module.GraphFigure })));
@@ -19,12 +18,12 @@ export function FindingFigures({ finding, details }: { finding: Finding; details
     ({ analysis, graph, chart }) => (graph ?? chart) && keys.includes(toKey(analysis)),
   );
   const { graph, chart, relatedCharts = [] } = record ?? {};
-  const shown = selectSymptomMetric(details)?.chart;
+  const shown = details.reading?.query ? undefined : details.reading?.chart;
   return (
     <Suspense fallback={<Spinner />}>
       {graph && <GraphFigure graph={graph} />}
       {[chart, ...relatedCharts].map(
-        (item) => item && item !== shown && <MetricFigure key={item.title} chart={item} />,
+        (item) => item && item.title !== shown?.title && <MetricFigure key={item.title} chart={item} />,
       )}
     </Suspense>
   );

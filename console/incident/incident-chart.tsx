@@ -3,7 +3,6 @@ import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
 import { LoadingSkeleton, Section } from '../components/section.tsx';
 import { useNowInstant } from '../components/time.tsx';
-import { formatTimestamp } from '../view-models/format.ts';
 import { buildIncidentChart } from '../view-models/incident-chart.ts';
 
 /** The chart library is large, so it loads with the first chart. */
@@ -13,13 +12,9 @@ export const MetricFigure = lazy(() => import('./metric-figure.tsx').then((m) =>
 export function IncidentChart({ details, log }: { details: IncidentDetails; log: readonly AuditEntry[] }): ReactNode {
   const picture = buildIncidentChart(details, log, useNowInstant());
   if (picture === undefined) return null;
-  const { chart, marks, measuredUntil } = picture;
-  const description =
-    measuredUntil === undefined
-      ? 'No metric is stored for this incident, so the line shows when its alerts fired.'
-      : `The metric was read for the diagnosis, and ends at ${formatTimestamp(new Date(measuredUntil * 1000).toISOString())}.`;
+  const { chart, marks } = picture;
   return (
-    <Section title="Symptom over time" description={description}>
+    <Section title="Symptom over time">
       <Suspense fallback={<LoadingSkeleton label="the chart" lines={6} />}>
         <MetricFigure chart={chart} marks={marks} />
       </Suspense>

@@ -58,17 +58,6 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           <span className="mg-secondary">
             opened <Time at={incident.openedAt} />
             {incident.flapping && ', flapping'}
-            {details.checks && (
-              <>
-                {' '}
-                · Checked <Time at={details.checks.lastAt} />
-              </>
-            )}
-            {details.checks?.nextAt && details.checks.nextAt > now && (
-              <>
-                , next <Time at={details.checks.nextAt} />
-              </>
-            )}
             {incident.assignee && <InlineText text={` · Assigned to ${incident.assignee}`} />}
             {incident.acknowledged && <InlineText text={` · Acknowledged by ${incident.acknowledged.by}`} />}
           </span>
@@ -130,6 +119,17 @@ function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLl
           </strong>
         )}
       </dd>
+      {overview.now && (
+        <>
+          <dt>Now</dt>
+          <dd>
+            <Message text={overview.now.text} />{' '}
+            <span className="mg-secondary">
+              Read <Time at={overview.now.at} />
+            </span>
+          </dd>
+        </>
+      )}
       <dt>Why</dt>
       <dd>
         <Message text={why} maxLength={1000} />{' '}

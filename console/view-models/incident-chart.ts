@@ -5,7 +5,6 @@ import type { ChangeView } from '../../src/contracts/changes/report.ts';
 import { compareByTime, toMillis } from '../../src/contracts/common/time.ts';
 import type { MetricChart } from '../../src/contracts/diagnosis/impact.ts';
 import type { AuditEntry } from '../../src/contracts/incidents/audit-log.ts';
-import { formatTarget } from './format.ts';
 
 /** An event on the time axis of a chart. */
 export interface Mark {
@@ -47,33 +46,6 @@ export function toQueryChart({ title, result }: AlertQuery): MetricChart | undef
     })),
     reference: threshold && { name: `Alerts at ${threshold.operator}`, value: threshold.value },
   };
-}
-
-const getLastTime = (chart: MetricChart | undefined): number =>
-  Math.max(0, ...(chart?.series ?? []).map(({ samples }) => samples.at(-1)?.[0] ?? 0));
-
-/**
- * Selects the metric that shows the symptom best: what an alert measures, or else the latest metric of the
- * first finding's object. `query` is set for the former.
- */
-export function selectSymptomMetric(
-  details: Pick<IncidentDetails, 'incident' | 'evidence' | 'findings'>,
-): { chart: MetricChart; query?: AlertQuery } | undefined {
-  const measured = listAlertQueries(details).flatMap((query) => {
-    const chart = toQueryChart(query);
-    return chart ? { chart, query } : [];
-  });
-  const [finding] = details.incident.diagnosis?.findings ?? [];
-  // After failed attempts, the finding can be a conclusion from them, which has no metric of its own.
-  const figures =
-    finding &&
-    details.findings
-      .filter(({ analysis, chart }) => chart && formatTarget(analysis.object) === formatTarget(finding.object))
-      .sort((a, b) => getLastTime(b.chart) - getLastTime(a.chart))[0];
-  // Related charts go from the demand to what callers notice: latency, and then failures.
-  const chart = figures?.relatedCharts?.at(-1) ?? figures?.chart;
-  // The status of an object says little more than that the alert fires.
-  return measured.find(({ query }) => !query.result?.rule.isObjectStatus) ?? (chart ? { chart } : measured[0]);
 }
 
 const isFiringAfter: Partial<Record<AuditEntry['event'], boolean>> = {
@@ -170,20 +142,25 @@ export function buildIncidentChart(
   details: IncidentDetails,
   log: readonly AuditEntry[],
   now: string,
-): { chart: MetricChart; marks: Mark[]; measuredUntil?: number } | undefined {
+): { chart: MetricChart; marks: Mark[] } | undefined {
   const counts = countFiringAlerts(details.alerts, log);
-  const metric = selectSymptomMetric(details)?.chart;
+  const { query, chart } = details.reading ?? {};
+  const metric = query ? toQueryChart(query) : chart;
   const times = (metric?.series.flatMap(({ samples }) => samples) ?? counts).map(([time]) => time);
   if (times.length === 0) return undefined;
   const from = Math.min(...times) - leadSeconds;
+  // An attempt is marked once the metric has been read after it.
+  const until = metric ? Math.max(...times) : Number.POSITIVE_INFINITY;
   const marks = [
     ...markChanges(details, from),
-    ...markAttempts(details).slice(-2 * maxMarksPerType),
+    ...markAttempts(details)
+      .filter(({ time }) => time <= until)
+      .slice(-2 * maxMarksPerType),
     ...(metric ? markAlerts(counts).slice(-maxMarksPerType) : []),
   ]
     .filter(({ time }) => time >= from)
     .sort((a, b) => a.time - b.time);
-  if (metric) return { chart: metric, marks, measuredUntil: getLastTime(metric) };
+  if (metric) return { chart: metric, marks };
   if (marks.length === 0 && counts.length < 3) return undefined;
 
   const steps = counts.flatMap(
@@ -196,5 +173,5 @@ export function buildIncidentChart(
   // Without some time before it, the first step would be at the edge.
   const first = Math.min(...times, ...marks.map(({ time }) => time));
   const samples: Samples = [[first - (end - first) / 5, 0], ...steps, [end, counts.at(-1)?.[1] ?? 0]];
-  return { chart: { title: 'Firing alerts', unit: '', series: [{ name: 'Firing alerts', samples }] }, marks };
+  return { chart: { title: 'Firing alerts', unit: 'alerts', series: [{ name: 'Firing alerts', samples }] }, marks };
 }

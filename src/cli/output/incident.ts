@@ -129,7 +129,7 @@ function findPlan({ incident, proposals, approvalRequests, operations }: Inciden
   if (proposal === undefined) return undefined;
   const request = approvalRequests.find((item) => item.proposal === id && !item.acknowledged);
   return {
-    context: request ? toApprovalDetails(request, proposal, incident) : proposal,
+    context: request ? toApprovalDetails(request, proposal, incident, [], operations) : proposal,
     choices: request && { ...proposal, alternatives: proposal.alternatives ?? [], code: request.code },
     operations: operations.filter((item) => item.proposal === id),
   };

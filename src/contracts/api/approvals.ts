@@ -6,7 +6,14 @@ import { parseInstant } from '../common/time.ts';
 import type { Incident } from '../incidents/incident.ts';
 import { DryRunResult } from '../remediation/plan.ts';
 import { PolicyDecision } from '../remediation/policy.ts';
-import { Alternative, ApprovalStatus, Decision, Proposal } from '../remediation/remediation.ts';
+import {
+  Alternative,
+  ApprovalStatus,
+  compareOperations,
+  Decision,
+  type OperationRecord,
+  Proposal,
+} from '../remediation/remediation.ts';
 import { Schedule } from '../remediation/timing.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { PageQuery, pageSchema } from './common.ts';
@@ -176,6 +183,8 @@ export const ApprovalDetails = ApprovalRequestView.extend({
   inputError: Proposal.shape.inputError,
   /** What became of the incident's other plans, oldest first. Set while a plan waits for approval, if there are any. */
   earlierAttempts: z.array(z.string()).optional(),
+  /** At an open checkpoint, the end of the latest output of an earlier step, with that step's number. */
+  previousOutput: z.strictObject({ step: z.int(), text: z.string() }).optional(),
   dryRun: DryRunResult.nullable(),
   policy: PolicyDecision.nullable(),
 });
@@ -186,12 +195,14 @@ nameSchema({ ApprovalDetails }, 'An approval request with its plan, dry run resu
  * Joins a request with its proposal and incident. It redacts nothing.
  *
  * @param done - From the incident's overview.
+ * @param operations - Pass them only for a reader who may see the output of commands.
  */
 export const toApprovalDetails = (
   request: ApprovalRequestView,
   { cluster, plan, alternatives = [], submission, askedBy, citations, edit, inputError, dryRun, policy }: Proposal,
   { triage }: Pick<Incident, 'triage'>,
   done: string[] = [],
+  operations: readonly OperationRecord[] = [],
 ): ApprovalDetails => ({
   ...request,
   name: `${request.incident}.${request.id}`,
@@ -207,9 +218,23 @@ export const toApprovalDetails = (
   inputError,
   // The overview of a plan that has started describes that plan too.
   earlierAttempts: request.kind === 'plan_approval' && done.length > 0 ? done : undefined,
+  previousOutput: findPreviousOutput(request, operations),
   dryRun: dryRun ?? null,
   policy: policy ?? null,
 });
+
+/** Keeps the decision on the same screen. The execution has the whole output. */
+const maxOutputLines = 20;
+
+function findPreviousOutput({ proposal, confirmation, status }: ApprovalRequestView, all: readonly OperationRecord[]) {
+  if (confirmation?.approved.next !== 'execute' || status !== 'pending') return undefined;
+  const own = all.filter((item) => item.proposal === proposal && item.direction === 'forward' && item.output.log);
+  const last = own.sort(compareOperations).at(-1);
+  if (last === undefined) return undefined;
+  const lines = String(last.output.log).trimEnd().split('\n');
+  const omitted = lines.length > maxOutputLines ? ['… (the execution has the earlier lines)'] : [];
+  return { step: last.step + 1, text: [...omitted, ...lines.slice(-maxOutputLines)].join('\n') };
+}
 
 /** Whether a request is for a plan that has not started, and needs neither a value nor a confirmation. */
 export const isCompletePlan = ({ kind, plan }: ApprovalDetails): boolean =>

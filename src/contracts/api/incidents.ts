@@ -7,6 +7,7 @@ import { Control } from '../incidents/control.ts';
 import { EvidenceItemQuery, EvidencePage } from '../incidents/evidence.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident, IncidentStatus } from '../incidents/incident.ts';
 import { IncidentOverview } from '../incidents/overview.ts';
+import { Reading } from '../incidents/reading.ts';
 import { CheckTimes } from '../incidents/rediagnosis.ts';
 import { ScanUsage } from '../incidents/scan-usage.ts';
 import { IncidentState } from '../incidents/state.ts';
@@ -98,6 +99,8 @@ export const IncidentDetails = z.strictObject({
   draft: DraftResult.optional(),
   /** Absent if no log search was charged for. */
   scanUsage: ScanUsage.optional(),
+  /** What was last measured, with the series for the incident's chart. */
+  reading: Reading.optional(),
   /** When the diagnosis was and will be checked. Set while the incident waits for a user. */
   checks: CheckTimes.optional(),
 });

@@ -12,12 +12,14 @@ export const DependencyGraph = z.strictObject({
 });
 export type DependencyGraph = z.infer<typeof DependencyGraph>;
 
-/** The metric behind a finding, as collected for the diagnosis. */
+/** The metric behind a finding. */
 export const MetricChart = z.strictObject({
   title: z.string(),
   unit: z.string(),
   /** Samples are `[epoch seconds, value]`, oldest first. */
   series: z.array(z.strictObject({ name: z.string(), samples: z.array(z.tuple([z.number(), z.number()])) })),
   reference: z.strictObject({ name: z.string(), value: z.number() }).optional(),
+  /** The metric's name and owner, so that it can be read again. */
+  source: z.strictObject({ metric: z.string(), object: Target }).optional(),
 });
 export type MetricChart = z.infer<typeof MetricChart>;

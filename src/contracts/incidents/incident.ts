@@ -139,7 +139,7 @@ export const Incident = z.strictObject({
   notExamined: z.string().optional(),
   /** Has only the findings that explain the resources of the alerts. */
   diagnosis: Diagnosis.optional(),
-  /** The state of the alerting workload and the measured values at the time of the diagnosis, as a sentence. */
+  /** Only earlier versions have set it. The incident's `Reading` has replaced it. */
   availability: z.string().optional(),
   /** Other problems that the investigation saw. */
   unrelated: z

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import { formatUtcMinute, Instant } from '../common/time.ts';
 import { Citation } from '../knowledge/citation.ts';
 import { getStatusName, type Incident } from './incident.ts';
 
@@ -25,6 +26,8 @@ export const IncidentOverview = z.strictObject({
   what: z.string(),
   /** The resource and its cluster or account. Absent if the alerts name neither. */
   where: z.string().optional(),
+  /** What was last measured, and when. Absent if the target has been changed since, or is no longer read. */
+  now: z.strictObject({ text: z.string(), at: Instant }).optional(),
   why: z.string(),
   /** The confidence in the cause. Absent without a diagnosis, and once there is a plan, which states its own. */
   confidence: z.number().min(0).max(1).optional(),
@@ -90,6 +93,7 @@ export function listOverviewSections(overview: IncidentOverview): { label: strin
   return Object.entries({
     What: [what],
     Where: where === undefined ? [] : [where],
+    Now: overview.now ? [`${overview.now.text} Read at ${formatUtcMinute(overview.now.at)}.`] : [],
     Why: [confidence === undefined ? why : `${why} Confidence: ${Math.round(confidence * 100)}%.`],
     Seen: seen,
     Done: done,

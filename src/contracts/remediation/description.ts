@@ -1,7 +1,7 @@
 import type { Severity } from '../alerts/alert.ts';
 import type { ReversedChange } from '../changes/revert.ts';
 import { formatAwsLocation, formatResource } from '../common/resource.ts';
-import { formatCount, toSentence } from '../common/text.ts';
+import { addPeriod, formatCount, toSentence } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { formatEffect } from '../gitops/source.ts';
 import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan } from './plan.ts';
@@ -27,6 +27,7 @@ export interface PlanContext {
   singleApprover?: string | undefined;
   blocker?: string | undefined;
   earlierAttempts?: string[] | undefined;
+  previousOutput?: { step: number; text: string } | undefined;
 }
 
 /** Something that an approver must read before deciding. */
@@ -74,7 +75,7 @@ export interface PlanDescription {
 
 /** Describes a plan for an approver. The console, email, chat and the CLI only lay this out. */
 export function describePlan(context: PlanContext): PlanDescription {
-  const { plan, severity, singleApprover } = context;
+  const { plan, severity, singleApprover, previousOutput } = context;
   const { target } = plan;
   const account = formatAwsLocation(target);
   const cluster = account === undefined || plan.steps.some(isInCluster) ? context.cluster : undefined;
@@ -97,9 +98,15 @@ export function describePlan(context: PlanContext): PlanDescription {
     location: [cluster, account, hosts].filter(Boolean).join(', '),
     facts: facts.flatMap(([label, text]) => (text ? { label, text } : [])),
     confidence: hasConfidence ? `${Math.round(plan.confidence * 100)}% confidence` : undefined,
-    notices: listNotices(context),
+    notices:
+      context.kind === 'confirmation' && !context.confirmation?.needsQuorum
+        ? foldNotices(listNotices(context))
+        : listNotices(context),
     steps: describeSteps(plan),
-    changes: listChanges(context),
+    changes: [
+      ...(previousOutput ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text }] : []),
+      ...listChanges(context),
+    ],
   };
 }
 
@@ -180,6 +187,15 @@ function listNotices({ plan, policy, dryRun, blocker, kind, earlierAttempts }: P
     ['info', 'Only a mitigation', remainingCause && plan.preconditions.length > 0 && toSentence(remainingCause)],
   ];
   return notices.flatMap(([level, title, text]) => (text ? { level, title, text } : []));
+}
+
+/** Joins what is known about a plan that has started, so that its question stands out. */
+function foldNotices(notices: Notice[]): Notice[] {
+  const { errors = [], others = [] } = Object.groupBy(notices, ({ level }) =>
+    level === 'error' ? 'errors' : 'others',
+  );
+  const text = others.map((notice) => addPeriod(`${notice.title}: ${notice.text}`)).join(' ');
+  return others.length > 1 ? [...errors, { level: 'info', title: 'About this plan', text }] : notices;
 }
 
 /** Whether a step only replaces pods, tasks or a container. Draining a node does more. */

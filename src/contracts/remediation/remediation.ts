@@ -406,6 +406,8 @@ export const Verification = z.strictObject({
   /** When execution started. */
   startedAt: Instant,
   firstCheckAt: Instant.optional(),
+  /** When a check last repeated the incident's `Reading`. */
+  readAt: Instant.optional(),
   /** When the next check is due. */
   nextCheckAt: Instant.optional(),
   /** Whether the end of the alerts brings that check forward. */

@@ -30,6 +30,7 @@ import { resolveScope } from './symptoms.ts';
 
 const maxNodes = 20;
 const maxSeries = 4;
+const maxContinuedSeries = 12;
 const maxSamples = 60;
 
 /** Builds the dependency graph and the metric charts of a finding. Each is omitted if it would be empty. */
@@ -103,7 +104,10 @@ function listMetrics(cluster: ClusterState, target: Target): readonly Metric[] {
   if (target.kind === 'PersistentVolumeClaim') return getPvcMetrics(cluster, target.namespace, target.name);
   const workload = findWorkload(cluster, target);
   const result = workload && getWorkloadView(cluster, workload.object);
-  return result?.is === 'found' ? getWorkloadMetrics(cluster, result.view) : [];
+  const { container } = target;
+  return (result?.is === 'found' ? getWorkloadMetrics(cluster, result.view) : []).filter(
+    ({ labels }) => container === undefined || (labels.container ?? container) === container,
+  );
 }
 
 /** Selects the metric that the evidence quotes first, or else one for the resource that the cause is about. */
@@ -127,13 +131,9 @@ const units: Readonly<Record<string, string>> = {
 };
 
 function chartOwnMetric(cluster: ClusterState, analysis: AnalysisResult): MetricChart[] {
-  const { container } = analysis.object;
-  const metrics = listMetrics(cluster, analysis.object).filter(
-    ({ samples, labels }) =>
-      samples.length > 1 && (container === undefined || (labels.container ?? container) === container),
-  );
+  const metrics = listMetrics(cluster, analysis.object).filter(({ samples }) => samples.length > 1);
   const metric = selectMetric(metrics, analysis);
-  return metric ? [buildChart(metric, metrics, analysis.object.name, analysis)] : [];
+  return metric ? [buildChart(metric, metrics, analysis.object, analysis)] : [];
 }
 
 /** The metrics that callers notice or cause, in the order of their charts. */
@@ -164,27 +164,49 @@ function chartOnset(
       .flatMap(({ metric }) => (metric.samples.length > 1 ? metric : []));
     const charts = requestMetrics
       .flatMap((name) => metrics.find((metric) => metric.name === name) ?? [])
-      .map((metric) => buildChart(metric, metrics, target.name, analysis));
+      .map((metric) => buildChart(metric, metrics, target, analysis));
     if (charts.length > 0) return charts.map((chart) => ({ ...chart, title: `${chart.title} of ${target.name}` }));
   }
   return [];
 }
 
 /** Charts a metric together with the other series of its name. */
-function buildChart(metric: Metric, metrics: readonly Metric[], owner: string, analysis: AnalysisResult): MetricChart {
+function buildChart(metric: Metric, metrics: readonly Metric[], owner: Target, analysis: AnalysisResult): MetricChart {
   const unit = units[metric.name.split('_').at(-1) ?? ''] ?? 'count';
-  const scale = unit === 'MiB' ? 2 ** 20 : 1;
   const peers = metrics.filter((other) => other !== metric && other.name === metric.name);
   const reference = findReference(metric, analysis);
   return {
     title: metricDefinitions[metric.name].label,
     unit,
-    series: [metric, ...peers].slice(0, maxSeries).map((item) => ({
-      name: (item.labels.pod ?? item.labels.service ?? owner).slice(0, 253),
-      samples: downsample(item).map(([at, value]) => [at, value / scale]),
-    })),
-    ...(reference && { reference: { ...reference, value: reference.value / scale } }),
+    series: [metric, ...peers].slice(0, maxSeries).map((item) => toSeries(item, owner, unit)),
+    ...(reference && { reference: { ...reference, value: scale(reference.value, unit) } }),
+    source: { metric: metric.name, object: owner },
   };
+}
+
+const scale = (value: number, unit: string): number => (unit === 'MiB' ? value / 2 ** 20 : value);
+
+const toSeries = (metric: Metric, owner: Target, unit: string): MetricChart['series'][number] => ({
+  name: (metric.labels.pod ?? metric.labels.service ?? owner.name).slice(0, 253),
+  samples: downsample(metric.samples, metric.baseline?.median).map(([at, value]) => [at, scale(value, unit)]),
+});
+
+/** Adds the newer samples of a chart's metric. New pods add series, and the series that ended first make room for them. */
+export function continueChart(cluster: ClusterState, chart: MetricChart): MetricChart {
+  const { source, unit } = chart;
+  if (source === undefined) return chart;
+  const series = new Map(chart.series.map(({ name, samples }) => [name, samples]));
+  const getEnd = (samples: Metric['samples'] = []) => samples.at(-1)?.[0] ?? 0;
+  const end = Math.max(...[...series.values()].map(getEnd));
+  const metrics = listMetrics(cluster, source.object).filter(({ name }) => name === source.metric);
+  for (const metric of metrics.toSorted((a, b) => getEnd(b.samples) - getEnd(a.samples)).slice(0, maxContinuedSeries)) {
+    const { name, samples } = toSeries(metric, source.object, unit);
+    const known = series.get(name) ?? [];
+    const added = samples.filter(([time]) => time > (series.has(name) ? getEnd(known) : end));
+    if (added.length > 0) series.set(name, downsample([...known, ...added], known[0]?.[1], 4 * maxSamples));
+  }
+  const all = [...series].map(([name, samples]) => ({ name, samples }));
+  return { ...chart, series: all.sort((a, b) => getEnd(a.samples) - getEnd(b.samples)).slice(-maxContinuedSeries) };
 }
 
 function findReference(
@@ -192,14 +214,16 @@ function findReference(
   { facts }: AnalysisResult,
 ): MetricChart['reference'] {
   const limit = name === 'memory_bytes' ? parseQuantity(parseFacts(memoryFacts, facts)?.memoryLimit) : undefined;
-  if (limit !== undefined) return { name: 'Limit', value: quantityToNumber(limit) };
+  if (limit !== undefined) return { name: 'Limit at diagnosis', value: quantityToNumber(limit) };
   return baseline && baselineSource !== 'default' ? { name: 'Baseline', value: baseline.median } : undefined;
 }
 
-/** Keeps the sample of each interval that is furthest from the baseline, so that spikes remain visible. */
-function downsample({ samples, baseline }: Metric): Metric['samples'] {
-  const getDistance = ([, value]: Metric['samples'][number]) => Math.abs(value - (baseline?.median ?? 0));
-  return chunk([...samples], Math.ceil(samples.length / maxSamples)).map((interval) =>
-    interval.reduce((best, sample) => (getDistance(sample) > getDistance(best) ? sample : best)),
+/** Keeps the last sample, and the one of each interval that is furthest from the baseline, so that spikes remain visible. */
+function downsample(samples: Metric['samples'], baseline = 0, count = maxSamples): [number, number][] {
+  const getDistance = ([, value]: Metric['samples'][number]) => Math.abs(value - baseline);
+  const intervals = chunk(samples.slice(0, -1), Math.ceil(samples.length / count) || 1);
+  const peaks = intervals.map((items) =>
+    items.reduce((best, item) => (getDistance(item) > getDistance(best) ? item : best)),
   );
+  return [...peaks, ...samples.slice(-1)].map(([at, value]) => [at, value]);
 }

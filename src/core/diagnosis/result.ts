@@ -13,7 +13,6 @@ import type { Observation } from '../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { toTargetKey } from '../evidence/format.ts';
-import { describeAvailability } from './availability.ts';
 import { minGrades, reachesGrade } from './causes/confidence.ts';
 import { getCause } from './causes/registry.ts';
 import { listRelatedWorkloads } from './collect/related-workloads.ts';
@@ -26,6 +25,7 @@ import { addEvidence, isIndirect, listAffected } from './hypothesis.ts';
 import { findOnset } from './locate.ts';
 import { selectObservations } from './observations.ts';
 import { identifyPod } from './pod-context.ts';
+import { selectWorkload } from './present-state.ts';
 import type { Selection } from './rank/rank.ts';
 import { describeAlarms } from './sources/aws.ts';
 import { withLogStore } from './sources/deleted-pods.ts';
@@ -44,8 +44,10 @@ export interface AnalyzedFinding extends Finding {
 /** A diagnosis with what planning needs. `toDiagnosis` gives the part that is stored and shown. */
 export interface DiagnosisResult
   extends Omit<Diagnosis, 'schema' | 'findings'>,
-    Pick<Incident, 'unrelated' | 'located' | 'availability'> {
+    Pick<Incident, 'unrelated' | 'located'> {
   findings: AnalyzedFinding[];
+  /** The workload whose state shows how the incident goes on. */
+  workload?: Target | undefined;
   /** The resources of alerts that the evidence does not cover. Each also has an evidence gap. */
   unlocated: Resource[];
 }
@@ -129,7 +131,7 @@ export function buildResult(graph: Graph, selection: Selection, alerting: Alerti
     ...(missingSignals.length > 0 && { missingSignals }),
     unrelated: examples.length === 0 ? undefined : { count: selection.unrelated.length, examples },
     unlocated: unlocated.map(({ resource }) => resource),
-    availability: alerting && describeAvailability(graph.cluster, findings, alerting),
+    workload: alerting && selectWorkload(graph.cluster, findings, alerting),
     ...describeLookup(graph, subjects),
   };
 }

@@ -4,6 +4,7 @@ import type { ApprovalRequest, Proposal } from '../../contracts/remediation/reme
 import { loadRoster, type Roster } from '../approvals/quorum.ts';
 import { isOpen, requireProposal } from '../approvals/requests.ts';
 import { toRequestView } from '../approvals/views.ts';
+import { loadProposalOperations } from '../planning/runbooks/commands/prepare.ts';
 import { redactPlan } from '../platform/common/masking.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -32,7 +33,8 @@ export async function loadApprovalDetails(
   const approvers = isOpen(request) ? (roster ?? (await loadRoster(store, request.tenant, site))) : undefined;
   const view = await toRequestView(store, request, proposal, approvers);
   const done = incident && isOpen(request) ? await loadDone(store, incident.value, proposal, readers) : [];
-  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, done);
+  const operations = request.confirmation && readers === 'users' ? await loadProposalOperations(store, proposal) : [];
+  return toApprovalDetails(view, { ...proposal, plan }, incident?.value ?? {}, done, operations);
 }
 
 /** An overview takes many reads, which a list of first attempts does not need. */

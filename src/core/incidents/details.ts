@@ -17,6 +17,7 @@ import { loadIncidentChanges } from './changes.ts';
 import { listControls } from './controls/list.ts';
 import type { OverviewFacts } from './overview/facts.ts';
 import { buildOverview } from './overview/overview.ts';
+import { loadReading } from './readings.ts';
 import { listRelatedIncidents } from './related.ts';
 import { loadVerifications } from './remediation.ts';
 
@@ -44,12 +45,8 @@ export async function loadIncidentDetails(store: Store, incident: Incident, site
     }),
   );
   const counts = new Map(repeats);
-  const isChecked = ['waiting', 'escalated'].includes(incident.status);
-  const key = keys.rediagnosis(incident.tenant, incident.id);
-  const checks = isChecked ? (await loadItem(store, schemas.rediagnosis, key))?.value : undefined;
   return {
     ...records,
-    ...(checks && { checks: { lastAt: checks.lastAt, nextAt: checks.nextAt } }),
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     overview: await summarize(store, facts, true),
     controls: listControls(facts),
@@ -92,12 +89,15 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
       listItems(store, schemas.decision, pk, prefixes.decision),
       listItems(store, schemas.operation, pk, prefixes.operation),
     ]);
-  const [reasoning, summary, draft, changes, scanUsage] = await Promise.all([
+  const isChecked = ['waiting', 'escalated'].includes(incident.status);
+  const [reasoning, summary, draft, changes, scanUsage, reading, checks] = await Promise.all([
     loadItem(store, schemas.reasoning, keys.reasoning(incident.tenant, incident.id)),
     loadItem(store, schemas.summary, keys.summary(incident.tenant, incident.id, incident.investigation?.number)),
     loadItem(store, schemas.draftJob, keys.draftJob(incident.tenant, incident.id)),
     loadIncidentChanges(store, incident),
     loadItem(store, schemas.scanUsage, keys.scanUsage(incident.tenant, incident.id)),
+    loadReading(store, incident),
+    isChecked ? loadItem(store, schemas.rediagnosis, keys.rediagnosis(incident.tenant, incident.id)) : undefined,
   ]);
   const values = <T>(stored: { value: T }[]) => stored.map(({ value }) => value);
   const roster = values(approvalRequests).some(isOpen) ? await loadRoster(store, incident.tenant, site) : undefined;
@@ -127,6 +127,8 @@ async function loadRecords(store: Store, incident: Incident, site?: Site): Promi
     ...(summary && { summary: summary.value }),
     ...(draft?.value.result.runbook && { draft: draft.value.result }),
     ...(scanUsage && { scanUsage: scanUsage.value }),
+    ...(reading && { reading: reading.value }),
+    ...(checks && { checks: { lastAt: checks.value.lastAt, nextAt: checks.value.nextAt } }),
     episodes: await loadEpisodes(store, incident.tenant, incident.id),
     decisions: values(decisions),
     operations: values(operations),

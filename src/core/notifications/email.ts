@@ -214,7 +214,8 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
   const { evidence } = approvalRequest.plan;
   const template = approvalRequest.confirmation === undefined ? templates.request : templates.confirmation;
   const omitted = evidence.length - maxEvidenceLines;
-  const description = describePlan(approvalRequest);
+  // The output of a command can have a customer's data, so it stays out of mailboxes.
+  const description = describePlan({ ...approvalRequest, previousOutput: undefined });
   return renderEmail({
     language: templates.language,
     subject: template.subject,

@@ -2,7 +2,9 @@ import * as z from 'zod';
 import { NotSentError } from '../../contracts/common/errors.ts';
 import { Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { loadSharedState } from '../diagnosis/collect/load.ts';
+import { getClusterState } from '../evidence/state/cluster-state.ts';
 import { diagnoseAlerts, readEvidence } from '../incidents/collect/examine.ts';
+import { buildReadingWrites, loadReading, measure, selectQuery } from '../incidents/readings.ts';
 import { isWaitingForUser } from '../incidents/reconcile.ts';
 import { toAnswer } from '../incidents/rediagnosis/answer.ts';
 import { concludeCheck } from '../incidents/rediagnosis/conclude.ts';
@@ -68,6 +70,13 @@ async function checkIncident(
     const { next, change = {} } = isCurrent
       ? await concludeCheck(store, { incident, state }, check, fromStep('check-diagnosis', ports.clock.now()))
       : { next: state };
-    return { output: 'done', ...combine({ writes: [updateItem(schemas.rediagnosis, stored, next)] }, change) };
+    const writes = [updateItem(schemas.rediagnosis, stored, next)];
+    // Otherwise the check is out of date, or has read too little.
+    if (next.lastAt !== state.lastAt) {
+      const { chart, workload = suggested.workload } = (await loadReading(store, before))?.value ?? {};
+      const measures = { workload, chart, query: selectQuery(read.alertQueries, chart) };
+      writes.push(...(await buildReadingWrites(store, before, measure(getClusterState(evidence), measures))));
+    }
+    return { output: 'done', ...combine({ writes }, change) };
   });
 }

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis, HealthStatus } from '../../contracts/diagnosis/diagnosis.ts';
 import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
-import { getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
+import { type FindingRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { loadAlertQueries } from '../diagnosis/alert-query/collect.ts';
 import { locateIncident } from '../diagnosis/aws/to-cluster.ts';
@@ -14,6 +14,7 @@ import { getClusterState } from '../evidence/state/cluster-state.ts';
 import { buildChangeReportWrites } from '../incidents/changes.ts';
 import { diagnoseAlerts } from '../incidents/collect/examine.ts';
 import { storeDiagnosisInput } from '../incidents/evidence-viewer/snapshot.ts';
+import { buildReadingWrites, loadReading, measure, selectQuery } from '../incidents/readings.ts';
 import { toAnswer } from '../incidents/rediagnosis/answer.ts';
 import { scheduleChecks } from '../incidents/rediagnosis/schedule.ts';
 import { findRootCauseOwner, findScanOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
@@ -22,7 +23,7 @@ import { buildEnding, combine, fromStep, requireInvestigatedIncident, withChange
 import { StepInput } from '../incidents/workflow-state.ts';
 import { loadExhaustedFixes, withdrawFixes } from '../learning/exhausted-fixes.ts';
 import { toFindingRecord } from '../planning/suggestions.ts';
-import type { Write } from '../platform/ports/storage.ts';
+import { isJsonEqual } from '../platform/common/json.ts';
 import { buildSystemEntry, type ChangeSet, commit } from '../platform/store/commit.ts';
 import { deriveId } from '../platform/store/hash.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -81,7 +82,6 @@ async function prepareDiagnosis(
       notExamined: evidence.notExamined,
       unrelated: result.unrelated,
       located: result.located,
-      availability: result.availability,
     },
     toDiagnosis(result),
     isFiring,
@@ -111,6 +111,13 @@ async function prepareDiagnosis(
           ...(await scheduleChecks(store, next, toAnswer(suggested, evidence), evidence.at)),
         ],
       });
+  const findings = buildFindings(input, result.findings, evidence, observed);
+  // Related charts go from the demand to what callers notice: latency, and then failures.
+  const [own] = findings.flatMap(({ chart, relatedCharts }) => relatedCharts?.at(-1) ?? chart ?? []);
+  const earlier = (await loadReading(store, next))?.value.chart;
+  // The earlier chart has the attempts so far. After those, a finding may have no metric of its own.
+  const chart = own && !isJsonEqual(own.source, earlier?.source) ? own : earlier;
+  const measures = { workload: result.workload, chart, query: selectQuery(queries, chart) };
   const verdict = health === 'healthy' && hasFiringAlerts(next) ? 'unexplained' : health;
   return {
     output: { verdict: scan.owner ? 'merged' : verdict, owner },
@@ -118,7 +125,8 @@ async function prepareDiagnosis(
       ...update.writes,
       ...writes,
       ...scan.writes,
-      ...buildFindingWrites(input, result.findings, evidence, observed),
+      ...findings.map((record) => createItem(schemas.finding, keys.finding(tenant, incident, record.id), record)),
+      ...(await buildReadingWrites(store, next, measure(getClusterState(evidence), measures), evidence.at)),
       ...(await buildChangeReportWrites(store, next, evidence)),
     ],
     log: [
@@ -160,18 +168,15 @@ function applyDiagnosis(incident: Incident, diagnosis: Diagnosis, isFiring: bool
   return { ...incident, health, diagnosis, reason, updatedAt: now };
 }
 
-function buildFindingWrites(
-  { tenant, incident, execution, now }: Input,
+function buildFindings(
+  { incident, execution, now }: Input,
   findings: readonly AnalyzedFinding[],
   record: ClusterStateRecord,
   alerts: readonly ObservedAlert[],
-): Write[] {
-  return findings.map((finding, index) => {
-    const id = deriveId(incident, execution, now, 'finding', index);
-    return createItem(schemas.finding, keys.finding(tenant, incident, id), {
-      id,
-      ...toFindingRecord(finding),
-      ...describeImpact(record, finding.analysis, finding.affected, alerts),
-    });
-  });
+): FindingRecord[] {
+  return findings.map((finding, index) => ({
+    id: deriveId(incident, execution, now, 'finding', index),
+    ...toFindingRecord(finding),
+    ...describeImpact(record, finding.analysis, finding.affected, alerts),
+  }));
 }

@@ -1,5 +1,7 @@
+import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { hasFiringAlerts } from '../alerts/incoming.ts';
 import { describeRecovery } from '../execution/verification/conclude.ts';
 import { needsAllLogs } from '../execution/verification/kubernetes/verifier.ts';
 import {
@@ -13,10 +15,12 @@ import { observeRecovery } from '../execution/verification/run-check.ts';
 import { getWatchInterval, hasProblemAgain, hasSymptomAgain } from '../execution/verification/watch.ts';
 import { addOtherFault } from '../incidents/other-faults.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
+import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { requireItem } from '../platform/store/read.ts';
 import { schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
@@ -24,6 +28,9 @@ import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 const id = 'recheck-recovery';
 type Output = { verdict: 'continue' | 'failed' | 'done'; waitSeconds: number };
 const done: Output = { verdict: 'done', waitSeconds: 1 };
+
+/** After an undo or a rollback, this leaves time for pods to be replaced and to fail, and for a metric to show it. */
+const settleSeconds = 120;
 
 const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done' } as const;
 
@@ -33,8 +40,8 @@ const isCurrent = ({ status, remediations }: Incident, remediation: string): boo
 
 /**
  * Checks a fix whose remediation has ended. One that is not verified, or that waits for another fault, is reported as
- * recovered once all symptoms have ended, and a recovered one is watched for a while. It changes nothing in the target,
- * because the plan no longer holds its locks.
+ * recovered once all symptoms have ended, and a recovered one is watched for a while. An undo or a rollback is checked
+ * once. It changes nothing in the target, because the plan no longer holds its locks.
  */
 export const recheckRecovery = defineStep({
   id,
@@ -45,6 +52,8 @@ export const recheckRecovery = defineStep({
     const { store } = ports;
     const initial = await loadRemediationContext(store, input);
     if (initial.remediation.value.outcome === 'recovered') return watchRecovery(ports, input, initial);
+    const { outcome: result, source } = initial.remediation.value;
+    if (result === 'rolled_back' || source.type === 'undo') return checkRestoredState(ports, input, initial);
     const proposal = initial.proposal.value;
     const key = keys.verification(tenant, incident, proposal.id);
     const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
@@ -54,13 +63,19 @@ export const recheckRecovery = defineStep({
     const checks = createCheckContext(ports, proposal, now, previous.startedAt);
     const own = await observeRecovery(checks, initial.incident.value, reopenVerification(previous, now), settings);
     const observation = await addOtherFault(store, initial.incident.value, own);
+    const hasRecovered = updateRecheck(previous, observation).verdict === 'recovered';
+    const reading = await readTarget(checks, initial.incident.value, hasRecovered);
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);
       if (!isCurrent(context.incident.value, input.remediation)) return { output: done };
       const verification = updateRecheck(stored.value, observation, awaitsOtherFault(context.remediation.value));
       const { verdict, message } = verification;
-      const writes = [updateItem(schemas.verification, stored, verification)];
+      if (reading) verification.readAt = now;
+      const writes = [
+        updateItem(schemas.verification, stored, verification),
+        ...(await buildReadingWrites(store, context.incident.value, reading)),
+      ];
       const update = (value: Remediation) => updateItem(schemas.remediation, context.remediation, value);
       // A reason also says what else was tried, and what is still in effect.
       const refresh = <T extends { reason: string }>(item: T): T => ({
@@ -118,15 +133,49 @@ async function watchRecovery(
   if (incident.value.status !== 'recovered') return next;
   const checks = createCheckContext(ports, proposal.value, now, recoveredAt);
   // A cluster that cannot be read now may be readable at the next check.
-  const hasReturned = async () =>
+  const findRelapse = async () =>
     (await hasProblemAgain(checks, needsAllLogs(baseline), recoveredAt)) ||
     (await hasSymptomAgain(checks, symptoms, settings, recoveredAt));
-  if (!(await hasReturned().catch(() => false))) return next;
+  const hasReturned = await findRelapse().catch(() => false);
+  const reading = await readTarget(checks, incident.value, !hasReturned);
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
-    if (stored.value.status !== 'recovered' || !isCurrent(stored.value, input.remediation)) return { output: done };
+    const isWatched = stored.value.status === 'recovered' && isCurrent(stored.value, input.remediation);
+    const writes = isWatched ? await buildReadingWrites(store, stored.value, reading) : [];
+    if (!hasReturned || !isWatched) return { output: next, writes };
     const changed = withChanges(stored, { recurredAt: now, correction: undefined });
     const restart = { reason: 'the fixed object has a problem again' };
-    return { output: done, ...(await buildNextInvestigation(store, changed, restart, fromStep(id, now))) };
+    const investigation = await buildNextInvestigation(store, changed, restart, fromStep(id, now));
+    return { output: done, ...combine({ writes }, investigation) };
+  });
+}
+
+/** Reads the target once after an undo or a rollback, and reports what it finds unless a firing alert had implied it. */
+async function checkRestoredState(
+  ports: StepPorts<typeof id>,
+  input: RemediationInput,
+  { incident, remediation, proposal }: RemediationContext,
+): Promise<Output> {
+  const { tenant, now } = input;
+  const { store } = ports;
+  const { endedAt = now, source } = remediation.value;
+  const waitSeconds = Math.ceil(settleSeconds - secondsBetween(endedAt, now));
+  // More than that is left only if the clock has been set back.
+  if (waitSeconds > 0 && waitSeconds <= settleSeconds) return { verdict: 'continue', waitSeconds };
+  // In any other status, the incident has been closed or its target is being read anyway.
+  const isIdle = ({ status }: Incident) => status === 'escalated' || status === 'recovered';
+  if (!isIdle(incident.value)) return done;
+  const reading = await readTarget(createCheckContext(ports, proposal.value, now), incident.value, false);
+  return commit(store, { tenant, incident: input.incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
+    const current = (await requireIncident(store, input)).value;
+    if (!isIdle(current)) return { output: done };
+    const writes = await buildReadingWrites(store, current, reading, now);
+    const isNews = source.type === 'undo' || proposal.value.stopRequest || !hasFiringAlerts(current);
+    if (reading?.text && isNews && current.status === 'escalated' && isCurrent(current, input.remediation)) {
+      const content = { event: 'rolled_back', alsoFor: 'escalated', audience: 'approvers' } as const;
+      const message = 'Mendgate has checked the restored state.';
+      writes.push(queueAnnouncement(current, input.remediation, { ...content, at: now, message }));
+    }
+    return { output: done, writes };
   });
 }

@@ -9,10 +9,12 @@ import {
   getMinInterval,
   getTimeUntilCheck,
   getWakeInterval,
+  isReadingDue,
   scheduleCheck,
 } from '../execution/verification/schedule.ts';
 import { updateVerification } from '../execution/verification/verify.ts';
 import { addOtherFault } from '../incidents/other-faults.ts';
+import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
 import {
   buildConfirmationWrites,
   buildRemediationUpdate,
@@ -62,6 +64,10 @@ export const verifyRecovery = defineStep({
     const checkContext = createCheckContext(ports, proposal, now, previous.startedAt);
     const own = await observeRecovery(checkContext, initial.incident.value, previous, settings);
     const observation = await addOtherFault(store, initial.incident.value, own);
+    const expected = updateVerification({ ...observation, previous });
+    const reading = isReadingDue(proposal.plan, previous, expected, now)
+      ? await readTarget(checkContext, initial.incident.value, expected.verdict === 'recovered')
+      : undefined;
     return commit<Output>(store, { tenant, incident, receipt }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);
@@ -69,6 +75,8 @@ export const verifyRecovery = defineStep({
       const lateRequest = context.proposal.value.stopRequest;
       if (lateRequest) return buildStop(store, input, stored, lateRequest);
       const verification = updateVerification({ ...observation, previous: stored.value });
+      if (reading) verification.readAt = now;
+      const readingWrites = await buildReadingWrites(store, context.incident.value, reading);
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
       if (verdict === 'verifying') {
@@ -81,6 +89,7 @@ export const verifyRecovery = defineStep({
             awaitsAlert: next.awaitsAlert,
           }),
           ...(await buildRemediationUpdate(store, context, now, { reason: message })),
+          ...readingWrites,
         ];
         const awaitsOnlyAlert = next.awaitsAlert && observation.symptoms?.statuses.every(({ is }) => is === 'ended');
         if (awaitsOnlyAlert && !proposal.hasReleasedLocks)
@@ -117,7 +126,7 @@ export const verifyRecovery = defineStep({
             );
       return {
         output: { verdict: conclusion.next, waitSeconds: 1 },
-        writes: [...writes, ...updates],
+        writes: [...writes, ...updates, ...readingWrites],
         log: [
           buildSystemEntry('verify-recovery', now, 'verification_completed', proposal.id, { verdict, message, checks }),
         ],

@@ -108,7 +108,7 @@ test('the first screen answers the four questions from the alert to the recovery
   const request = await server.until('a plan', () => findPendingApproval(server));
   await expectAnswers(id, 'pending');
   await page.getByRole('img', { name: /web.* depends on Service/ }).waitFor();
-  await page.getByText('Limit 64 MiB').first().waitFor();
+  await page.getByText('Limit at diagnosis 64 MiB').first().waitFor();
   expect(await page.getByRole('heading', { name: 'Triage' }).count()).toBe(0);
   await page.getByRole('tab', { name: 'Resolution' }).click();
   await page.getByText('Not covered by the dry run').waitFor();
@@ -190,6 +190,7 @@ test('a mitigation is undone from the page, and the incident is erased', { timeo
   const { page, inspect, expectAnswers } = await openConsole(server);
   await expectAnswers(id, 'recovered', 'mitigated');
   await page.locator('.mg-incident-status').getByText('mitigated', { exact: true }).waitFor();
+  await page.getByText('cart has 6 of 6 pods ready.').waitFor();
 
   await page.getByRole('button', { name: 'Undo this fix' }).click();
   await submitDialog(page, 'Undo this fix', { Reason: 'The campaign is over' });

@@ -205,6 +205,10 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
     .getByText('invoices')
     .waitFor();
   expect(await sql('SELECT paused FROM queues')).toBe('t');
+  await request
+    .getByRole('region', { name: /^Output of step/ })
+    .getByText('invoices')
+    .waitFor();
   await request.getByRole('region', { name: 'Command' }).getByText('SET paused = false').waitFor();
   await page
     .getByText(/postgres on \S+@127\.0\.0\.1/)

@@ -61,6 +61,10 @@ export interface Metric {
   samples: readonly (readonly [seconds: number, value: number])[];
 }
 
+/** Returns the latest value. `current` is smoothed over minutes, so it would still show the time before a fix. */
+export const getLatest = ({ current, samples }: Metric): number | undefined =>
+  current === undefined ? undefined : (samples.at(-1)?.[1] ?? current);
+
 /** Shorter series do not provide a baseline. */
 const minBaselineSamples = 6;
 /** A series that ends this long before the newest one belongs to a deleted pod and has no current value. */

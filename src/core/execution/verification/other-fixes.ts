@@ -1,12 +1,13 @@
 // An incident can have two faults, each with its own plan.
 
 import { formatResource, type Resource } from '../../../contracts/common/resource.ts';
+import { findView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { incidentPartition, keys, prefixes } from '../../platform/store/keys.ts';
 import { loadItem, loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { isSameObject } from '../executors/kubernetes/client.ts';
 import { listAffected, listPlanObjects } from './kubernetes/subjects.ts';
-import { createSymptomReader, findView } from './symptoms/evidence.ts';
+import { createSymptomReader } from './symptoms/evidence.ts';
 import { hasReadyPods } from './symptoms/observe.ts';
 import type { CheckContext, Observation } from './verifier.ts';
 

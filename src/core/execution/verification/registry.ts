@@ -23,7 +23,7 @@ const verifiers: { [S in VerificationSpec as S['type']]: Verifier<S> } = {
   aws: awsVerifier,
   runbook: runbookVerifier,
   none: {
-    check: async () => ({ is: 'unknown', isFinal: true, message: 'The fix was undone, so its problem may return' }),
+    check: async () => ({ is: 'unknown', isFinal: true, message: 'The fix was undone' }),
   },
 };
 

@@ -7,14 +7,13 @@ import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Target } from '../../../contracts/remediation/plan.ts';
 import type { SymptomRecord } from '../../../contracts/remediation/symptom.ts';
 import { getFailingSeconds } from '../../diagnosis/graph/chronic.ts';
-import type { WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
+import { findView, type WorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
 import { getServingObject, listServingWorkloads } from '../../evidence/metrics/serving-workloads.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { isSameObject } from '../executors/kubernetes/client.ts';
 import { loadPlanScope } from './kubernetes/plan-scope.ts';
 import { listAffected, listPlanObjects } from './kubernetes/subjects.ts';
-import { findView } from './symptoms/evidence.ts';
 import { hasReadyPods } from './symptoms/observe.ts';
 import type { CheckContext } from './verifier.ts';
 

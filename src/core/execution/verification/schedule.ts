@@ -1,5 +1,6 @@
 import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
+import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Verification } from '../../../contracts/remediation/remediation.ts';
 import type { Observation } from './verifier.ts';
 import { getStabilityWindow } from './verify.ts';
@@ -17,6 +18,8 @@ const checksPerWindow = 3;
 /** The target is still checked this often after a long time, or if an alert's query has a longer period. */
 const maxPeriodSeconds = 300;
 const wakeSeconds = 10;
+/** A reading of the present state queries metrics, which change more slowly than checks are repeated. */
+const readingSeconds = 60;
 
 /** Returns the shortest wait in whole seconds: the configured interval, or more for a long window or a long rollout. */
 export function getMinInterval(
@@ -79,6 +82,14 @@ export function isInterimCheck(previous: Verification, settings: RecoverySetting
   const hasRelapsed = stableSince === undefined && restartsHash !== undefined;
   return !hasRelapsed && secondsBetween(stableSince ?? now, now) < getStabilityWindow(settings, longestGapSeconds);
 }
+
+/** Whether a check also reads the incident's present state. An undo is read later, when it has taken effect. */
+export const isReadingDue = (plan: Plan, previous: Verification, next: Verification, now: Instant): boolean =>
+  plan.verification.type !== 'none' &&
+  (next.verdict !== 'verifying' ||
+    Boolean(next.stableSince) !== Boolean(previous.stableSince) ||
+    previous.readAt === undefined ||
+    secondsBetween(previous.readAt, now) >= readingSeconds);
 
 /** Returns the longest wait between two reads of the store, which may have an approver's request to stop. */
 export const getWakeInterval = (settings: RecoverySettings, verification: Verification, now: Instant): number =>

@@ -42,9 +42,7 @@ export function describeCause(facts: OverviewFacts): string | undefined {
   return [
     // These titles can start with the name of a workload, which keeps its case.
     requestCauses.some(({ id }) => id === finding.cause.id) ? addPeriod(title) : toSentence(title),
-    ...(facts.canQuote
-      ? selectEvidence(finding, facts.incident.availability).map((line) => quoteLine(line, finding))
-      : []),
+    ...(facts.canQuote ? selectEvidence(finding, facts.reading?.text).map((line) => quoteLine(line, finding)) : []),
     ...describeOthers(others.filter((other) => !listsChangesOnly(other))),
   ].join(' ');
 }

@@ -24,7 +24,7 @@ import { isFailedUndo } from '../status.ts';
 import { listCurrentPlans, type OverviewFacts } from './facts.ts';
 
 const maxGaps = 3;
-const restoredNotice = 'The state before the fix was restored, so the problem may be back.';
+const restoredNotice = 'The state before the fix was restored.';
 /** A longer command could be cut off where the text is shown. */
 const maxCommandLength = 400;
 

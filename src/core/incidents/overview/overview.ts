@@ -11,6 +11,7 @@ import { describeAttempts } from './attempts.ts';
 import { describeCause, excerpt } from './cause.ts';
 import { hasOwnReason, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
+import { describeNow } from './now.ts';
 import { describeObservations } from './observations.ts';
 import { describeProgress } from './progress.ts';
 
@@ -32,8 +33,9 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
     state,
     label,
     title: formatIncidentTitle(incident),
-    what: [incident.availability, describeAlerts(facts), incident.located?.assumption].filter(Boolean).join(' '),
+    what: [describeAlerts(facts), incident.located?.assumption].filter(Boolean).join(' '),
     where: [subject && formatResource(subject), formatLocation(incident)].filter(Boolean).join(' in ') || undefined,
+    now: describeNow(facts),
     why: cause ?? ((isEndingCause && (describeSymptoms(facts) ?? ending)) || unknown),
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
@@ -58,7 +60,7 @@ function describeSeen({ incident, changes, canQuote }: OverviewFacts): string[] 
   );
 }
 
-function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
+function describeAlerts({ incident, alerts, reading, canQuote }: OverviewFacts): string {
   if (incident.correction?.summary !== undefined) return incident.correction.summary;
   const firing = alerts.filter(({ resolvedAt }) => resolvedAt === undefined);
   const shown = (firing.length > 0 ? firing : alerts).map(({ alert }) => alert);
@@ -70,7 +72,10 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   // Some sources never report the end of an alert, so one that has not resolved need not be firing.
   const unresolved = firing.every(({ noData }) => noData) ? 'fired and then had no data' : 'fired';
   const status = firing.length > 0 ? unresolved : 'fired and resolved';
-  const quotes = shown.map((alert) => ({ alert, text: quoteAlert(alert, incident.availability !== undefined) }));
+  const quotes = shown.map((alert) => ({
+    alert,
+    text: quoteAlert(alert, reading?.query !== undefined || reading?.chart !== undefined),
+  }));
   const quote = canQuote ? quotes.find(({ text }) => text !== '') : undefined;
   if (quote === undefined) return addPeriod(`${names} ${status}`);
   // Each alert has its own threshold, so the text must say whose it is.

@@ -45,6 +45,7 @@ export const lifetimes: Readonly<Record<keyof typeof schemas, Lifetime>> = {
   operation: incident,
   lock: incident,
   verification: incident,
+  reading: incident,
   episode: incident,
   questionOrigin: incident,
   scanUsage: incident,

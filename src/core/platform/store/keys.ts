@@ -42,6 +42,7 @@ export const keys = {
   evidence: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `EVIDENCE#${id}`),
   finding: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `FINDING#${id}`),
   rediagnosis: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REDIAGNOSIS'),
+  reading: (tenant: string, incident: string) => incidentKey(tenant, incident, 'READING'),
   incidentChanges: (tenant: string, incident: string) => incidentKey(tenant, incident, 'CHANGES'),
   reasoning: (tenant: string, incident: string) => incidentKey(tenant, incident, 'REASONING'),
   draftJob: (tenant: string, incident: string) => buildKey(llmPartition(tenant, incident), 'DRAFT'),

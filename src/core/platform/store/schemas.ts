@@ -27,6 +27,7 @@ import { Repository } from '../../../contracts/gitops/repository.ts';
 import { SuggestedEdits } from '../../../contracts/gitops/suggestion.ts';
 import { AuditEntry } from '../../../contracts/incidents/audit-log.ts';
 import { AlertRecord, EvidenceRecord, FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
+import { Reading } from '../../../contracts/incidents/reading.ts';
 import { Rediagnosis } from '../../../contracts/incidents/rediagnosis.ts';
 import { ScanUsage } from '../../../contracts/incidents/scan-usage.ts';
 import {
@@ -118,6 +119,7 @@ export const schemas = {
     list: indexes.active(value.tenant),
     order: value.incident,
   })),
+  reading: defineSchema('READING', Reading),
   rediagnosis: defineSchema('REDIAGNOSIS', Rediagnosis, ({ tenant, incident, nextAt }) =>
     nextAt === undefined ? undefined : { list: indexes.rediagnoses(tenant), order: incident },
   ),

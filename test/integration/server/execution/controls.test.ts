@@ -99,7 +99,7 @@ describe('during verification', () => {
       overview: {
         done: [expect.stringContaining('"Roll back now" was chosen by bob: too costly. It was rolled back.')],
         next: {
-          text: expect.stringContaining('the problem may be back'),
+          text: expect.stringContaining('The state before the fix was restored.'),
           commands: expect.arrayContaining([`mendgate incidents investigate ${server.id}`]),
         },
       },

@@ -64,6 +64,9 @@ test('runs a matching runbook without a cluster, and waits at each checkpoint', 
   const repeated = { as: 'ada', body: { verdict: 'approved', planHash: plan.planHash } } as const;
   for (const id of [plan.incident, plan.proposal])
     expectProblem(await server.send('POST', `/api/v1/approvals/${id}/decision`, repeated), 404, 'NotFound');
+  const { previousOutput } = await server.call('GET', `approvals/${checkpoint.code}`);
+  expect(previousOutput).toEqual({ step: 1, text: expect.stringContaining('"password"') });
+  expect(JSON.stringify(previousOutput)).not.toContain(reply.password);
   await server.answer(checkpoint);
   expect((await server.nextRequest()).confirmation?.command).toContain('{"to":8}');
   expect(api.requests).toEqual(['GET /queues/a%2Fb%3Fc', 'POST /pause']);

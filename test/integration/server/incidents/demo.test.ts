@@ -53,10 +53,15 @@ test.for(DemoScenario.exclude(['config', 'leak', 'input', 'traffic']).options)(
 );
 
 test.for([
-  ['memory', 'cart was down (0 of 2 pods ready)', 'limit 64Mi', 'cart/app to 128Mi'],
-  ['variable', 'checkout could not roll out, and 2 old pods', 'DATABASE_URL is not set', 'Set DATABASE_URL'],
-  ['command', 'search could not roll out', 'no such file or directory', 'Correct /usr/local/bin/search'],
-  ['traffic', 'cart was degraded, although its pods were ready: success rate', 'Requests 114/s', 'Add replicas'],
+  ['memory', 'cart is down (0 of 2 pods ready)', 'limit 64Mi', 'cart/app to 128Mi'],
+  [
+    'variable',
+    'checkout cannot roll out: its new pods fail, and 2 old pods',
+    'DATABASE_URL is not set',
+    'Set DATABASE_URL',
+  ],
+  ['command', 'search cannot roll out', 'no such file or directory', 'Correct /usr/local/bin/search'],
+  ['traffic', 'pods ready, and its requests are affected: success rate', 'Requests 114/s', 'Add replicas'],
 ] as const)('the overview of %s has the impact, the decisive fact and the remedy', async ([scenario, ...texts]) => {
   const server = await startTestServer();
   await server.send('POST', '/api/v1/demo/outages', { as: 'ada', body: { scenario } });
@@ -66,7 +71,9 @@ test.for([
     return (await server.incidents()).find(({ status }) => status === 'escalated');
   });
   const { overview } = IncidentDetails.parse((await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' })).body);
-  expect([overview.what, overview.why, overview.next.text]).toEqual(texts.map((text) => expect.stringContaining(text)));
+  expect([overview.now?.text, overview.why, overview.next.text]).toEqual(
+    texts.map((text) => expect.stringContaining(text)),
+  );
 });
 
 test('only the harmful one of five changes is reverted, also when the outage is repeated', async () => {

@@ -49,13 +49,13 @@ test('without a metric, shows the time in which an alert had resolved before it 
   );
 });
 
-test("does not extend an alert's metric beyond its last sample", () => {
+test("neither extends an alert's metric beyond its last sample, nor marks an attempt there", () => {
   const values = [8800, 9100].map((time) => [time, 4]);
   const result = { rule: { measures: [] }, series: [{ labels: {}, values }] };
-  expect(build({ evidence: [{ at: at(9100), alertQueries: [{ title: 'Slow', result }] }] })).toMatchObject({
+  const operations = [operation(9300, 'forward')];
+  expect(build({ reading: { query: { title: 'Slow', result } }, operations })).toMatchObject({
     chart: { title: 'Slow', series: [{ samples: values }] },
     marks: [{ type: 'fired', time: 9000 }],
-    measuredUntil: 9100,
   });
 });
 

@@ -8,6 +8,7 @@ import type { OverviewFacts } from '../../../../src/core/incidents/overview/fact
 import { buildOverview } from '../../../../src/core/incidents/overview/overview.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
+const later = '2026-03-01T12:05:00.000Z';
 const pullRequest = 'https://git.test/pull/1';
 type Parts = Partial<Record<'incident' | 'remediation' | 'proposal' | 'request' | 'operation' | 'facts', object>>;
 
@@ -97,10 +98,28 @@ test.for<[string, Parts, object]>([
   [
     'an alarm whose metric Mendgate has read',
     escalated(
-      { availability: 'The median was 6.' },
-      { alerts: [{ alert: { title: 'Errors', alarm: {}, description: 'Threshold Crossed: [2]' } }] },
+      {},
+      {
+        reading: { at, text: 'The metric is 6.', query: {} },
+        alerts: [{ alert: { title: 'Errors', alarm: {}, description: 'Threshold Crossed: [2]' } }],
+      },
     ),
-    { what: 'The median was 6. Alert Errors fired.' },
+    { what: 'Alert Errors fired.', now: { text: 'The metric is 6.', at } },
+  ],
+  [
+    'a reading from before the last change',
+    { ...recovered, operation: { outcome: 'done', startedAt: later }, facts: { reading: { at, text: 'It is down.' } } },
+    { now: undefined },
+  ],
+  [
+    'a reading that a later check has confirmed',
+    escalated({}, { reading: { at, text: 'It is down.' }, checks: { lastAt: later } }),
+    { now: { text: 'It is down.', at: later } },
+  ],
+  [
+    'a reading from before the incident was closed',
+    escalated({ status: 'closed' }, { reading: { at, text: 'It is down.' } }),
+    { now: undefined },
   ],
   [
     'a change whose second field is long',

@@ -1,3 +1,4 @@
+import type { Resource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import { citeObject, toEvidenceGap } from '../../../../contracts/diagnosis/provenance.ts';
 import type { Deployment, KubeObject, Pod, PodTemplate } from '../../../../contracts/kubernetes/core.ts';
@@ -8,6 +9,7 @@ import { assessPod } from '../pods/assessment.ts';
 import { isStandby, type PodProblem } from '../pods/health.ts';
 import { ageSeconds, findCondition, isReady, isStable, listContainers, type PodContainer } from '../pods/pod-state.ts';
 import { isSpareReplicaOnSingleNode } from '../scheduling/expected-pending.ts';
+import { longRunningKinds } from './kinds.ts';
 import { normalizeWorkload } from './normalize.ts';
 import type { Revision } from './revisions.ts';
 import { isRolloutProgressing } from './rollout-progress.ts';
@@ -70,6 +72,14 @@ export function getWorkloadView(cluster: ClusterState, candidate: KubeObject): V
     cache.set(candidate, result);
   }
   return result;
+}
+
+/** Finds a long-running workload that is not scaled to zero. */
+export function findView(cluster: ClusterState, resource: Resource): WorkloadView | undefined {
+  const kind = longRunningKinds.find((item) => item === resource.kind);
+  const found = kind && cluster.get({ kind, namespace: resource.namespace, name: resource.name });
+  const result = found?.is === 'found' ? getWorkloadView(cluster, found.object) : undefined;
+  return result?.is === 'found' ? result.view : undefined;
 }
 
 /** Progress depends on logs, so it is not part of the shared view. */

@@ -16,7 +16,7 @@ import {
   listContainers,
 } from '../../../evidence/cluster/pods/pod-state.ts';
 import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
-import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { getDegradation } from '../../../evidence/metrics/degradation.ts';
@@ -27,7 +27,7 @@ import type { ClusterState } from '../../../evidence/types.ts';
 import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
 import { isStopped, listAffected, listPlanObjects } from '../kubernetes/subjects.ts';
 import { maxExtendedWindowSeconds } from '../verify.ts';
-import { findView, type SymptomReader } from './evidence.ts';
+import type { SymptomReader } from './evidence.ts';
 import { fullVolumePercent, getMemoryLimit } from './growth.ts';
 import { findLogSymptoms, hasFailures, summarizeLogs } from './logs.ts';
 import { assessEndpoints, hasReadyPods } from './observe.ts';

@@ -1,7 +1,6 @@
 import type { Resource } from '../../../../contracts/common/resource.ts';
 import { isReady } from '../../../evidence/cluster/pods/pod-state.ts';
-import { longRunningKinds } from '../../../evidence/cluster/workloads/kinds.ts';
-import { getWorkloadView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { isUncollected } from '../../../evidence/state/uncollected.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { LogPeriod } from '../../../platform/ports/cluster.ts';
@@ -24,14 +23,6 @@ const maxContainers = 3;
 
 /** Whether a log can never be read, as opposed to a read that has failed or timed out. */
 const isPermanentGap = (reason: string): boolean => reason === 'forbidden' || isUncollected(reason);
-
-/** Finds a long-running workload that is not scaled to zero. */
-export function findView(cluster: ClusterState, resource: Resource): WorkloadView | undefined {
-  const kind = longRunningKinds.find((item) => item === resource.kind);
-  const found = kind && cluster.get({ kind, namespace: resource.namespace, name: resource.name });
-  const result = found?.is === 'found' ? getWorkloadView(cluster, found.object) : undefined;
-  return result?.is === 'found' ? result.view : undefined;
-}
 
 /** Creates the reader for one round of checks. It shares the reads of the plan's own checks. */
 export function createSymptomReader({ cluster, now: at }: Pick<CheckContext, 'cluster' | 'now'>): SymptomReader {

@@ -4,14 +4,14 @@ import type { ObservationOf } from '../../../../contracts/diagnosis/observation.
 import type { Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Symptom, SymptomRecord, WatchedWorkload } from '../../../../contracts/remediation/symptom.ts';
 import { findCondition } from '../../../evidence/cluster/pods/pod-state.ts';
-import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import { isTelemetryError } from '../../../evidence/logs/pattern.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { LogPeriod } from '../../../platform/ports/cluster.ts';
 import { countReadyEndpoints } from '../kubernetes/namespace-health.ts';
 import { isSince } from '../kubernetes/workload.ts';
-import { findView, type SymptomReader } from './evidence.ts';
+import type { SymptomReader } from './evidence.ts';
 import { addSample, assessMemory, assessVolume, getMemoryLimit } from './growth.ts';
 import {
   assessLogError,

@@ -4,21 +4,16 @@ import { isSourceFailure } from '../../../../contracts/diagnosis/gaps.ts';
 import type { ExternalCheck } from '../../../../contracts/diagnosis/signals.ts';
 import type { Symptom, SymptomOf } from '../../../../contracts/remediation/symptom.ts';
 import { getContainerUsage } from '../../../evidence/cluster/pods/resources.ts';
-import type { WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { findView, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
 import { toTarget } from '../../../evidence/finding.ts';
 import { detectMetricChange, formatMetricChange } from '../../../evidence/metrics/changes.ts';
 import { isKnownMetric, metricDefinitions } from '../../../evidence/metrics/definitions.ts';
 import { getDegradation, isLatencyNoise } from '../../../evidence/metrics/degradation.ts';
 import { getPvcMetrics, getWorkloadMetrics } from '../../../evidence/metrics/lookup.ts';
-import type { Metric } from '../../../evidence/metrics/metric.ts';
+import { getLatest, type Metric } from '../../../evidence/metrics/metric.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
 import type { RequestCounts } from '../../../platform/ports/evidence-sources.ts';
-import { findView } from './evidence.ts';
 import { ended, fadingShare, type SymptomStatus, toOpen, unchangedShare } from './status.ts';
-
-/** `current` is smoothed over minutes, so it would still show the time before the fix. */
-const getLatest = ({ current, samples }: Metric): number | undefined =>
-  current === undefined ? undefined : (samples.at(-1)?.[1] ?? current);
 
 /** The series of a replaced pod lasts for minutes, and says nothing about the fix. */
 const listLiveMetrics = (cluster: ClusterState, view: WorkloadView, name: string): Metric[] =>

@@ -92,7 +92,7 @@ function buildUndoPlan(
     title: `Undo${caveat && ' in part'}: ${title}`,
     rootCause: `${by} asked to undo the fix of ${formatUtcMinute(at)}${reason ? `: "${reason}"` : ''}`,
     evidence: [],
-    solution: `Restores the values from before the fix. Its problem may return, and recovery is not checked.${caveat}`,
+    solution: `Restores the values from before the fix. Its problem may return. Mendgate then checks once, and does not roll back.${caveat}`,
     basis: `the inverse of proposal ${fix.id}`,
     confidence: 0,
     pattern,
