@@ -31,6 +31,8 @@ const done: Output = { verdict: 'done', waitSeconds: 1 };
 
 /** After an undo or a rollback, this leaves time for pods to be replaced and to fail, and for a metric to show it. */
 const settleSeconds = 120;
+/** A metric's window shows a recovery within this time. Later readings would cost queries and show nothing new. */
+const metricLagSeconds = 300;
 
 const nextVerdicts = { recovered: 'continue', recurred: 'failed', unverified: 'done' } as const;
 
@@ -137,7 +139,8 @@ async function watchRecovery(
     (await hasProblemAgain(checks, needsAllLogs(baseline), recoveredAt)) ||
     (await hasSymptomAgain(checks, symptoms, settings, recoveredAt));
   const hasReturned = await findRelapse().catch(() => false);
-  const reading = await readTarget(checks, incident.value, !hasReturned);
+  const isDue = hasReturned || secondsBetween(recoveredAt, now) <= metricLagSeconds;
+  const reading = isDue ? await readTarget(checks, incident.value, !hasReturned) : undefined;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
     const isWatched = stored.value.status === 'recovered' && isCurrent(stored.value, input.remediation);
@@ -172,7 +175,7 @@ async function checkRestoredState(
     const writes = await buildReadingWrites(store, current, reading, now);
     const isNews = source.type === 'undo' || proposal.value.stopRequest || !hasFiringAlerts(current);
     if (reading?.text && isNews && current.status === 'escalated' && isCurrent(current, input.remediation)) {
-      const content = { event: 'rolled_back', alsoFor: 'escalated', audience: 'approvers' } as const;
+      const content = { event: 'rolled_back', audience: 'approvers' } as const;
       const message = 'Mendgate has checked the restored state.';
       writes.push(queueAnnouncement(current, input.remediation, { ...content, at: now, message }));
     }
