@@ -125,7 +125,7 @@ function Answers({ overview, isFromLlm }: { overview: IncidentOverview; isFromLl
           <dd>
             <Message text={overview.now.text} />{' '}
             <span className="mg-secondary">
-              Read <Time at={overview.now.at} />
+              (as of <Time at={overview.now.at} />)
             </span>
           </dd>
         </>

@@ -26,7 +26,7 @@ export function MetricFigure({
   /** Events to mark on the time axis. */
   marks?: readonly Mark[];
 }): ReactNode {
-  const caption = toDisplayLine(title);
+  const caption = toDisplayLine(unit ? `${title} (${unit})` : title);
   const values = series.flatMap(({ samples }) => samples.map(([, value]) => value));
   const formatValue = (value: number) => `${formatNumber(value)} ${unit}`.trim();
   const lines = series.map(({ name, samples }) => ({
@@ -51,7 +51,7 @@ export function MetricFigure({
   // A mark at either end would be hidden by the edge of the chart.
   const margin = events.length > 0 ? (end - start) / 40 : 0;
   const formatTick = (at: Date) =>
-    `${end - start > 86_400_000 ? `${at.toISOString().slice(5, 10)} ` : ''}${formatTime(at, end - start < 600_000)}`;
+    `${end - start > 86_400_000 ? `${at.toISOString().slice(5, 10)} ` : ''}${formatTime(at, end - start < 600_000)} UTC`;
   const isWhole = bounds.every(Number.isInteger) && high - low > 1;
   return (
     <figure className="mg-figure">
@@ -65,10 +65,8 @@ export function MetricFigure({
         xDomain={[new Date(start - margin), new Date(end + margin)]}
         xScaleType="time"
         xTickFormatter={formatTick}
-        xTitle="Time (UTC)"
-        yTitle={unit || 'Value'}
         yDomain={[low, high === low ? 1 : high]}
-        yTickFormatter={(value) => (isWhole && !Number.isInteger(value) ? '' : formatNumber(value))}
+        yTickFormatter={(value) => (isWhole && !Number.isInteger(value) ? '' : formatValue(value))}
       />
     </figure>
   );

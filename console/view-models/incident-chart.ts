@@ -173,5 +173,5 @@ export function buildIncidentChart(
   // Without some time before it, the first step would be at the edge.
   const first = Math.min(...times, ...marks.map(({ time }) => time));
   const samples: Samples = [[first - (end - first) / 5, 0], ...steps, [end, counts.at(-1)?.[1] ?? 0]];
-  return { chart: { title: 'Firing alerts', unit: 'alerts', series: [{ name: 'Firing alerts', samples }] }, marks };
+  return { chart: { title: 'Firing alerts', unit: '', series: [{ name: 'Firing alerts', samples }] }, marks };
 }
