@@ -22,7 +22,7 @@ import { loadItems } from '../../platform/store/read.ts';
 import { schemas } from '../../platform/store/schemas.ts';
 import { signalBudget } from '../collect/run-queries.ts';
 import { alarmSource, interpretAlarm, listViolationTimes, type Reading, runRule } from './read.ts';
-import { findViolationPeriod, getMedian, listViolations } from './series.ts';
+import { findViolationPeriod, getMedian, listTimes, listViolations } from './series.ts';
 
 /** These keep the evidence record well within the size limit of a stored item. */
 const limits = { alerts: 3, series: 3, samples: 240, labels: 4, labelLength: 100, childAlarms: 3, linkLength: 8000 };
@@ -178,7 +178,11 @@ function toResult({ source, rule, reading, range, alarm }: Found, startedAt: Ins
   );
   const value = getMedian(violations.map(([, number]) => number));
   const countViolations = (series: AlertSeries) => listViolations([series], measure.threshold).length;
-  const series = reading.series.toSorted((a, b) => countViolations(b) - countViolations(a)).slice(0, limits.series);
+  const ranked = reading.series.toSorted((a, b) => countViolations(b) - countViolations(a));
+  // After a fix, the worst series belong to pods that are gone, so one that goes on is kept too.
+  const last = listTimes(ranked).at(-1);
+  const current = ranked.find(({ values }) => values.at(-1)?.[0] === last);
+  const series = ranked.filter((item, index) => index < limits.series || item === current);
   const texts = { ...rule, measures: [measure, ...rule.measures.filter((other) => other !== measure)] };
   const redacted = redactJson(texts);
   // A link has the query in an encoded form, which redaction does not recognize.

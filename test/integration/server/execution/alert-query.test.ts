@@ -95,10 +95,19 @@ async function start({ rule, after, other = 9, fails, isTruncated, resolves = tr
       (await server.log(request.incident)).find(({ event }) => event === 'verification_completed')?.detail;
     return server.until('a verdict', findVerdict);
   }
-  return { details: response.body as IncidentDetails, applyFix };
+  return { server, details: response.body as IncidentDetails, applyFix };
 }
 
 describe('the incident', () => {
+  test("continues the alert's series to the recovery", async () => {
+    const { server, details, applyFix } = await start({ after: () => 0.1 });
+    await applyFix();
+    const { body } = await server.send('GET', `/api/v1/incidents/${details.incident.id}`, { as: 'ada' });
+    const { reading, overview } = body as IncidentDetails;
+    expect(reading?.query?.result?.series.map(({ values }) => values.at(-1)?.[1])).toEqual([3, 0.1]);
+    expect(overview.now?.text).toContain('The metric of Slow is 0.1 (alerts at > 1).');
+  });
+
   test("has the alert's series, their threshold, the onset and a link", async () => {
     const { details } = await start({ after: () => 0.1 });
     const { result } = details.evidence[0]?.alertQueries?.[0] ?? {};
