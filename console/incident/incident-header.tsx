@@ -45,17 +45,6 @@ export function IncidentHeader({ details }: { details: IncidentDetails }): React
           <span className="mg-secondary">
             opened <Time at={incident.openedAt} />
             {incident.flapping && ', flapping'}
-            {details.checks && (
-              <>
-                {' '}
-                · Checked <Time at={details.checks.lastAt} />
-              </>
-            )}
-            {details.checks?.nextAt && details.checks.nextAt > now && (
-              <>
-                , next <Time at={details.checks.nextAt} />
-              </>
-            )}
             {incident.assignee && <InlineText text={` · Assigned to ${incident.assignee}`} />}
             {incident.acknowledged && <InlineText text={` · Acknowledged by ${incident.acknowledged.by}`} />}
           </span>
@@ -118,6 +107,17 @@ function Answers({ overview }: { overview: IncidentOverview }): ReactNode {
           </strong>
         )}
       </dd>
+      {overview.now && (
+        <>
+          <dt>Now</dt>
+          <dd>
+            <Message text={overview.now.text} />{' '}
+            <span className="mg-secondary">
+              (as of <Time at={overview.now.at} />)
+            </span>
+          </dd>
+        </>
+      )}
       <dt>Why</dt>
       <dd>
         <Message text={why} maxLength={1000} />{' '}

@@ -66,7 +66,7 @@ export function MetricFigure({
         xScaleType="time"
         xTickFormatter={formatTick}
         yDomain={[low, high === low ? 1 : high]}
-        yTickFormatter={(value) => (isWhole && !Number.isInteger(value) ? '' : formatNumber(value))}
+        yTickFormatter={(value) => (isWhole && !Number.isInteger(value) ? '' : formatValue(value))}
       />
     </figure>
   );

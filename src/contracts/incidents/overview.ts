@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import type { Finding } from '../diagnosis/diagnosis.ts';
+import { type Finding } from '../diagnosis/diagnosis.ts';
+import { formatUtcMinute, Instant } from '../common/time.ts';
 import { Citation } from '../knowledge/citation.ts';
 import type { Incident } from './incident.ts';
 import { getStatusName } from './lifecycle.ts';
@@ -36,6 +37,8 @@ export const IncidentOverview = z.strictObject({
   what: z.string(),
   /** The resource and its cluster or account. Absent if the alerts name neither. */
   where: z.string().optional(),
+  /** What was last measured, and when. Absent if the target has been changed since, or is no longer read. */
+  now: z.strictObject({ text: z.string(), at: Instant }).optional(),
   /** One sentence, without field paths, JSON or IDs. */
   why: z.string(),
   /** Set if a model has found the cause. */
@@ -127,6 +130,7 @@ export function listOverviewSections(overview: IncidentOverview): { label: strin
   return Object.entries({
     What: [what],
     Where: where === undefined ? [] : [where],
+    Now: overview.now ? [`${overview.now.text} Read at ${formatUtcMinute(overview.now.at)}.`] : [],
     Why: [formatWhy(overview)],
     Evidence: evidence.flatMap(formatExhibit),
     Also: also,

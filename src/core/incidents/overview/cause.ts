@@ -36,13 +36,13 @@ export function excerptLog(line: string): string {
 
 /** Says why an incident happens, and selects what shows it. Returns undefined without a finding or plan. */
 export function describeCause(facts: OverviewFacts): Cause | undefined {
-  const { diagnosis, availability, openedAt } = facts.incident;
+  const { diagnosis, openedAt } = facts.incident;
   const [finding, ...others] = diagnosis?.findings ?? [];
   if (finding === undefined) {
     const [current] = listCurrentPlans(facts);
     return current && { why: toSentence(current.proposal.plan.rootCause), evidence: [], also: [] };
   }
-  const evidence = facts.canQuote ? selectEvidence(finding, availability) : [];
+  const evidence = facts.canQuote ? selectEvidence(finding, facts.reading?.text) : [];
   return {
     why: explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
     ...(finding.origin === 'llm' && { isFromLlm: true }),

@@ -1,5 +1,5 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import { formatLocation } from '../../../contracts/aws/resources.ts';
+import { formatLocation, type Incident } from '../../../contracts/aws/resources.ts';
 import { formatKind, formatResource, nameResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
@@ -11,6 +11,7 @@ import { describeAttempts } from './attempts.ts';
 import { describeCause, excerpt } from './cause.ts';
 import { hasOwnReason, type OverviewFacts } from './facts.ts';
 import { describeFindings, findSubject } from './handover.ts';
+import { describeNow } from './now.ts';
 import { describeObservations } from './observations.ts';
 import { describeProgress } from './progress.ts';
 
@@ -22,24 +23,20 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const { state, label, text, commands = [] } = describeProgress(facts);
   const isEscalated = incident.status === 'escalated';
   const isOver = isEscalated || incident.status === 'closed';
-  const subject = findSubject(incident);
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts);
   const ending = isOver && hasOwnReason(facts) ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;
+  const symptoms = isEndingCause ? describeSymptoms(facts) : undefined;
   const unknown = isOver || incident.status === 'recovered' ? 'No cause was found.' : 'The cause is not known yet.';
   return {
     state,
     label,
     title: formatIncidentTitle(incident),
-    what: [incident.availability, describeAlerts(facts), incident.located?.assumption].filter(Boolean).join(' '),
-    where:
-      [subject && formatResource({ ...subject, kind: formatKind(subject.kind) }), formatLocation(incident)]
-        .filter(Boolean)
-        .join(' in ') || undefined,
-    ...(cause ??
-      (isEndingCause ? describeSymptoms(facts) : undefined) ??
-      explainWith((isEndingCause && ending) || unknown)),
+    what: [describeAlerts(facts), incident.located?.assumption].filter(Boolean).join(' '),
+    where: describeLocation(incident),
+    now: describeNow(facts),
+    ...(cause ?? symptoms ?? explainWith((isEndingCause && ending) || unknown)),
     // A plan states its own confidence, and once one has failed, that of the diagnosis is out of date.
     confidence: proposals.length === 0 ? incident.diagnosis?.findings[0]?.confidence : undefined,
     seen: describeSeen(facts),
@@ -54,6 +51,12 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
 
 const explainWith = (why: string, evidence: Exhibit[] = []) => ({ why, evidence, also: [] });
 
+function describeLocation(incident: Incident): string | undefined {
+  const subject = findSubject(incident);
+  const resource = subject && formatResource({ ...subject, kind: formatKind(subject.kind) });
+  return [resource, formatLocation(incident)].filter(Boolean).join(' in ') || undefined;
+}
+
 function describeSeen({ incident, changes, canQuote }: OverviewFacts): string[] {
   // Once a problem is over, what was seen would read as if it continued.
   if (incident.status === 'recovered' || incident.status === 'closed') return [];
@@ -65,7 +68,7 @@ function describeSeen({ incident, changes, canQuote }: OverviewFacts): string[] 
   );
 }
 
-function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
+function describeAlerts({ incident, alerts, reading, canQuote }: OverviewFacts): string {
   if (incident.correction?.summary !== undefined) return incident.correction.summary;
   const firing = alerts.filter(({ resolvedAt }) => resolvedAt === undefined);
   const shown = (firing.length > 0 ? firing : alerts).map(({ alert }) => alert);
@@ -77,7 +80,10 @@ function describeAlerts({ incident, alerts, canQuote }: OverviewFacts): string {
   // Some sources never report the end of an alert, so one that has not resolved need not be firing.
   const unresolved = firing.every(({ noData }) => noData) ? 'fired and then had no data' : 'fired';
   const status = firing.length > 0 ? unresolved : 'fired and resolved';
-  const quotes = shown.map((alert) => ({ alert, text: quoteAlert(alert, incident.availability !== undefined) }));
+  const quotes = shown.map((alert) => ({
+    alert,
+    text: quoteAlert(alert, reading?.query !== undefined || reading?.chart !== undefined),
+  }));
   const quote = canQuote ? quotes.find(({ text }) => text !== '') : undefined;
   if (quote === undefined) return addPeriod(`${names} ${status}`);
   // Each alert has its own threshold, so the text must say whose it is.

@@ -112,7 +112,8 @@ function describeRequest(request: ApprovalRequestView, plan: Plan) {
   if (request.status === 'info_needed')
     return { label: 'Needs an answer', text: `Approve or reject ${name}, or wait for the answer to the question.` };
   const note = requiredApprovals > 1 && `It has ${approvals.length} of ${requiredApprovals} approvals.`;
-  return { label: 'Needs approval', text: `Approve or reject ${name}.`, note };
+  const limit = plan.remainingCause === undefined ? '' : ', which only mitigates the problem';
+  return { label: 'Needs approval', text: `Approve or reject ${name}${limit}.`, note };
 }
 
 function describeRunning({ operations }: OverviewFacts, { proposal }: CurrentPlan): Progress {
