@@ -7,9 +7,9 @@ import { getStatusName, incidentLabels } from '../../src/contracts/incidents/lif
 import { formatStatus, type IncidentOverview, listExternalLinks } from '../../src/contracts/incidents/overview.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { ApprovalPanel } from '../approvals/approval-panel.tsx';
+import { Command } from '../components/command.tsx';
 import { Exhibits } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel, Status } from '../components/labels.tsx';
-import { Command } from '../components/command.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';

@@ -8,7 +8,8 @@ import { isOpaqueId } from './field-label.ts';
 import {
   type ChangedField,
   type ChangeReport,
-  type ChangeView, findExcerptStart,
+  type ChangeView,
+  findExcerptStart,
   isMetadata,
   listChangeFacts,
   toChangeView,
@@ -51,9 +52,16 @@ function describeEdit(field: ChangedField, object: string | undefined, wording: 
   const { label = field.name, before, after, isExcerpt } = field;
   const withObject = (preposition: string) => (object === undefined ? label : `${label} ${preposition} ${object}`);
   const values = formatValues(field, wording);
-  const [isAdded, isRemoved] = [before === undefined && after !== undefined, before !== undefined && after === undefined];
+  const [isAdded, isRemoved] = [
+    before === undefined && after !== undefined,
+    before !== undefined && after === undefined,
+  ];
   if (isExcerpt && values.length > 0) {
-    const edit = isAdded ? `added ${values[0]} to` : isRemoved ? `removed ${values[0]} from` : `put ${values.join(' instead of ')} in`;
+    const edit = isAdded
+      ? `added ${values[0]} to`
+      : isRemoved
+        ? `removed ${values[0]} from`
+        : `put ${values.join(' instead of ')} in`;
     return `${edit} ${withObject('of')}`;
   }
   if (isRemoved && !isExcerpt) return `removed ${withObject('from')}`;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { type Finding } from '../diagnosis/diagnosis.ts';
 import { formatUtcMinute, Instant } from '../common/time.ts';
+import type { Finding } from '../diagnosis/diagnosis.ts';
 import { Citation } from '../knowledge/citation.ts';
 import type { Incident } from './incident.ts';
 import { getStatusName } from './lifecycle.ts';

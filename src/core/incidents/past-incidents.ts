@@ -1,7 +1,7 @@
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { normalizeLine } from '../../contracts/common/text.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
-import { type Incident } from '../../contracts/incidents/incident.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
 import { getPlanLabel, getStatusName } from '../../contracts/incidents/lifecycle.ts';
 import { listAuthors } from '../../contracts/remediation/remediation.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';

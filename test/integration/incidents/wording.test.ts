@@ -2,10 +2,10 @@
 // What a user reads first must be prose, for every recording. Quotes and diffs have the exact values.
 import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
 import type { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { toDiagnosis } from '../../../src/core/diagnosis/result.ts';
-import type { ClusterStateRecord } from '../../../src/core/evidence/types.ts';
 import type { OverviewFacts } from '../../../src/core/incidents/overview/facts.ts';
 import { buildOverview } from '../../../src/core/incidents/overview/overview.ts';
 import { suggestFixes } from '../../../src/core/planning/suggestions.ts';

@@ -75,19 +75,37 @@ const named = (value: string) => ({ key: 'name', value });
 const lines = { above: '', below: '' };
 
 test.for<[FieldDiff, string]>([
-  [{ path: [...container, 'env', named('URL')], before: { name: 'URL', value: 'a' } }, 'removed the variable URL from cart'],
+  [
+    { path: [...container, 'env', named('URL')], before: { name: 'URL', value: 'a' } },
+    'removed the variable URL from cart',
+  ],
   [{ path: [...container, 'env', named('N')], after: { name: 'N', value: '4' } }, 'set the variable N of cart to 4'],
-  [{ path: [...container, 'env', named('KEY'), 'value'], before: 'secret:0a1b2c3d', after: 'x' }, 'edited the variable KEY of cart'],
+  [
+    { path: [...container, 'env', named('KEY'), 'value'], before: 'secret:0a1b2c3d', after: 'x' },
+    'edited the variable KEY of cart',
+  ],
   [
     { path: [...container, 'env', named('KEY'), 'valueFrom', 'secretKeyRef', 'name'], before: 'a', after: 'b' },
     'set the source of the variable KEY of cart to b instead of a',
   ],
-  [{ path: [...container, 'image'], before: 'r:5000/cart:1', after: 'r:5000/cart:2' }, 'set the image of cart to 2 instead of 1'],
+  [
+    { path: [...container, 'image'], before: 'r:5000/cart:1', after: 'r:5000/cart:2' },
+    'set the image of cart to 2 instead of 1',
+  ],
   [{ path: [...container, 'command'], after: ['/bin/search'] }, 'added the command to cart'],
   [{ path: [...container, 'resources', 'limits', 'memory'], after: '1Gi' }, 'set the memory limit of cart to 1Gi'],
-  [{ path: [...container, 'readinessProbe', 'httpGet', 'port'], after: 81 }, 'set the port of the readiness probe of cart to 81'],
-  [{ path: ['spec', 'template', 'spec', 'initContainers', named('wait')], after: {} }, 'added init container wait to cart'],
-  [{ path: ['data', 'app.ini'], before: 'a = 1\n', after: 'a = 2\n', context: lines }, 'edited the key app.ini of cart'],
+  [
+    { path: [...container, 'readinessProbe', 'httpGet', 'port'], after: 81 },
+    'set the port of the readiness probe of cart to 81',
+  ],
+  [
+    { path: ['spec', 'template', 'spec', 'initContainers', named('wait')], after: {} },
+    'added init container wait to cart',
+  ],
+  [
+    { path: ['data', 'app.ini'], before: 'a = 1\n', after: 'a = 2\n', context: lines },
+    'edited the key app.ini of cart',
+  ],
   [{ path: ['spec', 'constructor', 'toString'], before: {} }, 'removed the to string of the constructor from cart'],
   [
     { path: ['eventSources', named('c3d96823-c137-4f3d-8491-27af262fe430'), 'batchSize'], after: 5 },

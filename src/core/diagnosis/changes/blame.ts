@@ -182,7 +182,14 @@ function describeChange(weighed: WeighedChange): CitedLine & { change: ChangeVie
   const view = toChangeView(change, { maxFields });
   const role = confidence >= likelySuspect ? 'suspect' : reason ? 'weak-suspect' : 'other-change';
   const note = [...doubts[role], ...notes].join('; ');
-  return { from, ...(ref && { ref }), role, message: summarizeChange(view, { values: 'plain' }), ...(note && { note }), change: view };
+  return {
+    from,
+    ...(ref && { ref }),
+    role,
+    message: summarizeChange(view, { values: 'plain' }),
+    ...(note && { note }),
+    change: view,
+  };
 }
 
 const doubts = {

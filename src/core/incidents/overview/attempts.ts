@@ -102,7 +102,10 @@ function describeRun(attempt: Attempt): Sentences {
     // The incident has been opened again since.
     if (!hasEnded(facts.incident.status) && !facts.incident.remediations.includes(remediation.id))
       return [applied, skipped, 'Its checks passed at the time.'];
-    return [`${remediation.recovery === 'mitigated' ? 'Mitigated by' : 'Recovered after'} ${name}, ${origin}.`, skipped];
+    return [
+      `${remediation.recovery === 'mitigated' ? 'Mitigated by' : 'Recovered after'} ${name}, ${origin}.`,
+      skipped,
+    ];
   }
   if (remediation && awaitsOtherFault(remediation)) return [applied, 'The symptoms that it was for have ended.'];
   if (remediation?.outcome === 'kept') return [applied, 'It was not enough, and stays in effect.'];

@@ -99,7 +99,8 @@ function toExhibit(line: EvidenceLine, { object }: Finding, today: Instant): Exh
     const origin = [`Change to ${nameResource(change.object)}`, ...listChangeFacts(change)]
       .join(', ')
       .replace(commit, '$1');
-    const caption = role === 'suspect' ? origin : toSentence(describeChange(change, { today, values: 'plain' })).slice(0, -1);
+    const caption =
+      role === 'suspect' ? origin : toSentence(describeChange(change, { today, values: 'plain' })).slice(0, -1);
     return {
       type: 'change',
       caption: withNote(caption),

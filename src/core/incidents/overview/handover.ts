@@ -199,7 +199,8 @@ export function describeFindings({
 
 /** No source has every kind of change, so a change is never ruled out. A gap says itself what was searched. */
 function describeChanges(report: ChangeReport, canQuote: boolean): string[] {
-  if (report.items.length > 0) return summarizeChanges({ ...report, gaps: [] }, { values: canQuote ? undefined : 'none' });
+  if (report.items.length > 0)
+    return summarizeChanges({ ...report, gaps: [] }, { values: canQuote ? undefined : 'none' });
   if (report.gaps.length > 0 || report.omitted > 0) return [];
   return [
     `The cluster's history has none in the day up to ${formatUtcMinute(report.until)}. It leaves out Secrets, some other kinds and changes outside the cluster.`,

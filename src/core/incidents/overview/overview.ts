@@ -1,8 +1,9 @@
 import type { Alert } from '../../../contracts/alerts/alert.ts';
-import { formatLocation, type Incident } from '../../../contracts/aws/resources.ts';
+import { formatLocation } from '../../../contracts/aws/resources.ts';
 import { formatKind, formatResource, nameResource } from '../../../contracts/common/resource.ts';
 import { addPeriod, toSentence } from '../../../contracts/common/text.ts';
 import { isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
 import { type Exhibit, formatIncidentTitle, type IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';

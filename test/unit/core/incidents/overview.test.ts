@@ -1,6 +1,6 @@
-import { toChangeView } from '../../../../src/contracts/changes/report.ts';
 import { describe, expect, test } from 'vitest';
 import { awsKinds } from '../../../../src/contracts/aws/resources.ts';
+import { toChangeView } from '../../../../src/contracts/changes/report.ts';
 import { buildUnexplainedGap } from '../../../../src/contracts/diagnosis/gaps.ts';
 import type { Observation } from '../../../../src/contracts/diagnosis/observation.ts';
 import { listExternalLinks } from '../../../../src/contracts/incidents/overview.ts';
@@ -183,7 +183,10 @@ test.for<[string, Parts, object]>([
   [
     'an error beside a change that may have caused it',
     explainedBy({ message: 'denied' }, { role: 'weak-suspect', change, note: 'it may be unrelated' }),
-    { why: 'Calls fail.', evidence: [{}, { caption: expect.stringMatching(/^A change at .* \(it may be unrelated\)$/) }] },
+    {
+      why: 'Calls fail.',
+      evidence: [{}, { caption: expect.stringMatching(/^A change at .* \(it may be unrelated\)$/) }],
+    },
   ],
   [
     'an error beside a change that nothing links to it',
