@@ -1,15 +1,13 @@
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
-import { type ReactNode, useEffect, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import { describePlan } from '../../src/contracts/remediation/description.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
-import { Alternatives } from '../plan/alternatives.tsx';
-import { AnswerQuestion } from '../plan/answer-question.tsx';
 import { DecisionButtons } from '../plan/decision-buttons.tsx';
 import { PlanChanges, PlanFacts } from '../plan/plan-summary.tsx';
 import { RequestNotes } from '../review/request-notes.tsx';
@@ -37,14 +35,13 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
           plan={plan}
           description={isInIncident ? { ...description, facts, notices } : description}
           title={
-            <RouterLink href={`/incidents/${approvalRequest.incident}/resolution`} fontSize="heading-m">
+            <RouterLink href={`/incidents/${approvalRequest.incident}`} fontSize="heading-m">
               <InlineText text={plan.title} />
             </RouterLink>
           }
         />
         <PlanChangedAlert planHash={approvalRequest.planHash} />
         <RequestNotes approvalRequest={approvalRequest} />
-        {approvalRequest.status === 'info_needed' && <AnswerQuestion approvalRequest={approvalRequest} />}
         <Box color="text-body-secondary">
           {approvalRequest.requiredApprovals > 1 &&
             `${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals${approvalRequest.skipsStep ? ' to skip the step' : ''} · `}
@@ -73,7 +70,9 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
             <DecisionButtons approvalRequest={approvalRequest} hideApprove={hasApproved || isAuthor} canEdit />
           </>
         )}
-        <Alternatives approvalRequest={approvalRequest} canSelect={canApprove(me)} />
+        {!isInIncident && (
+          <RouterLink href={`/incidents/${approvalRequest.incident}`}>Questions and other fixes</RouterLink>
+        )}
       </div>
     </section>
   );
@@ -81,16 +80,10 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
 
 /** Warns when the displayed plan is replaced while the page is open. */
 function PlanChangedAlert({ planHash }: { planHash: string }): ReactNode {
-  const [previousHash, setPreviousHash] = useState(planHash);
-  const [changed, setChanged] = useState(false);
-  useEffect(() => {
-    if (previousHash === planHash) return;
-    setPreviousHash(planHash);
-    setChanged(true);
-  }, [previousHash, planHash]);
-  if (!changed) return null;
+  const [seenHash, setSeenHash] = useState(planHash);
+  if (seenHash === planHash) return null;
   return (
-    <Alert type="warning" header="This is a new plan" dismissible onDismiss={() => setChanged(false)}>
+    <Alert type="warning" header="This is a new plan" dismissible onDismiss={() => setSeenHash(planHash)}>
       The previous plan was replaced because a precondition failed, the incident changed or an alternative was selected.
       Review this plan before deciding.
     </Alert>

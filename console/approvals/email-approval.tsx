@@ -118,11 +118,6 @@ function RequestStatus({ details }: { details: OpenLinkResponse }): ReactNode {
           ` ${approvalRequest.approvals.length} of ${approvalRequest.requiredApprovals} approvals received.`}
       </Box>
       <RequestNotes approvalRequest={approvalRequest} />
-      {approvalRequest.status === 'info_needed' && (
-        <Alert type="info" header="More information requested">
-          <InlineText text={approvalRequest.question ?? ''} maxLength={2000} />
-        </Alert>
-      )}
     </SpaceBetween>
   );
 }

@@ -88,5 +88,5 @@ async function start(
 ): Promise<void> {
   const body = { runbook, params, incident, cluster };
   const started = await api.call('start-execution', { body: body as RequestBody<'start-execution'> });
-  navigate(`/incidents/${started.incident}/resolution`);
+  navigate(`/incidents/${started.incident}`);
 }

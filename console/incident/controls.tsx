@@ -8,20 +8,19 @@ import { queryKeys } from '../api/queries.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 
-const hints: Record<Control['type'], string> = {
+const hints: Partial<Record<Control['type'], string>> = {
   roll_back: 'Mendgate rolls back the reversible steps without another approval, and hands the incident to you.',
   keep: 'The change stays in place as "Applied, not verified", and Mendgate hands the incident to you.',
   undo: 'Mendgate prepares a plan that restores the earlier values. It needs approval, and replaces any pending plan.',
-  plan: 'Nothing shows that this change is the cause. Its plan needs approval, and replaces any pending plan.',
 };
 
-/** The buttons that roll back, keep, undo or ask for a plan, with one row for each plan. */
+/** The buttons that roll back, keep or undo a plan, with one row for each plan. */
 export function Controls({ details: { incident, overview, controls = [] } }: { details: IncidentDetails }): ReactNode {
   const client = useQueryClient();
   const [selected, setSelected] = useState<Control>();
   const isBusy = incident.status === 'open' || incident.status === 'running';
   const shown = controls.filter(({ type }) =>
-    type === 'undo' || type === 'plan' ? !isBusy : overview.state !== 'investigating',
+    type === 'undo' ? !isBusy : type !== 'plan' && overview.state !== 'investigating',
   );
   const submit = async ({ type, id }: Control, { reason }: FormValues) => {
     const params = { incident: incident.id };

@@ -17,7 +17,6 @@ import { toDisplayLine } from '../view-models/text.ts';
 import { EvidenceTab } from './evidence-tab.tsx';
 import { IncidentHeader } from './incident-header.tsx';
 import { OverviewTab } from './overview-tab.tsx';
-import { ResolutionTab } from './resolution-tab.tsx';
 import { TimelineTab } from './timeline-tab.tsx';
 
 interface TabProps {
@@ -26,7 +25,6 @@ interface TabProps {
 const tabs = [
   { id: 'overview', label: 'Overview', Content: OverviewTab },
   { id: 'evidence', label: 'Evidence', Content: EvidenceTab },
-  { id: 'resolution', label: 'Resolution', Content: ResolutionTab },
   { id: 'timeline', label: 'Timeline', Content: TimelineTab },
 ] as const;
 
@@ -74,22 +72,20 @@ function IncidentContent({
       <ErrorBoundary label="The incident summary">
         <IncidentHeader key={details.incident.id} details={details} />
       </ErrorBoundary>
-      <div className="mg-incident-tabs">
-        <Tabs
-          ariaLabel="Incident details"
-          activeTabId={tabs.some(({ id }) => id === tab) ? tab : 'overview'}
-          onChange={({ detail }) => onTabChange(detail.activeTabId)}
-          tabs={tabs.map(({ id, label, Content }) => ({
-            id,
-            label,
-            content: (
-              <ErrorBoundary label={label}>
-                <Content details={details} />
-              </ErrorBoundary>
-            ),
-          }))}
-        />
-      </div>
+      <Tabs
+        ariaLabel="Incident details"
+        activeTabId={tabs.some(({ id }) => id === tab) ? tab : 'overview'}
+        onChange={({ detail }) => onTabChange(detail.activeTabId)}
+        tabs={tabs.map(({ id, label, Content }) => ({
+          id,
+          label,
+          content: (
+            <ErrorBoundary label={label}>
+              <Content details={details} />
+            </ErrorBoundary>
+          ),
+        }))}
+      />
     </EvidenceIncident>
   );
 }

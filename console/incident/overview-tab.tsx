@@ -1,6 +1,5 @@
 import Box from '@cloudscape-design/components/box';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import type { ReactNode } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { Incident } from '../../src/contracts/incidents/incident.ts';
@@ -9,18 +8,17 @@ import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { ChangesSection } from '../changes/change-list.tsx';
 import { LlmLabel } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
-import { QueryContent, Section } from '../components/section.tsx';
+import { Section } from '../components/section.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
-import { PassageList, SolutionList } from '../knowledge/citations.tsx';
+import { PassageList } from '../knowledge/citations.tsx';
 import { Questions } from '../llm/questions.tsx';
 import { CitedTextView, LlmSetupHint, LlmTriageSection } from '../llm/reasoning.tsx';
 import { RunningInvestigation } from '../llm/steps.tsx';
-import { IncidentDraftSection } from '../runbooks/incident-draft.tsx';
 import { toDisplayLine } from '../view-models/text.ts';
 import { AlertQuerySection } from './alert-query-section.tsx';
 import { FindingsSection } from './findings-section.tsx';
+import { FixesSection } from './fixes-section.tsx';
 import { IncidentChart } from './incident-chart.tsx';
-import { ProgressSteps } from './progress-steps.tsx';
 
 /** Shows what the investigation found. If a user has to take over, what helps them most comes first. */
 export function OverviewTab({ details }: { details: IncidentDetails }): ReactNode {
@@ -34,39 +32,27 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
   const hasOnlyGaps = items.length + commits.length === 0 && gaps.length > 0;
   const changes = details.changes && <ChangesSection report={details.changes} incident={incident} />;
   return (
-    <div className="mg-columns">
-      <div className="mg-stack">
-        {log.data && <IncidentChart details={details} log={log.data} />}
-        {page && (
-          <Section title="Matching page">
-            <PassageList passages={[page]} />
-          </Section>
-        )}
-        {isEscalated && (page ?? overview.draft) && <IncidentDraftSection incident={incident} />}
-        {summary && (
-          <Section title="Summary" info={<LlmLabel />}>
-            <CitedTextView {...summary} />
-          </Section>
-        )}
-        {incident.status === 'open' && <RunningInvestigation incident={incident.id} />}
-        {incident.diagnosis === undefined && <TriageSection incident={incident} />}
-        {(incident.diagnosis === undefined || overview.state === 'unexplained') && reasoning?.triage && (
-          <LlmTriageSection triage={reasoning.triage} />
-        )}
-        {isEscalated && !hasOnlyGaps && changes}
-        <Checks details={details} />
-        <FindingsSection details={details} />
-        <AlertQuerySection details={details} />
-        {!isEscalated && changes}
-        <Questions key={incident.id} incident={incident.id} isWaiting={incident.status === 'waiting'} />
-        <RelatedKnowledge details={details} shown={page?.chunk} />
-        {overview.state === 'unexplained' && incident.notExamined === undefined && <LlmSetupHint />}
-      </div>
-      <Section title="Progress">
-        <QueryContent query={log} label="Progress" lines={8}>
-          {(entries) => <ProgressSteps details={details} log={entries} />}
-        </QueryContent>
-      </Section>
+    <div className="mg-stack">
+      <Questions key={incident.id} details={details} />
+      <FixesSection details={details} page={page} />
+      {log.data && <IncidentChart details={details} log={log.data} />}
+      {summary && (
+        <Section title="Summary" info={<LlmLabel />}>
+          <CitedTextView {...summary} />
+        </Section>
+      )}
+      {incident.status === 'open' && <RunningInvestigation incident={incident.id} />}
+      {incident.diagnosis === undefined && <TriageSection incident={incident} />}
+      {(incident.diagnosis === undefined || overview.state === 'unexplained') && reasoning?.triage && (
+        <LlmTriageSection triage={reasoning.triage} />
+      )}
+      {isEscalated && !hasOnlyGaps && changes}
+      <Checks details={details} />
+      <FindingsSection details={details} />
+      <AlertQuerySection details={details} />
+      {!isEscalated && changes}
+      <RelatedKnowledge details={details} shown={page?.chunk} />
+      {overview.state === 'unexplained' && incident.notExamined === undefined && <LlmSetupHint />}
     </div>
   );
 }
@@ -122,18 +108,15 @@ function TriageSection({ incident: { triage, correction } }: { incident: Inciden
   );
 }
 
-/** `shown` is the chunk of the matching page, which has its own section. */
+/** `shown` is the chunk of the matching page, which is listed with the fixes. */
 function RelatedKnowledge({ details, shown }: { details: IncidentDetails; shown: string | undefined }): ReactNode {
-  const { solutions = [], similarFixes = [], citations = [] } = details.reasoning ?? {};
+  const { similarFixes = [], citations = [] } = details.reasoning ?? {};
   const byChunk = new Map([...citations, ...similarFixes].map((passage) => [passage.chunk, passage]));
   const passages = [...byChunk.values()].filter(({ chunk }) => chunk !== shown);
-  if (solutions.length + passages.length === 0) return null;
+  if (passages.length === 0) return null;
   return (
-    <Section title="Past fixes and related pages">
-      <SpaceBetween size="m">
-        {solutions.length > 0 && <SolutionList solutions={solutions} />}
-        {passages.length > 0 && <PassageList passages={passages} />}
-      </SpaceBetween>
+    <Section title="Related documents and past incidents">
+      <PassageList passages={passages} />
     </Section>
   );
 }

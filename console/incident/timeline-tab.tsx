@@ -1,6 +1,5 @@
 import Box from '@cloudscape-design/components/box';
 import ExpandableSection from '@cloudscape-design/components/expandable-section';
-import SpaceBetween from '@cloudscape-design/components/space-between';
 import Steps from '@cloudscape-design/components/steps';
 import Toggle from '@cloudscape-design/components/toggle';
 import { lazy, type ReactNode, Suspense, useState } from 'react';
@@ -9,18 +8,17 @@ import { useIncidentLog } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { LazyDetails, LoadingSkeleton, QueryContent, Section } from '../components/section.tsx';
 import { Time } from '../components/time.tsx';
-import { Message, TextBlock } from '../components/untrusted-text.tsx';
-import { buildTimeline, listMilestones, type TimelineEntry } from '../view-models/timeline.ts';
+import { Message, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
+import { buildTimeline, listNextSteps, type TimelineEntry } from '../view-models/timeline.ts';
 import { LlmActivity } from './llm-activity.tsx';
 
 const PostmortemDraft = lazy(() => import('./postmortem.tsx').then((module) => ({ default: module.PostmortemDraft })));
 
-/** Shows an incident's milestones or its whole audit log, the postmortem draft, and what an LLM did. */
+/** Shows an incident's main events or its whole audit log, the steps to come, the postmortem draft, and what an LLM did. */
 export function TimelineTab({ details }: { details: IncidentDetails }): ReactNode {
   const { incident } = details;
   const log = useIncidentLog(incident.id, usePollIntervalMs());
   const [isFull, setFull] = useState(false);
-  const [newestFirst, setNewestFirst] = useState(false);
   const [showsPostmortem, setShowsPostmortem] = useState(false);
   return (
     <div className="mg-stack">
@@ -34,20 +32,18 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
           </>
         }
         actions={
-          <SpaceBetween direction="horizontal" size="m">
-            <Toggle checked={isFull} onChange={({ detail }) => setFull(detail.checked)}>
-              Full audit log
-            </Toggle>
-            <Toggle checked={newestFirst} onChange={({ detail }) => setNewestFirst(detail.checked)}>
-              Newest first
-            </Toggle>
-          </SpaceBetween>
+          <Toggle checked={isFull} onChange={({ detail }) => setFull(detail.checked)}>
+            All events
+          </Toggle>
         }
       >
         <QueryContent query={log} label="The timeline" lines={10}>
           {(entries) => {
-            const timeline = isFull ? buildTimeline(entries) : listMilestones(entries, details);
-            return <Entries entries={newestFirst ? timeline.toReversed() : timeline} isFull={isFull} />;
+            const steps = [
+              ...buildTimeline(entries, details, isFull).map((entry) => toStep(entry, isFull)),
+              ...listNextSteps(details).map((step) => ({ ...step, statusIconAriaLabel: step.status })),
+            ];
+            return <Steps ariaLabel="Timeline" steps={steps} />;
           }}
         </QueryContent>
       </Section>
@@ -66,31 +62,31 @@ export function TimelineTab({ details }: { details: IncidentDetails }): ReactNod
   );
 }
 
-const Entries = ({ entries, isFull }: { entries: readonly TimelineEntry[]; isFull: boolean }): ReactNode => (
-  <Steps
-    ariaLabel="Timeline"
-    steps={entries.map(({ raw, tone, title, actor, details }) => ({
-      status: tone,
-      statusIconAriaLabel: tone,
-      header: actor.kind === 'user' ? `${title} by ${actor.name}` : title,
-      details: (
-        <>
-          <Box variant="small">
-            <Time exact at={raw.at} />
-            {isFull && ` · ${actor.kind === 'user' ? 'user' : actor.name} · entry ${raw.seq}`}
-          </Box>
-          {details.map((line) => (
-            <Box key={line} color="text-body-secondary">
-              <Message text={line} maxLength={2000} />
-            </Box>
-          ))}
-          {isFull && (
-            <LazyDetails title="Raw entry">
-              {() => <TextBlock text={JSON.stringify(raw, null, 2)} label={`Entry ${raw.seq}`} />}
-            </LazyDetails>
-          )}
-        </>
-      ),
-    }))}
-  />
-);
+const toStep = ({ raw, tone, title, details, lessons = [] }: TimelineEntry, isFull: boolean) => ({
+  status: tone,
+  statusIconAriaLabel: tone,
+  header: title,
+  details: (
+    <>
+      <Box variant="small">
+        <Time exact at={raw.at} />
+        {isFull && ` · entry ${raw.seq}`}
+      </Box>
+      {details.map((line) => (
+        <Box key={line} color="text-body-secondary">
+          <Message text={line} maxLength={4000} />
+        </Box>
+      ))}
+      {lessons.length > 0 && (
+        <LazyDetails title="What was learned">
+          {() => <Paragraph text={lessons.join('\n')} format="message" />}
+        </LazyDetails>
+      )}
+      {isFull && (
+        <LazyDetails title="Raw entry">
+          {() => <TextBlock text={JSON.stringify(raw, null, 2)} label={`Entry ${raw.seq}`} />}
+        </LazyDetails>
+      )}
+    </>
+  ),
+});

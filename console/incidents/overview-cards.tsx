@@ -47,7 +47,7 @@ function ApprovalsCard(): ReactNode {
   const oldest = requests?.map(({ openedAt }) => openedAt).sort()[0];
   return (
     <Card
-      label="To decide"
+      label="Needs approval"
       href="/approvals"
       value={requests && `${requests.length}${requests.length === maxPolledApprovals ? '+' : ''}`}
       note={oldest ? `Oldest: ${formatAge(oldest, now)}` : 'Plans waiting'}

@@ -2,34 +2,39 @@ import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import Checkbox from '@cloudscape-design/components/checkbox';
 import FormField from '@cloudscape-design/components/form-field';
+import Select from '@cloudscape-design/components/select';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useEffect, useState } from 'react';
+import type { ApprovalRequestView, IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AgentStep } from '../../src/contracts/llm/investigation.ts';
-import { type Question, QuestionRequest } from '../../src/contracts/llm/question.ts';
+import { listSubmittedRequests, type Question, QuestionRequest } from '../../src/contracts/llm/question.ts';
 import { api } from '../api/client.ts';
 import { useConversations, useQuestions } from '../api/llm.ts';
 import { queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';
 import { canApprove, useCurrentUser, useSiteConfig } from '../app/session.ts';
+import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
 import { LlmLabel } from '../components/labels.tsx';
-import { RouterLink } from '../components/router-link.tsx';
 import { ErrorAlert, LazyDetails, QueryContent, Section } from '../components/section.tsx';
-import { Time } from '../components/time.tsx';
+import { Time, useNowInstant } from '../components/time.tsx';
 import { InlineText, Message } from '../components/untrusted-text.tsx';
+import { toDisplayLine } from '../view-models/text.ts';
 import { CitedTextView } from './reasoning.tsx';
 import { AgentSteps } from './steps.tsx';
 
-/** Shows an incident's follow-up questions. Approvers and owners can ask one. */
-export function Questions({ incident, isWaiting }: { incident: string; isWaiting: boolean }): ReactNode {
+/** Shows an incident's questions and answers, and the box for the next one if anybody could answer it. */
+export function Questions({ details }: { details: IncidentDetails }): ReactNode {
+  const incident = details.incident.id;
   const me = useCurrentUser();
-  const { llm } = useSiteConfig();
+  const submitted = listSubmittedRequests(details, me, useNowInstant());
+  const canAsk = (useSiteConfig().llm || submitted.length > 0) && canApprove(me);
   const client = useQueryClient();
   const pollIntervalMs = usePollIntervalMs();
   const query = useQuestions(incident, pollIntervalMs);
-  const isPending = query.data?.some(({ status }) => status === 'pending') ?? false;
+  const isPending = query.data?.some(({ status, to }) => status === 'pending' && !to) ?? false;
   const conversations = useConversations(incident, isPending, pollIntervalMs).data;
   const finished = query.data?.filter(({ status }) => status !== 'pending').length;
   useEffect(() => {
@@ -37,12 +42,9 @@ export function Questions({ incident, isWaiting }: { incident: string; isWaiting
     for (const queryKey of [queryKeys.llmCalls(incident), queryKeys.conversations(incident)])
       void client.invalidateQueries({ queryKey });
   }, [client, incident, finished]);
-  if (!llm && !query.data?.length) return null;
+  if (!canAsk && !query.data?.length) return null;
   return (
-    <Section
-      title="Follow-up questions"
-      description="The model reads live data with your rights, and quotes its evidence. If you ask for a fix, another user must approve it, except in single-approver mode."
-    >
+    <Section title="Questions">
       <QueryContent query={query} label="Questions" lines={2}>
         {(questions) => (
           <SpaceBetween size="m">
@@ -56,12 +58,7 @@ export function Questions({ incident, isWaiting }: { incident: string; isWaiting
                 />
               ))}
             </ul>
-            {llm &&
-              (canApprove(me) ? (
-                <QuestionForm incident={incident} isWaiting={isWaiting} onAsked={query.refetch} />
-              ) : (
-                <Box color="text-body-secondary">Only approvers and owners can ask questions.</Box>
-              ))}
+            {canAsk && <QuestionForm details={details} submitted={submitted} />}
           </SpaceBetween>
         )}
       </QueryContent>
@@ -77,100 +74,137 @@ interface QuestionItemProps {
   steps: readonly AgentStep[];
 }
 
-const QuestionItem = ({
-  incident,
-  steps,
-  question: { text, by, at, status, answer, failure, notes, plan },
-}: QuestionItemProps): ReactNode => (
-  <li>
-    <Box variant="strong">
-      <InlineText text={text} maxLength={2000} />
-    </Box>
-    <Box variant="small">
-      <InlineText text={by} /> · <Time at={at} />
-    </Box>
-    <div className="mg-quote">
-      {status === 'pending' && <AgentSteps incident={incident} steps={steps} />}
-      {status === 'pending' && <StatusIndicator type="loading">Waiting for the answer</StatusIndicator>}
-      {failure && (
-        <StatusIndicator type="error">
-          <InlineText text={failure} maxLength={1000} />
-        </StatusIndicator>
-      )}
-      {answer && (
-        <SpaceBetween size="xxs">
-          <LlmLabel />
-          <CitedTextView {...answer} />
-        </SpaceBetween>
-      )}
-      {status !== 'pending' && steps.length > 1 && (
-        <LazyDetails title={`${steps.length} steps`}>
-          {() => <AgentSteps incident={incident} steps={steps} />}
-        </LazyDetails>
-      )}
-      {notes?.map((note) => (
-        <Box key={note} color="text-body-secondary">
-          <Message text={note} maxLength={1000} />
-        </Box>
-      ))}
-      {plan && (
-        <div>
+function QuestionItem({ incident, steps, question }: QuestionItemProps): ReactNode {
+  const { text, by, at, to, status, answer, reply, failure, notes, plan } = question;
+  return (
+    <li>
+      <Box variant="strong">
+        <InlineText text={text} maxLength={2000} />
+      </Box>
+      <Box variant="small">
+        <InlineText text={`${by} asked ${to ?? 'the LLM'}`} /> · <Time at={at} />
+      </Box>
+      <div className="mg-quote">
+        {status === 'pending' && !to && <AgentSteps incident={incident} steps={steps} />}
+        {status === 'pending' && (
+          <StatusIndicator type={to ? 'pending' : 'loading'}>Waiting for the answer</StatusIndicator>
+        )}
+        {status === 'pending' && to && <AnswerButton question={question} />}
+        {reply && <InlineText text={`${reply.by}: ${reply.text}`} maxLength={2300} />}
+        {failure && (
+          <StatusIndicator type={to ? 'stopped' : 'error'}>
+            <InlineText text={failure} maxLength={1000} />
+          </StatusIndicator>
+        )}
+        {answer && (
+          <SpaceBetween size="xxs">
+            <LlmLabel />
+            <CitedTextView {...answer} />
+          </SpaceBetween>
+        )}
+        {status !== 'pending' && steps.length > 1 && (
+          <LazyDetails title={`${steps.length} steps`}>
+            {() => <AgentSteps incident={incident} steps={steps} />}
+          </LazyDetails>
+        )}
+        {notes?.map((note) => (
+          <Box key={note} color="text-body-secondary">
+            <Message text={note} maxLength={1000} />
+          </Box>
+        ))}
+        {plan && (
           <StatusIndicator type={planIcons[plan.status]}>
             <Message text={plan.message} maxLength={1000} />
-          </StatusIndicator>{' '}
-          {plan.status === 'proposed' && (
-            <RouterLink href={`/incidents/${incident}/resolution`} variant="primary">
-              See the plan
-            </RouterLink>
-          )}
-        </div>
-      )}
+          </StatusIndicator>
+        )}
+      </div>
+    </li>
+  );
+}
+
+/** Lets an approver answer for the submitter. The asker cannot. */
+function AnswerButton({ question: { by, approvalRequest = '' } }: { question: Question }): ReactNode {
+  const me = useCurrentUser();
+  const client = useQueryClient();
+  const [isOpen, setOpen] = useState(false);
+  const submit = async ({ message = '' }: FormValues) => {
+    await api.call('answer-question', { params: { approvalRequest }, body: { message } });
+    await client.invalidateQueries();
+  };
+  if (!canApprove(me) || me.id === by) return null;
+  const fields = [{ name: 'message', label: 'Your answer', multiline: true, required: true }];
+  return (
+    <div>
+      <Button onClick={() => setOpen(true)}>Answer</Button>
+      {isOpen && <FormDialog title="Answer" fields={fields} submit={submit} onClose={() => setOpen(false)} />}
     </div>
-  </li>
-);
+  );
+}
 
-const emptyDraft = { text: '', replacePlan: false, key: '' };
+const emptyDraft = { text: '', replacePlan: false, code: '', key: '' };
 
+/** `submitted` lists the requests whose submitter gets the question in place of the LLM. */
 function QuestionForm({
-  incident,
-  isWaiting,
-  onAsked,
+  details,
+  submitted,
 }: {
-  incident: string;
-  isWaiting: boolean;
-  onAsked(): Promise<unknown>;
+  details: IncidentDetails;
+  submitted: ApprovalRequestView[];
 }): ReactNode {
+  const client = useQueryClient();
   // The key changes with the text, so that resending after a lost response is not charged twice.
-  const [{ key, ...body }, setDraft] = useState(emptyDraft);
-  const { text, replacePlan } = body;
-  const edit = (change: Partial<typeof body>) => setDraft({ ...body, ...change, key: crypto.randomUUID() });
+  const [draft, setDraft] = useState(emptyDraft);
+  const { text, code, key } = draft;
+  const edit = (change: Partial<typeof draft>) => setDraft({ ...draft, ...change, key: crypto.randomUUID() });
+  const plans = submitted.map(({ code: value, proposal }) => ({
+    value,
+    label: toDisplayLine(details.proposals.find(({ id }) => id === proposal)?.plan.title ?? value),
+  }));
+  const plan = plans.find(({ value }) => value === code) ?? plans[0];
+  const body = plan ? { text, plan: plan.value } : { text, replacePlan: draft.replacePlan };
   const ask = useMutation({
-    mutationFn: () => api.call('ask-question', { params: { incident }, idempotencyKey: key, body }),
+    mutationFn: () =>
+      api.call('ask-question', { params: { incident: details.incident.id }, idempotencyKey: key, body }),
     onSuccess: () => {
       setDraft(emptyDraft);
-      return onAsked();
+      return client.invalidateQueries({ queryKey: queryKeys.incident(details.incident.id) });
     },
   });
   const { error } = QuestionRequest.safeParse({ text });
+  const recipient = plan
+    ? 'It goes to whoever submitted the plan, which stays pending.'
+    : 'The LLM answers from live data that you may read. If you ask for a fix, it needs approval like any other.';
   return (
     <SpaceBetween size="s">
-      <FormField label="Your question" stretch errorText={text.trim() && error?.issues[0]?.message}>
+      <FormField
+        label="Your question"
+        description={recipient}
+        stretch
+        errorText={text.trim() && error?.issues[0]?.message}
+      >
         <Textarea
           rows={2}
           value={text}
           readOnly={ask.isPending}
-          placeholder="Has this happened before?"
           onChange={({ detail }) => edit({ text: detail.value })}
         />
       </FormField>
-      {isWaiting && (
-        <Checkbox checked={replacePlan} onChange={({ detail }) => edit({ replacePlan: detail.checked })}>
+      {plan && plans.length > 1 && (
+        <Select
+          ariaLabel="The plan that it is about"
+          options={plans}
+          selectedOption={plan}
+          onChange={({ detail }) => edit({ code: detail.selectedOption.value ?? '' })}
+        />
+      )}
+      {!plan && details.incident.status === 'waiting' && (
+        <Checkbox checked={draft.replacePlan} onChange={({ detail }) => edit({ replacePlan: detail.checked })}>
           If the answer proposes a fix, replace the plan that is waiting for approval
         </Checkbox>
       )}
       {ask.error && <ErrorAlert header="Failed to send the question" error={ask.error} />}
-      <Button iconName="gen-ai" disabled={error !== undefined} loading={ask.isPending} onClick={() => ask.mutate()}>
-        Ask the LLM
+      <Button disabled={error !== undefined} loading={ask.isPending} onClick={() => ask.mutate()}>
+        Ask
       </Button>
     </SpaceBetween>
   );

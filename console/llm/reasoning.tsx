@@ -10,7 +10,7 @@ import { useSiteConfig } from '../app/session.ts';
 import { EvidenceLines, QuotationLink } from '../components/evidence-lines.tsx';
 import { LlmLabel, SeverityLabel } from '../components/labels.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
-import { InlineText, Message, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
+import { Message, Paragraph, TextBlock } from '../components/untrusted-text.tsx';
 import { formatDuration, pluralize } from '../view-models/format.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
@@ -94,23 +94,21 @@ export const LlmTriageSection = ({ triage }: { triage: LlmTriage }): ReactNode =
 );
 
 /** Shows the manual steps that a model suggested for a finding, if any. */
-export const ManualSteps = ({ finding: { cause, resolution, ruledOut = [] } }: { finding: Finding }): ReactNode =>
+export const ManualSteps = ({ finding: { resolution, ruledOut = [] } }: { finding: Finding }): ReactNode =>
   resolution && (
-    <Section title="Suggested manual steps" info={<LlmLabel />} description={<InlineText text={cause.title} />}>
-      <SpaceBetween size="s">
-        <Alert type="warning">
-          Mendgate has not verified these steps and does not run them. Text in logs or documents can mislead a model, so
-          check each command before you use it.
-        </Alert>
-        <Box>The model estimates {formatDuration(resolution.estimatedMinutes * 60)}.</Box>
-        <StepList title="Steps" steps={resolution.steps} />
-        {resolution.commands.map((command) => (
-          <TextBlock key={command} text={command} label="Suggested read-only command" />
-        ))}
-        <StepList title="Rollback" steps={resolution.rollbackSteps} />
-        <StepList title="Ruled out" steps={ruledOut} />
-      </SpaceBetween>
-    </Section>
+    <SpaceBetween size="s">
+      <Alert type="warning">
+        Mendgate has not verified these steps and does not run them. Text in logs or documents can mislead a model, so
+        check each command before you use it.
+      </Alert>
+      <Box>The model estimates {formatDuration(resolution.estimatedMinutes * 60)}.</Box>
+      <StepList title="Steps" steps={resolution.steps} />
+      {resolution.commands.map((command) => (
+        <TextBlock key={command} text={command} label="Suggested read-only command" />
+      ))}
+      <StepList title="Rollback" steps={resolution.rollbackSteps} />
+      <StepList title="Ruled out" steps={ruledOut} />
+    </SpaceBetween>
   );
 
 const StepList = ({ title, steps }: { title: string; steps: readonly string[] }): ReactNode =>

@@ -12,11 +12,9 @@ import {
 import { hasRawParams } from '../../src/contracts/changes/revert.ts';
 import { getKeepChoice, skipChoice } from '../../src/contracts/remediation/remediation.ts';
 import { api, toApiError } from '../api/client.ts';
-import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { Message } from '../components/untrusted-text.tsx';
 import { PlanForm } from '../review/forms.ts';
-import { canAsk } from '../view-models/approvals.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { getVerdictLabels, type Verdict } from './verdicts.ts';
 
@@ -44,7 +42,7 @@ export interface DecisionButtonsProps {
   canEdit?: boolean;
 }
 
-/** Approve, Reject and Ask buttons with confirmation dialogs. Submission is blocked if the plan changes. */
+/** Approve and Reject buttons with confirmation dialogs. Submission is blocked if the plan changes. */
 export function DecisionButtons({
   approvalRequest,
   link,
@@ -55,13 +53,6 @@ export function DecisionButtons({
   const [isEditing, setEditing] = useState(false);
   const client = useQueryClient();
   const { notify } = useNotifications();
-  const refresh = () =>
-    Promise.all([
-      client.invalidateQueries({ queryKey: queryKeys.approvals }),
-      client.invalidateQueries({ queryKey: queryKeys.incident(approvalRequest.incident) }),
-      client.invalidateQueries({ queryKey: queryKeys.log(approvalRequest.incident) }),
-      client.invalidateQueries({ queryKey: ['link'] }),
-    ]);
   const decision = useMutation({
     mutationFn: ({ draft, reason, runAt }: { draft: DecisionDraft; reason: string; runAt: string | undefined }) =>
       api.call('submit-decision', {
@@ -88,7 +79,7 @@ export function DecisionButtons({
           }),
       });
     },
-    onSettled: () => refresh(),
+    onSettled: () => client.invalidateQueries(),
   });
   const changed = dialog !== undefined && dialog.approvalRequest.planHash !== approvalRequest.planHash;
   const openDialog = (verdict: Verdict) => {
@@ -125,7 +116,6 @@ export function DecisionButtons({
         )}
         <Button onClick={() => openDialog('rejected')}>{getVerdictLabels(approvalRequest, 'rejected').button}</Button>
         {keep && <Button onClick={() => openDialog('kept')}>{keep.label}</Button>}
-        {canAsk(approvalRequest) && <Button onClick={() => openDialog('need_more_info')}>Ask</Button>}
         {canEdit && hasParams && <Button onClick={() => setEditing(true)}>Edit</Button>}
       </div>
       {dialog !== undefined && (

@@ -27,7 +27,7 @@ interface DialogProps {
 }
 const maxReasonLength = 2000;
 
-/** Confirmation dialog with a plan summary and a field for the reason or question. */
+/** Confirmation dialog with a plan summary and a field for the reason. */
 export function DecisionDialog({
   approvalRequest,
   verdict,
@@ -43,19 +43,13 @@ export function DecisionDialog({
   const runAt = parseInstant(startTime);
   const isBadTime = startTime !== undefined && (runAt === undefined || runAt <= new Date().toISOString());
   const labels = getVerdictLabels(approvalRequest, verdict);
-  const missing = labels.needsReason && reason.trim() === '';
   const tooLong = reason.length > maxReasonLength;
-  const errorText = tooLong
-    ? `${reason.length - maxReasonLength} characters over the limit`
-    : submitted && missing
-      ? 'Enter a question.'
-      : '';
   const toConfirm = verdict === 'approved' ? listUnconfirmed(approvalRequest) : [];
   const [confirmed, setConfirmed] = useState<string[]>([]);
   const isUnconfirmed = toConfirm.some((text) => !confirmed.includes(text));
   const decide = () => {
     setSubmitted(true);
-    if (!missing && !tooLong && !isBadTime && !isUnconfirmed) onDecide(reason.trim(), runAt);
+    if (!tooLong && !isBadTime && !isUnconfirmed) onDecide(reason.trim(), runAt);
   };
   return (
     <Modal
@@ -109,17 +103,12 @@ export function DecisionDialog({
           Plan hash <span className="mg-code">{approvalRequest.planHash.slice(0, 16)}…</span>
         </Box>
         <FormField
-          label={labels.needsReason ? 'Your question' : 'Reason (optional)'}
+          label="Reason (optional)"
           description="Recorded with your name in the audit log."
-          errorText={errorText}
+          errorText={tooLong && `${reason.length - maxReasonLength} characters over the limit`}
           constraintText={`${reason.length} of ${maxReasonLength} characters`}
         >
-          <Textarea
-            value={reason}
-            onChange={({ detail }) => setReason(detail.value)}
-            rows={2}
-            autoFocus={labels.needsReason}
-          />
+          <Textarea value={reason} onChange={({ detail }) => setReason(detail.value)} rows={2} />
         </FormField>
         {verdict === 'approved' && approvalRequest.kind === 'plan_approval' && (
           <StartTime

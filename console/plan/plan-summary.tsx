@@ -25,8 +25,9 @@ interface PlanFactsProps {
   title: ReactNode;
 }
 
-/** Shows a plan's title, risk, confidence, notices and facts. */
+/** Shows a plan's title, risk, confidence, notices and facts. Only what is unusual gets a colored box. */
 export function PlanFacts({ plan, description: { facts, notices, confidence }, title }: PlanFactsProps): ReactNode {
+  const routine = notices.filter(({ level }) => level === 'info');
   return (
     <SpaceBetween size="s">
       <div className="mg-plan-title">
@@ -34,12 +35,18 @@ export function PlanFacts({ plan, description: { facts, notices, confidence }, t
         <RiskLabel risk={plan.action.risk} />
         {confidence && <Box color="text-body-secondary">{confidence}</Box>}
       </div>
-      {notices.map(({ level, title: header, text }) => (
-        <Alert key={header} type={level} header={header}>
-          {/* A warning can quote a value that the approver must see exactly. */}
-          {level === 'warning' ? <InlineText text={text} maxLength={4000} /> : <Message text={text} maxLength={4000} />}
-        </Alert>
-      ))}
+      {notices
+        .filter(({ level }) => level !== 'info')
+        .map(({ level, title: header, text }) => (
+          <Alert key={header} type={level} header={header}>
+            {/* A warning can quote a value that the approver must see exactly. */}
+            {level === 'warning' ? (
+              <InlineText text={text} maxLength={4000} />
+            ) : (
+              <Message text={text} maxLength={4000} />
+            )}
+          </Alert>
+        ))}
       <dl className="mg-facts">
         {facts.map(({ label, text }) => (
           <Fragment key={label}>
@@ -50,6 +57,11 @@ export function PlanFacts({ plan, description: { facts, notices, confidence }, t
           </Fragment>
         ))}
       </dl>
+      {routine.map(({ title: label, text }) => (
+        <div key={label}>
+          <strong>{label}.</strong> <Message text={text} maxLength={4000} />
+        </div>
+      ))}
     </SpaceBetween>
   );
 }

@@ -1,4 +1,3 @@
-import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import ExpandableSection from '@cloudscape-design/components/expandable-section';
 import KeyValuePairs from '@cloudscape-design/components/key-value-pairs';
@@ -13,7 +12,6 @@ import { Time } from '../components/time.tsx';
 import { InlineText, Message, TextBlock } from '../components/untrusted-text.tsx';
 import { PassageList } from '../knowledge/citations.tsx';
 import { DryRunView } from './dry-run-view.tsx';
-import { PlanSummary } from './plan-summary.tsx';
 
 interface PlanViewProps extends PlanContext {
   planHash: string;
@@ -21,29 +19,10 @@ interface PlanViewProps extends PlanContext {
   createdAt?: string | undefined;
 }
 
-/** Shows a plan's summary and its details. */
-export const PlanView = (props: PlanViewProps): ReactNode => (
-  <SpaceBetween size="l">
-    <PlanSummary context={props} />
-    <PlanDetails {...props} />
-  </SpaceBetween>
-);
-
 /** Shows what a plan's summary leaves out: reasoning, evidence, dry run, policy decision and hash. */
 export function PlanDetails({ plan, planHash, dryRun, policy, citations = [], createdAt }: PlanViewProps): ReactNode {
   return (
     <SpaceBetween size="l">
-      {plan.origin === 'external' && (
-        <Alert type="warning" header="Submitted plan">
-          A script or an AI agent chose this action and wrote the reason. Mendgate built the diff and set the risk.
-        </Alert>
-      )}
-      {plan.origin === 'llm' && (
-        <Alert type="warning" header="LLM-generated plan">
-          A model chose this cause and action, and it may be wrong. Check the evidence and the change. The plan runs
-          only if it is approved.
-        </Alert>
-      )}
       <div>
         <Box variant="h4">Why this fix</Box>
         <Message text={plan.solution} maxLength={1000} />

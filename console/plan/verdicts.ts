@@ -1,17 +1,16 @@
-import { type ApprovalDetails, type DecisionChoice, toDecisionFields } from '../../src/contracts/api/approvals.ts';
+import type { ApprovalDetails, DecisionChoice } from '../../src/contracts/api/approvals.ts';
 import { hasVerification } from '../../src/contracts/remediation/description.ts';
 import { skipChoice } from '../../src/contracts/remediation/remediation.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** An approver's response to an approval request. */
-export type Verdict = DecisionChoice;
+export type Verdict = Exclude<DecisionChoice, 'need_more_info'>;
 
 interface VerdictLabels {
   title: string;
   button: string;
   description: string;
   success: string;
-  needsReason: boolean;
 }
 
 const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept' | 'skipped'>, VerdictLabels>> = {
@@ -20,7 +19,6 @@ const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept' | 'skipped'>, Verdi
     button: 'Approve',
     description: 'Mendgate checks that this plan still applies, and runs it once.',
     success: 'Approved',
-    needsReason: false,
   },
   rejected: {
     title: 'Reject this plan?',
@@ -28,14 +26,6 @@ const verdictLabels: Readonly<Record<Exclude<Verdict, 'kept' | 'skipped'>, Verdi
     description:
       'The plan will not run. Mendgate offers its next fix, if it has one. While alerts fire, the incident stays active.',
     success: 'Rejected',
-    needsReason: false,
-  },
-  need_more_info: {
-    title: 'Request more information',
-    button: 'Ask',
-    description: 'Your question is shown with the plan, and the request stays pending.',
-    success: 'Question sent',
-    needsReason: true,
   },
 };
 
@@ -46,14 +36,12 @@ export function getVerdictLabels({ confirmation, plan }: ApprovalDetails, verdic
     const rollback = plan.rollback === undefined ? '' : ', and rolls back what it can if the fix fails';
     return { ...approved, description: `${approved.description} It then checks the result${rollback}.` };
   }
-  if (confirmation === undefined || verdict === 'need_more_info')
-    return verdictLabels[toDecisionFields(verdict).verdict];
+  if (confirmation === undefined) return verdictLabels[verdict === 'approved' ? verdict : 'rejected'];
   const { label } = { ...confirmation, kept: confirmation.expired, skipped: skipChoice }[verdict];
   return {
     title: `${label}?`,
     button: label,
     description: toDisplayLine(confirmation.message, 2000),
     success: 'Answered',
-    needsReason: false,
   };
 }

@@ -1,5 +1,4 @@
 import Alert from '@cloudscape-design/components/alert';
-import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, Suspense, useState } from 'react';
@@ -29,7 +28,6 @@ export function TriageReviewCard({ incident }: { incident: Incident }): ReactNod
 
 /** Requests a plan from new evidence, or says why that is not possible now. */
 export function GeneratePlanButton({ incident }: { incident: Incident }): ReactNode {
-  const me = useCurrentUser();
   const client = useQueryClient();
   const { notifyError } = useNotifications();
   const generate = useMutation({
@@ -39,18 +37,15 @@ export function GeneratePlanButton({ incident }: { incident: Incident }): ReactN
     onSettled: () => client.invalidateQueries(),
   });
   const blocker = findPlanBlocker(incident);
-  if (!canApprove(me)) return null;
   return (
-    <Box textAlign="right">
-      <Button
-        disabled={blocker !== undefined}
-        disabledReason={blocker ?? ''}
-        loading={generate.isPending}
-        onClick={() => generate.mutate()}
-      >
-        Generate plan
-      </Button>
-    </Box>
+    <Button
+      disabled={blocker !== undefined}
+      disabledReason={blocker ?? ''}
+      loading={generate.isPending}
+      onClick={() => generate.mutate()}
+    >
+      Generate plan
+    </Button>
   );
 }
 

@@ -8,11 +8,12 @@ import { toParamValues } from '../view-models/review.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 import { EditDiff } from './forms.ts';
 
-/** Shows the question of a running plan, a request's edit, the reason that an edit was refused, its start time and its next escalation. */
+/** Shows an open question, a request's edit, the reason that an edit was refused, its start time and its next escalation. */
 export function RequestNotes({ approvalRequest }: { approvalRequest: ApprovalDetails }): ReactNode {
-  const { edit, inputError, plan, kind, confirmation } = approvalRequest;
+  const { edit, inputError, plan, kind, confirmation, status } = approvalRequest;
+  const question = status === 'info_needed' && approvalRequest.question;
   const timing = describeTiming(approvalRequest).join(' ');
-  if (!edit && !inputError && !timing && !confirmation) return null;
+  if (!edit && !inputError && !timing && !confirmation && !question) return null;
   return (
     <SpaceBetween size="s">
       {confirmation && (
@@ -31,7 +32,8 @@ export function RequestNotes({ approvalRequest }: { approvalRequest: ApprovalDet
           <EditDiff before={toParamValues(edit.before)} after={toParamValues(edit.after)} />
         </Suspense>
       )}
-      {timing && <Alert type="info">{toDisplayLine(timing, 1000)}</Alert>}
+      {question && <Box>{toDisplayLine(`Open question: ${question}`, 2100)}</Box>}
+      {timing && <Box>{toDisplayLine(timing, 1000)}</Box>}
     </SpaceBetween>
   );
 }

@@ -7,11 +7,11 @@ import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
-import { ErrorAlert, Section } from '../components/section.tsx';
+import { ErrorAlert } from '../components/section.tsx';
 import { Message } from '../components/untrusted-text.tsx';
 
-/** Links an ended incident to the runbook that was found or drafted for it, and offers to draft one. */
-export function IncidentDraftSection({ incident }: { incident: Incident }): ReactNode {
+/** An item of the list of fixes. It links an ended incident to the runbook that was found or drafted for it, and offers to draft one. */
+export function IncidentDraft({ incident }: { incident: Incident }): ReactNode {
   const canDraft = canApprove(useCurrentUser());
   const query = useQuery({
     queryKey: [...queryKeys.runbooks, 'draft', incident.id],
@@ -34,7 +34,7 @@ export function IncidentDraftSection({ incident }: { incident: Incident }): Reac
     </Button>
   );
   return (
-    <Section title="Runbook" actions={canDraft && (runbook === undefined || incident.status === 'recovered') && button}>
+    <li>
       <SpaceBetween size="xs">
         {query.isSuccess && <Message text={message} maxLength={1000} />}
         {runbook && (
@@ -47,6 +47,7 @@ export function IncidentDraftSection({ incident }: { incident: Incident }): Reac
         )}
         {error && <ErrorAlert header="The request failed" error={error} />}
       </SpaceBetween>
-    </Section>
+      {canDraft && (runbook === undefined || incident.status === 'recovered') && button}
+    </li>
   );
 }

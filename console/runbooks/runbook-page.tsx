@@ -55,7 +55,7 @@ function Review({ details }: { details: RunbookDetails }): ReactNode {
           Executions
         </RouterLink>
         {runbook.origin && (
-          <RouterLink href={`/incidents/${encodeURIComponent(runbook.origin.incident)}/resolution`} variant="primary">
+          <RouterLink href={`/incidents/${encodeURIComponent(runbook.origin.incident)}`} variant="primary">
             {describeRunbookOrigin(runbook.origin)}
           </RouterLink>
         )}

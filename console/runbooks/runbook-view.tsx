@@ -86,7 +86,7 @@ export function RunbookView({ version, children }: { version: RunbookVersion; ch
       {children}
       {citations.length > 0 && (
         <Section title="Sources" description="The passages as they were when the runbook was drafted.">
-          <PassageList passages={citations.map(({ id: _id, ...passage }) => passage)} />
+          <PassageList passages={citations} />
         </Section>
       )}
     </SpaceBetween>
@@ -140,7 +140,7 @@ function SourceLink({ id, citations }: { id: string; citations: readonly Citatio
   const incident = /^incident:([\w-]+)$/.exec(id)?.[1];
   if (incident === undefined) return <InlineText text={id} />;
   return (
-    <RouterLink href={`/incidents/${incident}/resolution`} variant="primary">
+    <RouterLink href={`/incidents/${incident}`} variant="primary">
       Incident {incident}
     </RouterLink>
   );

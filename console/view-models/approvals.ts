@@ -1,7 +1,6 @@
 import { type ApprovalDetails, toApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { getRiskRank } from '../../src/contracts/remediation/plan.ts';
-import type { Remediation } from '../../src/contracts/remediation/remediation.ts';
 
 /** The result for one plan in a bulk decision. */
 export type BulkDecisionResult = { title: string; status: string } | { title: string; error: string };
@@ -29,10 +28,6 @@ export function summarizeDecisions(
 export const isBarredAuthor = ({ submittedBy, askedBy = [], singleApprover }: ApprovalDetails, user: string): boolean =>
   [submittedBy, ...askedBy].includes(user) && singleApprover !== user;
 
-/** Whether anyone but the approver could answer a question: another approver, or whoever submitted the plan. */
-export const canAsk = ({ onlyApprover, submittedBy }: Pick<ApprovalDetails, 'onlyApprover' | 'submittedBy'>): boolean =>
-  onlyApprover === undefined || submittedBy !== undefined;
-
 /** Returns an incident's unexpired pending approval requests with their plans, highest risk first. */
 export function listPendingApprovals(details: IncidentDetails, now: string): ApprovalDetails[] {
   return details.approvalRequests
@@ -45,12 +40,4 @@ export function listPendingApprovals(details: IncidentDetails, now: string): App
     .toSorted(
       (a, b) => getRiskRank(b.plan.action.risk) - getRiskRank(a.plan.action.risk) || (a.openedAt < b.openedAt ? -1 : 1),
     );
-}
-
-/** Selects the remediation to show by default: pending approval first, then running, then the newest. */
-export function selectPrimaryRemediation(remediations: readonly Remediation[]): Remediation | undefined {
-  const order: readonly Remediation['status'][] = ['waiting', 'running', 'verifying', 'planning', 'ended'];
-  return remediations.toSorted(
-    (a, b) => order.indexOf(a.status) - order.indexOf(b.status) || (a.openedAt < b.openedAt ? 1 : -1),
-  )[0];
 }

@@ -1,16 +1,17 @@
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import type { Json } from '../../src/contracts/common/json.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
+import type { Episode } from '../../src/contracts/learning/episode.ts';
 import { toDisplayLine } from './text.ts';
 
 /** An audit log entry prepared for display. */
 export interface TimelineEntry {
   raw: AuditEntry;
   title: string;
-  /** The user or workflow step that wrote the entry. */
-  actor: { kind: AuditEntry['actor']['kind']; name: string };
   tone: 'info' | 'success' | 'warning' | 'error' | 'pending';
+  /** Untrusted text. */
   details: string[];
+  /** What was concluded from an attempt. */
+  lessons?: string[];
 }
 
 /** Event titles. Events not listed here get a title derived from their name. */
@@ -39,58 +40,8 @@ const verdicts: Readonly<Record<string, string>> = {
   approved: 'Approved',
   rejected: 'Rejected',
   skipped: 'Chose to skip a step',
-  need_more_info: 'More information requested',
+  need_more_info: 'Question asked',
 };
-
-/** Detail fields to display, in order. IDs and hashes appear only in the raw entry. */
-const displayedFields = [
-  'title',
-  'severity',
-  'category',
-  'causes',
-  'object',
-  'cause',
-  'action',
-  'band',
-  'forward',
-  'rollback',
-  'warnings',
-  'reasons',
-  'reason',
-  'outcome',
-  'edit',
-  'message',
-  'arguments',
-  'users',
-  'status',
-  'confidence',
-  'basis',
-  'code',
-  'expiresAt',
-] as const;
-
-/** Converts audit log entries to sanitized timeline entries in the same order. */
-export function buildTimeline(log: readonly AuditEntry[]): TimelineEntry[] {
-  return log.map((entry) => ({
-    raw: entry,
-    title:
-      entry.event === 'decision_made'
-        ? (verdicts[entry.detail.skipStep ? 'skipped' : String(entry.detail.verdict)] ?? 'Decision')
-        : (titles[entry.event] ?? humanizeEventName(entry.event)),
-    actor: {
-      kind: entry.actor.kind,
-      name: toDisplayLine([entry.actor.id, entry.actor.via].filter(Boolean).join(' via '), 160),
-    },
-    tone: getTone(entry),
-    details:
-      entry.event === 'comment_added'
-        ? [toDisplayLine(String(entry.detail.message), 4000)]
-        : displayedFields.flatMap((name) => {
-            const value = entry.detail[name];
-            return value === undefined || isEmpty(value) ? [] : [`${name}: ${formatValue(value)}`];
-          }),
-  }));
-}
 
 /** The events that change what is known about an incident or what happens to it. */
 const milestones: ReadonlySet<EventName> = new Set([
@@ -120,29 +71,76 @@ const isMilestone = ({ event, actor, detail }: AuditEntry): boolean =>
   actor.kind === 'user' ||
   (event === 'verification_completed' && detail.verdict !== 'recovered');
 
-/** Lists the milestones and everything that users did, each with at most one line of detail. */
-export const listMilestones = (
-  log: readonly AuditEntry[],
-  { incident, proposals }: Pick<IncidentDetails, 'incident' | 'proposals'>,
-): TimelineEntry[] => {
+/**
+ * Describes audit log entries in words, in the same order. IDs, hashes and other fields appear only in the raw entry.
+ *
+ * @param isFull - If false, only the milestones, the result of each attempt and what users did are listed.
+ */
+export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetails, isFull: boolean): TimelineEntry[] {
+  const { incident, proposals, episodes = [] } = details;
   const lastDiagnosis = log.findLast(({ event }) => event === 'incident_diagnosed');
-  return buildTimeline(log.filter(isMilestone)).map((entry) => {
-    const { event, subject, detail } = entry.raw;
+  const attempts = episodes.filter(({ outcome }) => outcome !== 'not_run');
+  return log.flatMap((raw) => {
+    const { event, subject, detail } = raw;
+    const isResult = event === 'outcome_observed' || event === 'manual_fix_recorded';
+    const attempt = attempts.find(({ id }) => isResult && id === subject);
+    if (attempt) return { raw, ...describeAttempt(attempt, attempts.indexOf(attempt) + 1) };
+    if (!isFull && !isMilestone(raw)) return [];
     const text = [
       // The log has only the IDs of causes and plans.
-      entry.raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,
+      raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,
       event === 'plan_created' && proposals.find(({ id }) => id === subject)?.plan.title,
       detail.title,
       detail.message,
       detail.reason,
-    ].find((value) => value && !isEmpty(value));
-    const details = event === 'comment_added' ? entry.details : text ? [formatValue(text)] : [];
-    return { ...entry, details };
+    ]
+      .map((value) => [value || []].flat(2).join(' · '))
+      .find(Boolean);
+    return { raw, title: getTitle(raw), tone: getTone(raw), details: text ? [text] : [] };
   });
-};
+}
 
-const humanizeEventName = (event: EventName): string =>
-  event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
+const results = {
+  success: ['success', 'worked'],
+  mitigated: ['info', 'mitigated the problem'],
+  failure: ['error', 'failed'],
+  recurred: ['warning', 'did not last'],
+  unknown: ['warning', 'has no known result'],
+  not_run: ['info', 'did not run'],
+} as const satisfies Record<Episode['outcome'], readonly [TimelineEntry['tone'], string]>;
+
+function describeAttempt({ outcome, fix, observation, reflection }: Episode, number: number) {
+  const [tone, result] = results[outcome];
+  const { insights = [], suggestions = [], note = [] } = reflection ?? {};
+  return {
+    tone,
+    title: `Attempt ${number} ${result}: ${toDisplayLine(fix.title)}`,
+    details: [...new Set([observation.message, ...observation.anomalies])],
+    lessons: [...new Set([insights, suggestions.map(({ reason }) => reason), note].flat())],
+  };
+}
+
+const stages = ['Diagnosis', 'Approval', 'Execution', 'Verification'];
+const states: readonly IncidentDetails['overview']['state'][] = ['investigating', 'pending', 'running', 'verifying'];
+
+/** Lists the step that an incident is at, and those that follow it. It is empty once Mendgate has stopped working. */
+export function listNextSteps({ incident, overview: { state, label } }: IncidentDetails) {
+  // A triage review waits for a user before the diagnosis.
+  const current = incident.review ? -1 : states.indexOf(state);
+  if (!states.includes(state)) return [];
+  return [
+    { header: label, status: state === 'pending' ? ('pending' as const) : ('in-progress' as const) },
+    ...stages.slice(current + 1).map((header) => ({ header, status: 'not-started' as const })),
+  ];
+}
+
+function getTitle({ event, actor, detail }: AuditEntry): string {
+  const verdict =
+    event === 'decision_made' ? verdicts[detail.skipStep ? 'skipped' : String(detail.verdict)] : undefined;
+  const title = verdict ?? titles[event] ?? event.charAt(0).toUpperCase() + event.slice(1).replaceAll('_', ' ');
+  const user = toDisplayLine([actor.id, actor.via].filter(Boolean).join(' via '), 160);
+  return actor.kind === 'user' ? `${title} by ${user}` : title;
+}
 
 function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
   switch (event) {
@@ -176,14 +174,3 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
       return 'info';
   }
 }
-
-const isEmpty = (value: Json): boolean =>
-  value === null || value === '' || (Array.isArray(value) && value.length === 0);
-const formatValue = (value: Json): string =>
-  toDisplayLine(
-    Array.isArray(value)
-      ? value.map((item) => (typeof item === 'string' ? item : JSON.stringify(item))).join(' · ')
-      : typeof value === 'string'
-        ? value
-        : JSON.stringify(value),
-  );

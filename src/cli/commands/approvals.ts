@@ -94,6 +94,8 @@ export const approvalsCommand = defineCommand({
     ...reviewCommands,
     defineCommand({
       usage: 'ask [ids...]',
+      // Scripts depend on its JSON. Users are pointed to `incidents ask`.
+      isHidden: true,
       description: 'Ask a question (--reason) and keep the request pending',
       options: decisionOptions,
       examples: ['approvals ask k7m2q --reason "Does the node have enough memory?"'],

@@ -5,7 +5,7 @@ import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { type EvidenceType, formatEvidence } from '../../contracts/incidents/evidence.ts';
 import { getStatusName } from '../../contracts/incidents/incident.ts';
 import { formatIncidentTitle, shortenIncidentId } from '../../contracts/incidents/overview.ts';
-import { isInProgress } from '../../contracts/llm/question.ts';
+import { isInProgress, type QuestionRequest } from '../../contracts/llm/question.ts';
 import { followSteps } from '../client/follow-steps.ts';
 import { fetchMatches, findIncident, type ListOptions } from '../client/lookup.ts';
 import { poll } from '../client/poll.ts';
@@ -120,15 +120,19 @@ export const incidentsCommand = defineCommand({
     }),
     defineCommand({
       usage: 'ask <id> <question>',
-      description: 'Ask the LLM about an incident, or for a fix. It reads live data and quotes its evidence',
-      options: [new Option('--replace-plan', 'Let a proposed fix replace the plan that is waiting for approval')],
+      description: 'Ask about an incident, or for a fix. The submitter of a pending plan answers, or else the LLM',
+      options: [
+        new Option('--plan <code>', 'The submitted plan that it is about, if there are several'),
+        new Option('--replace-plan', 'Ask the LLM, and let its fix replace the plan that is waiting for approval'),
+      ],
       examples: [
         'incidents ask 01KJM6Q8Z3T4 "Has this happened before?"',
         'incidents ask 01KJM6Q8Z3T4 "Raise the memory limit instead" --replace-plan',
       ],
-      async run({ client, args: { id, question: text } }, { replacePlan }: { replacePlan?: boolean }) {
+      async run({ client, args: { id, question: text } }, { plan, replacePlan }: Omit<QuestionRequest, 'text'>) {
         const params = { incident: (await findIncident(client, id)).id };
-        const asked = await client.call('ask-question', { params, body: { text, replacePlan } });
+        const asked = await client.call('ask-question', { params, body: { text, plan, replacePlan } });
+        if (asked.to !== undefined) return asked;
         const printSteps = followSteps(client, params.incident, asked.id);
         const question = await poll(async () => {
           const { items } = await client.call('list-questions', { params });
@@ -137,7 +141,7 @@ export const incidentsCommand = defineCommand({
         });
         if (question.answer === undefined)
           throw new MendgateError('Unavailable', 'the question was not answered', question.failure ?? 'Ask it again.');
-        return { ...question, answer: question.answer };
+        return question;
       },
       print: (question) => printLine(formatAnswer(question).join('\n')),
     }),

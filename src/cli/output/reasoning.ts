@@ -21,8 +21,8 @@ const formatCitedText = (label: string, { text, sources, model }: CitedText): st
 ];
 
 /** Formats the answer to a question, with its notes and what became of its fix. */
-export const formatAnswer = ({ answer, notes = [], plan }: Question & { answer: CitedText }): string[] => [
-  ...formatCitedText('Answer', answer),
+export const formatAnswer = ({ answer, to, notes = [], plan }: Question): string[] => [
+  ...(answer ? formatCitedText('Answer', answer) : section('Sent to', [`${to}. The plan stays pending.`])),
   ...section('Notes', notes),
   ...section('Plan', plan ? [plan.message] : []),
 ];

@@ -127,19 +127,19 @@ export const llmModelRoutes = defineRoutes('llm-models', ['clock', 'store', 'set
 });
 
 /** Routes for follow-up questions about an incident. */
-export const questionRoutes = defineRoutes('questions', ['clock', 'ids', 'store'], {
+export const questionRoutes = defineRoutes('questions', ['clock', 'ids', 'store', 'settings'], {
   'ask-question': {
     endpoint: 'POST /api/v1/incidents/:incident/questions',
-    summary: 'Ask the LLM a question about an incident',
+    summary: 'Ask a question about an incident',
     description:
-      'The question is queued. Poll the list of questions until its status is no longer `pending`. A service token also needs the scope `propose` for an answer that reads live data or proposes a fix.',
+      'The question goes to the submitter of a pending plan, if there is one, and otherwise to the LLM. Poll the list of questions until its status is no longer `pending`. A service token also needs the scope `propose` for an answer that reads live data or proposes a fix.',
     // Viewers are excluded because an answer is charged to the LLM budget.
     access: { role: 'approver', scope: 'incidents', projectMembers: true },
     body: QuestionRequest,
     idempotency: 'response',
     response: Question,
     statuses: [202],
-    errors: ['NotFound', 'Unprocessable'],
+    errors: ['NotFound', 'Conflict', 'Unprocessable'],
   },
   'list-questions': {
     endpoint: 'GET /api/v1/incidents/:incident/questions',

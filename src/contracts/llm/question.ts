@@ -1,15 +1,17 @@
 import * as z from 'zod';
-import { CallerCredential } from '../auth/principal.ts';
+import { CallerCredential, type Principal } from '../auth/principal.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import type { ApprovalRequest, Proposal } from '../remediation/remediation.ts';
 import { CitedText } from './reasoning.ts';
 
 export const QuestionRequest = z.strictObject({
   text: z.string().trim().min(1, 'the question must not be empty').max(2000),
+  plan: z.string().max(20).optional().describe('The code of the submitted plan that it is about. Default: the oldest'),
   replacePlan: z
     .boolean()
     .optional()
-    .describe('If the answer proposes a fix, withdraw the plans that are waiting for approval in its favor'),
+    .describe('Ask the LLM and, if it proposes a fix, withdraw the plans that are waiting for approval in its favor'),
 });
 export type QuestionRequest = z.infer<typeof QuestionRequest>;
 nameSchema({ QuestionRequest }, 'A follow-up question about an incident.');
@@ -39,7 +41,13 @@ export const QuestionPlan = z.strictObject({
 });
 export type QuestionPlan = z.infer<typeof QuestionPlan>;
 
-export const Question = QuestionRecord.omit({ hasFix: true }).extend({ plan: QuestionPlan.optional() });
+export const Question = QuestionRecord.omit({ hasFix: true }).extend({
+  plan: QuestionPlan.optional(),
+  /** Set if it is not for the LLM: who is asked, about which approval request, and what they replied. */
+  to: z.string().optional(),
+  approvalRequest: z.string().optional(),
+  reply: z.strictObject({ by: z.string(), text: z.string() }).optional(),
+});
 export type Question = z.infer<typeof Question>;
 nameSchema({ Question }, 'A follow-up question and its answer.');
 
@@ -47,9 +55,28 @@ export const QuestionList = z.strictObject({ items: z.array(Question) });
 export type QuestionList = z.infer<typeof QuestionList>;
 nameSchema({ QuestionList }, 'The questions about an incident, oldest first.');
 
-/** Whether the answer or the check of its fix is still to come. */
-export const isInProgress = ({ status, plan }: Question): boolean =>
-  status === 'pending' || plan?.status === 'checking';
+/** Whether the LLM's answer or the check of its fix is still to come. A submitter can take hours. */
+export const isInProgress = ({ status, plan, to }: Question): boolean =>
+  to === undefined && (status === 'pending' || plan?.status === 'checking');
+
+/**
+ * Lists the open requests whose submitter a user can ask, oldest first. Nobody asks themselves, but an agent with a
+ * token is someone other than the token's owner. A service token cannot put a request on hold, so it asks the LLM.
+ */
+export function listSubmittedRequests<Request extends Omit<ApprovalRequest, 'encryptedToken'>>(
+  { approvalRequests, proposals }: { approvalRequests: readonly Request[]; proposals: readonly Proposal[] },
+  { id: user, credential }: Pick<Principal, 'id' | 'credential'>,
+  now: Instant,
+): Request[] {
+  if (credential?.method === 'service-token') return [];
+  return approvalRequests
+    .filter(({ status, expiresAt, proposal }) => {
+      const { by, token } = proposals.find(({ id }) => id === proposal)?.submission ?? {};
+      const isOwn = by === user && (token === undefined || token === credential?.name);
+      return ['pending', 'info_needed'].includes(status) && expiresAt > now && by !== undefined && !isOwn;
+    })
+    .sort((a, b) => a.openedAt.localeCompare(b.openedAt));
+}
 
 /** Who asked what, and how. It decides rights and authorship, so it is stored where no LLM function can write. */
 export const QuestionOrigin = z.strictObject({

@@ -29,7 +29,7 @@ export interface PlanContext {
   earlierAttempts?: string[] | undefined;
 }
 
-/** Something that an approver must read before deciding. */
+/** Something that an approver must read before deciding. A routine fact has the level `info`. */
 export interface Notice {
   level: 'error' | 'warning' | 'info';
   title: string;
@@ -163,7 +163,7 @@ function listNotices({ plan, policy, dryRun, blocker, kind, earlierAttempts }: P
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
     ['error', 'Approval is blocked', blocker],
-    ['warning', 'Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts)],
+    ['info', 'Earlier attempts', earlierAttempts && summarizeAttempts(earlierAttempts)],
     ['warning', 'The LLM objects', opinion?.verdict === 'opposed' && opinion.reason],
     ['warning', 'Not restored', reverses?.omitted?.map(toSentence).join(' ')],
     ['warning', 'Before you approve', policy?.warning],
@@ -171,7 +171,7 @@ function listNotices({ plan, policy, dryRun, blocker, kind, earlierAttempts }: P
     ['warning', 'The dry run warns', dryRun?.warnings.join('; ')],
     [rollbackLevel, 'Cannot be rolled back', irreversible.map(({ title }) => title).join('; ')],
     ['warning', 'No verified rollback', isRollbackInDoubt && dryRun.rollback.message],
-    ['warning', 'Undoes a fix', plan.verification.type === 'none' && plan.solution],
+    ['info', 'Undoes a fix', plan.verification.type === 'none' && plan.solution],
     ['warning', 'No verification', isUnverified && 'The runbook has no checks, so check the result yourself.'],
     ['info', reversalTitle, reverses && describeAuthor(reverses) + advice],
     ['info', 'Not checked', plan.unchecked?.join(' ')],

@@ -33,7 +33,7 @@ const descriptions: Record<ValueSource, string> = {
   state: "from this resource's current state",
   linked: 'from an object that is linked to this resource',
   calculation: 'calculated from observed values',
-  estimate: 'estimated, not measured',
+  estimate: 'estimated by Mendgate',
   default: 'a default in place of the configured value',
   typo: 'the correction of an evident typo',
   human: 'entered by a user',

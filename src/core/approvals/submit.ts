@@ -39,6 +39,9 @@ import { verifyIndependence, verifyVote } from './voters.ts';
 
 type DecisionPorts = Pick<Ports, 'store' | 'clock' | 'secrets' | 'settings'>;
 
+/** For callers that cannot read the key of approval links, and whose decisions have no link. */
+export const noSecrets = { read: async () => [] };
+
 /**
  * Submits a user's decision on an approval request.
  *

@@ -16,7 +16,13 @@ import { findAction } from '../actions/registry.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import { loadIncidentDetails } from '../incidents/details.ts';
-import { findIncidentPage, listCitations, toCitation } from '../incidents/proposals/citations.ts';
+import {
+  findIncidentPage,
+  isAboutCauses,
+  listCauses,
+  listCitations,
+  toCitation,
+} from '../incidents/proposals/citations.ts';
 import type { SearchPorts } from '../knowledge/retrieval/search.ts';
 import { getDataset } from '../learning/fixes.ts';
 import type { LlmPorts } from '../llm/client.ts';
@@ -107,7 +113,8 @@ async function findSuggestion(ports: DraftPorts, context: Context): Promise<Sugg
   if (request?.name === undefined) {
     // The runbook of a similar alert must not take the place of this alert's own page.
     const candidates = visible
-      .filter(({ latestMatch }) => latestMatch?.causes?.includes(cause?.id ?? '') ?? true)
+      // A draft without a cause was made for the alert's name alone.
+      .filter(({ latestMatch, origin }) => latestMatch?.causes?.includes(cause?.id ?? '') ?? !(cause && origin))
       .filter((runbook) => page === undefined || namesAlert(runbook, details.incident));
     const similar = await findSimilarRunbook(ports.embedder, candidates, details.incident, settings.minSimilarity);
     if (similar !== undefined) return { kind: 'similar', name: similar.name };
@@ -124,6 +131,10 @@ async function findSuggestion(ports: DraftPorts, context: Context): Promise<Sugg
 const hasNoSources = ({ request, details: { reasoning } }: Context): boolean =>
   request === undefined && reasoning !== undefined && listCitations(reasoning).length === 0;
 
+/** A draft is matched to the rules' cause, so it must be about that one. Without it, it must be about the LLM's. */
+const isAboutCause = ({ chunks }: Pick<Topic, 'chunks'>, { cause, details }: Context): boolean =>
+  isAboutCauses(chunks, cause ? [cause] : listCauses(details.incident).slice(0, 1));
+
 async function findOwnPage(ports: DraftPorts, context: Context): Promise<Topic | undefined> {
   if (hasNoSources(context)) return undefined;
   const { incident, alerts } = context.details;
@@ -133,6 +144,9 @@ async function findOwnPage(ports: DraftPorts, context: Context): Promise<Topic |
     alerts.map(({ alert }) => alert),
   );
   if (page === undefined) return undefined;
+  // A user who asks for a draft can judge whether the alert's own page fits.
+  const isChosen = context.request !== undefined && page.foundBy !== 'list';
+  if (!isChosen && !isAboutCause(page, context)) return undefined;
   const { document, section, chunks } = page;
   return {
     id: section ? `${document.id}#${section}` : document.id,
@@ -153,7 +167,7 @@ async function suggestFromKnowledge(
   const problem = { alert: toAlertPattern(incident), cause: context.cause?.title, description };
   const isDemo = getDataset(incident) === 'demo';
   const topics = (page ? [page] : await findTopics(ports, incident.tenant, { ...problem, isDemo })).filter(
-    ({ relevance }) => relevance >= context.settings.minRelevance,
+    (topic) => topic === page || (topic.relevance >= context.settings.minRelevance && isAboutCause(topic, context)),
   );
   // If the closest page has no steps, the steps of the next one are for another problem.
   const best = topics.find((topic) => !isRecord(topic)) ?? topics[0];
@@ -288,16 +302,13 @@ function toSuggestion({ body, origin, citations, ...draft }: Draft, context: Con
   const source = stringify({ name, title, match, ...body }, { lineWidth: 0, aliasDuplicateObjects: false });
   if (source.length > maxRunbookLength)
     return { kind: 'none', reason: `"${title}" is too long for one runbook. Split it.` };
+  const drafted = findByBasis(origin.basis, context);
+  if (drafted !== undefined) return drafted;
+  const namesake = request === undefined && context.visible.find((runbook) => runbook.title === title);
+  if (namesake)
+    return { kind: 'none', reason: `Runbook ${namesake.name} has the same title. Edit it if it applies here.` };
   const comment = normalizeLine(draft.comment, 500);
-  return (
-    findByBasis(origin.basis, context) ?? {
-      kind: 'new',
-      source,
-      citations,
-      comment,
-      origin: { ...origin, incident: details.incident.id },
-    }
-  );
+  return { kind: 'new', source, citations, comment, origin: { ...origin, incident: details.incident.id } };
 }
 
 function chooseName(title: string, suffix: string, runbooks: readonly Runbook[]): string {

@@ -11,8 +11,8 @@ import { findSection, loadChunks, type Page } from './page.ts';
 /** The page of an alert. */
 export interface AlertPage extends Page {
   document: DocumentRef;
-  /** Set if only its front matter names the alert. Such a page may be about just one of the alert's causes. */
-  isOnlyListed?: boolean;
+  /** The alert links to it, it has the alert's name, or only its front matter lists the alert. */
+  foundBy: 'link' | 'name' | 'list';
 }
 
 /** What identifies the page of an alert. */
@@ -104,7 +104,7 @@ async function selectPage({ title, runbookUrl }: PageKey, library: Library): Pro
     const confirmed = pages.filter(({ part }) => part !== undefined);
     const [page, other] = confirmed.length > 0 ? confirmed : pages.filter(({ isCertain }) => isCertain);
     if (page !== undefined && other === undefined && page.chunks.length > 0)
-      return { document: page.document, ...(page.part ?? { chunks: page.chunks }) };
+      return { document: page.document, foundBy: 'link', ...(page.part ?? { chunks: page.chunks }) };
   }
   const pages = documents.filter(({ type }) => pageTypes.includes(type));
   const named = rank(pages, (document) =>
@@ -113,7 +113,7 @@ async function selectPage({ title, runbookUrl }: PageKey, library: Library): Pro
   const [page] = named.length === 1 ? await open(named) : [];
   if (!page?.chunks.length) return undefined;
   const part = findNamed(page.chunks);
-  return { ...page, ...part, isOnlyListed: part === undefined && !hasName(page.document, title) };
+  return { ...page, ...part, foundBy: part || hasName(page.document, title) ? 'name' : 'list' };
 }
 
 /** The last name of a link does not identify a page if it is common, or if the directories name different subjects. */

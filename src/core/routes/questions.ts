@@ -1,9 +1,8 @@
-import { askQuestion } from '../incidents/questions/ask.ts';
-import { listQuestions } from '../incidents/questions/store.ts';
+import { askQuestion, listThread } from '../incidents/questions/thread.ts';
 import { requireIncident } from '../incidents/transitions.ts';
 import { defineHandlers, ok } from './handler.ts';
 
-/** Handlers for follow-up questions. They only queue the question; `process-llm-job` answers it. */
+/** Handlers for questions. One to the LLM is only queued; `process-llm-job` answers it. */
 export const questionHandlers = defineHandlers('questions', {
   'ask-question': async (ports, { user, params, body }) => {
     const ref = { tenant: user.tenant, incident: params.incident, question: ports.ids.next() };
@@ -12,6 +11,6 @@ export const questionHandlers = defineHandlers('questions', {
   'list-questions': async ({ store, clock }, { user, params }) => {
     const ref = { tenant: user.tenant, incident: params.incident };
     await requireIncident(store, ref);
-    return ok({ items: await listQuestions(store, ref, clock.now()) });
+    return ok({ items: await listThread(store, ref, clock.now()) });
   },
 });

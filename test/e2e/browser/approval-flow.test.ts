@@ -35,9 +35,8 @@ describe('approval flow for the demo incident', () => {
     await page.getByRole('heading', { name: 'cart: OOMKilled', level: 1 }).waitFor();
     const approvalPanel = page.getByRole('region', { name: 'Pending approval' });
     await approvalPanel.getByText('medium risk').waitFor();
-    await page.getByRole('tab', { name: 'Resolution' }).click();
-    expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/resolution`);
-    const change = page.getByRole('region', { name: 'Proposed change' });
+    await page.getByText('Plan details', { exact: true }).first().click();
+    const change = page.getByRole('region', { name: 'Change to approve' });
     expect(await change.textContent()).toContain('memory: 128Mi');
     await page.getByText('Rollback verified').waitFor();
     await page
@@ -54,10 +53,11 @@ describe('approval flow for the demo incident', () => {
 
     await waitForIncidentState(page, 'recovered');
     await page.getByRole('tab', { name: 'Timeline' }).click();
+    expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/timeline`);
     await page.getByText('Approved by owner', { exact: true }).waitFor();
     await page.getByText('seen in the browser').first().waitFor();
-    await page.getByLabel('Full audit log').check();
-    await page.getByText('reason: seen in the browser').waitFor();
+    await page.getByLabel('All events').check();
+    await page.getByText('Dry run completed').waitFor();
     await page.getByText('Incident closed', { exact: true }).waitFor();
     const { items } = await server.get<{ items: { seq: number }[] }>(
       `/api/v1/incidents/${approvalRequest.incident}/log`,
@@ -84,32 +84,5 @@ describe('approval flow for the demo incident', () => {
     await page.getByText('No pending approvals').waitFor();
     const { decisions } = await server.get<{ decisions: unknown[] }>(`/api/v1/incidents/${approvalRequest.incident}`);
     expect(decisions).toEqual([expect.objectContaining({ verdict: 'rejected', reason: 'change freeze', by: 'owner' })]);
-  }, 120_000);
-
-  test('requires question text and keeps the request pending after the answer', async () => {
-    // A question needs someone else to answer it.
-    const server = await startDemoServer(
-      {},
-      [],
-      ['access', 'users', 'add', 'ada', '--name', 'ada', '--role', 'approver'],
-    );
-    const approvalRequest = await server.waitForApprovalRequest();
-    const { page } = await browser.open();
-    await signInToConsole(page, server);
-    await page.goto(`${server.address}/approvals`);
-    await page.getByRole('button', { name: 'Ask', exact: true }).click();
-    const dialog = page.getByRole('dialog', { name: 'Request more information' });
-    await dialog.getByRole('button', { name: 'Ask', exact: true }).click();
-    await dialog.getByText('Enter a question.').waitFor();
-    await dialog.getByLabel('Your question').fill('Why 128Mi <b>and</b> not more?');
-    await dialog.getByRole('button', { name: 'Ask', exact: true }).click();
-    await page.getByText('More information requested', { exact: true }).waitFor();
-    await page.getByText('Why 128Mi <b>and</b> not more?').waitFor();
-    await page.getByRole('button', { name: 'Answer question' }).click();
-    await page.getByLabel('Answer', { exact: true }).fill('twice what it had');
-    await page.getByRole('button', { name: 'Send answer' }).click();
-    await page.getByText('More information requested', { exact: true }).waitFor({ state: 'detached' });
-    expect((await server.waitForApprovalRequest()).status).toBe('pending');
-    expect((await server.waitForApprovalRequest()).planHash).toBe(approvalRequest.planHash);
   }, 120_000);
 });

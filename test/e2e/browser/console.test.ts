@@ -25,14 +25,15 @@ describe('error handling', () => {
     );
     await page.goto(`${server.address}/incidents/${approvalRequest.incident.slice(0, 12)}`);
     await page.waitForURL(`**/incidents/${approvalRequest.incident}/overview`);
-    await page.getByText('Progress could not be loaded').waitFor();
-    await page.getByText('the disk is full. Make room.').waitFor();
     await page.getByRole('heading', { name: 'Findings' }).waitFor();
+    await page.getByRole('tab', { name: 'Timeline' }).click();
+    await page.getByText('The timeline could not be loaded').waitFor();
+    await page.getByText('the disk is full. Make room.').waitFor();
     await page.getByRole('button', { name: 'Approve' }).waitFor();
     broken = false;
     await page.getByRole('button', { name: 'Try again' }).click();
-    await page.getByText('Alert received').waitFor();
-    expect(await page.getByText('Progress could not be loaded').count()).toBe(0);
+    await page.getByText('Incident opened').waitFor();
+    expect(await page.getByText('The timeline could not be loaded').count()).toBe(0);
 
     allowPageErrors(page, /render_failed|RangeError/);
     await page.route('**/log?**', async (route) => {
@@ -43,8 +44,7 @@ describe('error handling', () => {
       await route.fulfill({ response, json: body });
     });
     await page.reload();
-    await page.getByText('Progress could not be displayed').waitFor();
-    await page.getByRole('heading', { name: 'Findings' }).waitFor();
+    await page.getByText('Timeline could not be displayed').waitFor();
     await page.getByRole('button', { name: 'Approve' }).waitFor();
   });
 
@@ -149,10 +149,10 @@ describe('error handling', () => {
       await route.fulfill({ response, json: body });
     });
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}`);
-    await page.getByRole('button', { name: '1 alternative' }).click();
     await page.getByText(alternative.solution).waitFor();
     allowPageErrors(page, failedRequest(400));
-    await page.getByRole('button', { name: `Plan this instead: ${alternative.title}` }).click();
+    await page.getByRole('button', { name: `Plan this: ${alternative.title}` }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Plan this' }).click();
     await page
       .getByText(/workload.roll-back is not an alternative to this plan. This plan has no alternatives/)
       .waitFor();
@@ -179,7 +179,7 @@ test('escapes markup, strips bidirectional overrides and truncates long cluster 
     }
     await route.fulfill({ response, json: body });
   });
-  for (const tab of ['overview', 'resolution', 'evidence']) {
+  for (const tab of ['overview', 'evidence']) {
     await page.goto(`${server.address}/incidents/${approvalRequest.incident}/${tab}`);
     await page.getByText('<img src=x onerror=').first().waitFor();
     expect(await page.locator('main img[src=x]').count()).toBe(0);

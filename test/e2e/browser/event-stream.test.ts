@@ -74,7 +74,7 @@ test('reconnects and shows missed entries without duplicates', async () => {
   await signInToConsole(page, server);
   await page.goto(`${server.address}/incidents/${approvalRequest.incident}/timeline`);
   await connectionIndicator(view, 'Live').waitFor();
-  await page.getByLabel('Full audit log').check();
+  await page.getByLabel('All events').check();
   await page.getByText('Approval requested', { exact: true }).waitFor();
 
   // Block both the WebSocket and polling while the decision is made.
@@ -93,7 +93,7 @@ test('reconnects and shows missed entries without duplicates', async () => {
   blocked = false;
   await page.unroute('**/api/**');
   await connectionIndicator(view, 'Live').waitFor({ timeout: 60_000 });
-  await page.getByText('reason: in the gap').waitFor();
+  await page.getByText('in the gap', { exact: true }).waitFor();
   await page.getByText('Incident escalated', { exact: true }).waitFor();
   const { items } = await server.get<{ items: { seq: number }[] }>(
     `/api/v1/incidents/${approvalRequest.incident}/log?limit=200`,

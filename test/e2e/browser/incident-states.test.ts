@@ -10,6 +10,7 @@ import { withRedactionKey } from '../../../src/core/platform/common/evidence-red
 import { type HttpTestServer, startTestServer } from '../../support/server/http.ts';
 import { administer } from '../../support/server/tenancy.ts';
 import { findEndedIncident, findPendingApproval, tenant } from '../../support/server/test-server.ts';
+import { propose } from '../../support/submitted-plans.ts';
 import { findAccessibilityViolations, setUpBrowser, submitDialog, waitForIncidentState } from './browser.ts';
 
 const browser = setUpBrowser();
@@ -66,7 +67,7 @@ async function openConsole(server: HttpTestServer) {
     await page.clock.setFixedTime(server.now());
     await page.goto(`${server.address}/incidents/${incident}`);
     await waitForIncidentState(page, state);
-    await page.getByText('Alert received').waitFor();
+    await page.getByRole('heading', { name: 'Fixes' }).waitFor();
     const { what, where = what, why, done, next } = overview;
     await page.getByRole('status', { name: /^Loading/ }).waitFor({ state: 'detached' });
     await inspect(name, async (height) => {
@@ -110,9 +111,9 @@ test('the first screen answers the four questions from the alert to the recovery
   await page.getByRole('img', { name: /web.* depends on Service/ }).waitFor();
   await page.getByText('Limit 64 MiB').first().waitFor();
   expect(await page.getByRole('heading', { name: 'Triage' }).count()).toBe(0);
-  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await page.getByText('Plan details', { exact: true }).first().click();
   await page.getByText('Not covered by the dry run').waitFor();
-  await inspect('resolution');
+  await inspect('plan-details');
 
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   const verifying = server.until('the verification', async () => (server.appliedCount() > 0 ? true : undefined));
@@ -236,6 +237,8 @@ test('an incident leads to its changes and to a silence, and the list filters it
     .getByText(/Change to ConfigMap/)
     .first()
     .waitFor();
+  const fixes = await page.getByRole('list', { name: 'Fixes' }).locator('strong').allTextContents();
+  expect(fixes).toEqual([...new Set(fixes)]);
   await inspect('config');
   await page.getByRole('button', { name: 'Actions' }).click();
   await page.getByRole('menuitem', { name: 'Silence alert' }).click();
@@ -257,6 +260,29 @@ test('an incident leads to its changes and to a silence, and the list filters it
   await page.getByRole('heading', { name: 'Changes', level: 1 }).waitFor();
   await page.getByText('+ captrue').waitFor();
   await inspect('changes');
+});
+
+test('a question about a submitted plan goes to its submitter', { timeout: 600_000 }, async () => {
+  const server = await startTestServer();
+  const body = { cluster: 'demo', namespace: 'shop', proposals: [propose('workload.restart', 'web')] };
+  await server.send('POST', '/api/v1/proposals', { as: 'bob', body });
+  const request = await server.until('a plan', () => findPendingApproval(server));
+  const { page, inspect } = await openConsole(server);
+  await page.goto(`${server.address}/approvals`);
+  await page.getByRole('link', { name: 'Questions and other fixes' }).click();
+  await page.getByLabel('Your question').fill('Why <b>now</b>?');
+  await page.getByRole('button', { name: 'Ask', exact: true }).click();
+  await page.getByText('owner asked bob').waitFor();
+  expect(await page.getByRole('button', { name: 'Answer', exact: true }).count()).toBe(0);
+
+  const question = { verdict: 'need_more_info', planHash: request.planHash, reason: 'Who is on call?' };
+  await server.decide(request, { as: 'ada', body: question });
+  await page.reload();
+  await page.getByRole('button', { name: 'Answer', exact: true }).click();
+  await submitDialog(page, 'Answer', { 'Your answer': 'Bob is.' });
+  await page.getByText('owner: Bob is.').waitFor();
+  await page.getByText('Why <b>now</b>?').waitFor();
+  await inspect('questions');
 });
 
 test('without a fix, the page hands over the investigation', { timeout: 600_000 }, async () => {

@@ -22,14 +22,13 @@ test('model output is labeled and shown as plain text, with its prompts and cost
   await page.goto(`${server.address}/incidents/${incident}/timeline`);
   await expectLabeledPlainText(page, 'The cart pods keep restarting.');
   await page.getByText(/1\. Read .*cart/).waitFor();
-  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await page.getByRole('tab', { name: 'Overview' }).click();
   await expectLabeledPlainText(page, 'Reduce the cache size.');
 
-  await page.getByRole('tab', { name: 'Overview' }).click();
   await page.getByLabel('Your question').fill('Why does it restart? password=hunter2hunter2');
   const answered = Promise.withResolvers<void>();
   answering.wait = answered.promise;
-  await page.getByRole('button', { name: 'Ask the LLM' }).click();
+  await page.getByRole('button', { name: 'Ask', exact: true }).click();
   const question = page.getByRole('listitem').filter({ hasText: 'Why does it restart?' }).first();
   await question.getByText(/1\. Read .*cart/).waitFor();
   await question.getByText('Waiting for the answer').waitFor();
@@ -72,12 +71,11 @@ test('a question ends in a plan that its asker cannot approve, and whose claims 
   await page.goto(`${server.address}/incidents/${incident}`);
   await page.getByLabel('Your question').fill('Fix it with more memory');
   await page.getByLabel('replace the plan that is waiting').check();
-  await page.getByRole('button', { name: 'Ask the LLM' }).click();
+  await page.getByRole('button', { name: 'Ask', exact: true }).click();
   await page.getByText('owner asked for it and cannot approve it').first().waitFor();
   expect(await page.getByRole('button', { name: 'Approve', exact: true }).count()).toBe(0);
-  await page.getByRole('link', { name: 'See the plan' }).waitFor();
-  await page.getByRole('link', { name: 'See the plan' }).click();
-  await page.getByRole('button', { name: 'Show in context' }).first().click();
+  await page.getByText('Plan details', { exact: true }).first().click();
+  await page.getByRole('list', { name: 'Fixes' }).getByRole('button', { name: 'Show in context' }).first().click();
   expect(await page.getByRole('dialog').locator('mark').textContent()).toContain('64Mi');
 }, 300_000);
 
@@ -93,7 +91,8 @@ test('a model that replies with prose leaves the rule-based plan and a note', as
   await page.getByText('Prompt and reply').first().click();
   await page.getByText('Have you tried restarting it?').waitFor();
   await page.getByRole('tab', { name: 'Overview' }).click();
-  await page.getByText('Only approvers and owners can ask questions.').waitFor();
+  await page.getByRole('heading', { name: 'Fixes' }).waitFor();
+  expect(await page.getByLabel('Your question').count()).toBe(0);
 });
 
 test("a model's plan is labeled, and its new text must be confirmed in the dialog", async () => {
@@ -109,7 +108,6 @@ test("a model's plan is labeled, and its new text must be confirmed in the dialo
   await signInToConsole(page, server);
   await page.goto(`${server.address}/approvals`);
   await page.getByRole('region', { name: 'Pending approval' }).getByText('LLM-generated').first().waitFor();
-  await page.getByText('LLM-generated plan', { exact: true }).waitFor({ state: 'attached' });
   await page.getByRole('button', { name: 'Approve' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByText('LLM-generated').first().waitFor();

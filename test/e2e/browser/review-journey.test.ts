@@ -38,13 +38,13 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await confirm('Create incident');
   const triage = page.getByRole('form', { name: 'Triage review' });
   await triage.waitFor();
-  await page.getByRole('heading', { name: 'Progress' }).waitFor();
+  await page.getByRole('heading', { name: 'Fixes' }).waitFor();
   const posts: string[] = [];
   page.on(
     'request',
     (request) => request.method() === 'POST' && /incidents|approvals/.test(request.url()) && posts.push(request.url()),
   );
-  await openTab('Resolution');
+  await page.getByText('Plan again from new evidence').click();
   expect(await button('Generate plan').isDisabled()).toBe(true);
 
   await triage.getByLabel('Likely cause').fill('x'.repeat(301));
@@ -71,6 +71,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await triage.waitFor({ state: 'hidden' });
   await page.getByText('according to a user: The cache grew').first().waitFor();
   // A severity that a user lowered does not relax the band.
+  await page.getByText('Plan details', { exact: true }).first().click();
   await button('Additional details').click();
   await page
     .getByText(/^REVIEW: /)
@@ -94,7 +95,6 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   await page.keyboard.type('shop cart');
   await dialog.getByRole('option', { name: 'shop/cart', selected: true }).waitFor();
   await page.keyboard.press('Enter');
-  await openTab('Resolution');
   await changes.getByText('+ 600Mi').waitFor();
   await button('Approve').click();
   await dialog.getByLabel('Run later').check();
@@ -125,8 +125,10 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   });
   expect(JSON.stringify(simulation.body)).toContain('ON_CALL_PROPOSE');
   await page.goto(restarted.address + pathname);
+  await page.getByText('Plan again from new evidence').click();
   await button('Generate plan').click();
   await button('Approve').waitFor();
+  await page.getByText('Plan details', { exact: true }).first().click();
   await button('Additional details').first().click();
   await page.getByText('band "ON_CALL_').first().waitFor();
   await button('Approve').click();

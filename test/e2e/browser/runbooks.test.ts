@@ -164,7 +164,6 @@ test('uploaded knowledge becomes a runbook that fixes a PagerDuty incident after
   await sendPagerDutyAlert(server);
   await page.goto(`${server.address}/incidents`);
   await page.getByRole('link', { name: title }).click();
-  await page.getByRole('tab', { name: 'Resolution' }).click();
   const incidentUrl = page.url();
   await page.getByRole('link', { name: `Review ${name}` }).waitFor();
   await capture(page, 'incident');

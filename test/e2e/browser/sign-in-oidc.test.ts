@@ -102,10 +102,10 @@ describe('OIDC sign-in', () => {
     const page = await openPage();
     const addresses: string[] = [];
     page.on('framenavigated', (frame) => addresses.push(frame.url()));
-    await page.goto(`${gatewayUrl}/incidents/${approvalRequest.incident}/resolution`);
+    await page.goto(`${gatewayUrl}/incidents/${approvalRequest.incident}/evidence`);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByText('Not covered by the dry run').waitFor();
-    expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/resolution`);
+    expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/evidence`);
     expect(new URL(page.url()).search).toBe('');
     for (const token of issuer.tokens) for (const address of addresses) expect(address).not.toContain(token);
     expect(await page.evaluate('Object.keys(localStorage).filter((key) => key.includes("oidc"))')).toEqual([]);

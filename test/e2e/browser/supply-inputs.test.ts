@@ -27,18 +27,19 @@ test('an approver enters a missing value, then reviews and approves the complete
   const dialog = page.getByRole('dialog', { name: 'Approve this plan?' });
   await dialog.getByRole('checkbox', { name: /eu-west-1/ }).check();
   await dialog.getByRole('button', { name: 'Approve' }).click();
-  await page.getByRole('tab', { name: 'Resolution' }).click();
+  await page.getByRole('tab', { name: 'Timeline' }).click();
+  await page.getByLabel('All events').check();
   await page.getByText('patched Deployment checkout').first().waitFor();
 
-  // The demo has no Git repository, so the output of a pull request step is added to the response.
+  // The demo has no Git repository, so the link of a pull request is added to the response.
   const pullRequest = 'https://github.com/example/shop/pull/7';
   await page.route(/\/api\/v1\/incidents\/\w+$/, async (route) => {
     const json = (await (await route.fetch()).json()) as IncidentDetails;
-    for (const operation of json.operations) operation.output = { pullRequest };
+    json.overview.links = [{ label: 'Pull request', url: pullRequest }];
     await route.fulfill({ json });
   });
   await page.reload();
-  expect(await page.getByRole('link', { name: 'Open the pull request' }).getAttribute('href')).toBe(pullRequest);
+  expect(await page.getByRole('link', { name: 'Pull request (github.com)' }).getAttribute('href')).toBe(pullRequest);
   await page.unrouteAll({ behavior: 'ignoreErrors' });
   allowPageErrors(page, failedRequest(400));
 });

@@ -8,6 +8,7 @@ import { findAction } from '../../actions/registry.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { awsCauses, getAwsCause } from './aws/registry.ts';
 import { suspectChange, toUndoCall, wasHealthy } from './changes/suspect-change.ts';
+import { suggestEarlierValues } from './earlier-values.ts';
 import type { FixContext, FixValues } from './fix.ts';
 import { causes, getCause } from './registry.ts';
 
@@ -58,6 +59,7 @@ export function deriveActionCalls({ analysis, cluster, guardrails }: FindingCont
   const keys = calls.map(({ id, params, target }) => JSON.stringify([id, params, target]));
   return calls
     .filter((_, index) => keys.indexOf(keys[index] ?? '') === index)
+    .map((call) => suggestEarlierValues(call, analysis))
     .sort((a, b) => Number(a.inputs !== undefined) - Number(b.inputs !== undefined));
 }
 

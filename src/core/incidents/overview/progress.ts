@@ -135,7 +135,7 @@ function describeRequest(request: ApprovalRequestView, plan: Plan): Pick<Progres
   }
   if (plan.inputs) return { label: 'Needs input', text: `Enter the values that ${name} needs.` };
   if (request.status === 'info_needed')
-    return { label: 'Needs an answer', text: `Answer the approver's question about ${name}.` };
+    return { label: 'Needs an answer', text: `Approve or reject ${name}, or wait for the answer to the question.` };
   const votes = requiredApprovals > 1 ? ` It has ${approvals.length} of ${requiredApprovals} approvals.` : '';
   return { label: 'Needs approval', text: `Approve or reject ${name}.${votes}` };
 }

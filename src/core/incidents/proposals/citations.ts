@@ -5,6 +5,7 @@ import { formatObservation } from '../../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findRunbookUrl } from '../../../contracts/incidents/matching-page.ts';
 import type { Citation } from '../../../contracts/knowledge/citation.ts';
+import type { Chunk } from '../../../contracts/knowledge/document.ts';
 import type { SearchHit, SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
 import type { Reasoning, ReasoningNote } from '../../../contracts/llm/reasoning.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
@@ -85,10 +86,12 @@ export async function retrieveCitations(
     }),
     ...causes.map((cause) => search({ text: query([cause]), profile: 'planning' })),
   ]);
-  const page = found && isAboutAnotherCause(found, causes) ? undefined : found;
+  // One alert can have many causes, so its name alone does not select a document.
+  const page = found && (found.foundBy === 'link' || isAboutCauses(found.chunks, causes)) ? found : undefined;
+  const unrelated = page === undefined && found?.foundBy === 'list' ? found.document.id : undefined;
   // A page that lists the alert ranks first by that name alone, even if it is about another cause.
   const keepRelated = (hits: SearchHit[], selected: Finding['cause'][]) =>
-    keepRelatedToCauses(hits, incident, selected).filter(({ document }) => page || document.id !== found?.document.id);
+    keepRelatedToCauses(hits, incident, selected).filter(({ document }) => document.id !== unrelated);
   const similarFixes = keepBestPerDocument(keepRelated(similar.items, causes.slice(0, 1))).slice(0, maxSimilarFixes);
   const labels = new Map<string, string>();
   const cite = (hit: SearchHit): Citation => {
@@ -160,10 +163,10 @@ function buildQuery(incident: Incident, alerts: readonly Alert[], causes: readon
 const areKnown = (causes: readonly Finding['cause'][]): boolean =>
   causes.length > 0 && causes.every(({ id }) => getCause(id)?.category !== 'unknown');
 
-const isAboutAnotherCause = ({ isOnlyListed, document, chunks }: AlertPage, causes: readonly Finding['cause'][]) =>
-  isOnlyListed &&
-  areKnown(causes) &&
-  !causes.some(({ title }) => (measurePhraseOverlap(title, chunks).get(document.id) ?? 0) >= minCauseOverlap);
+/** Whether a document mentions one of the causes. Any document passes while a cause is unknown. */
+export const isAboutCauses = (chunks: readonly Chunk[], causes: readonly Finding['cause'][]): boolean =>
+  !areKnown(causes) ||
+  causes.some(({ title }) => Math.max(...measurePhraseOverlap(title, chunks).values()) >= minCauseOverlap);
 
 /**
  * One alert can have many causes, so its name also finds unrelated incidents. If the causes are known, this keeps the

@@ -19,13 +19,13 @@ type AskPorts = Pick<Ports, 'store' | 'clock'>;
 const maxQuestions = 100;
 
 /**
- * Stores and queues a question, unless one with its ID exists. The caller checks the user's access to the incident.
+ * Stores and queues a question to the LLM, unless one with its ID exists.
  *
  * @param request - `channel` is set for a question from Slack.
  * @throws MendgateError `NotFound` for an unknown incident, `Conflict` for an erased one, or `Unprocessable` if it has
  * too many questions.
  */
-export async function askQuestion(
+export async function askModel(
   { store, clock }: AskPorts,
   { id: by, credential, revocations = 0 }: Principal,
   ref: QuestionRef,

@@ -13,7 +13,8 @@ export interface QuestionRef {
   incident: string;
   question: string;
 }
-type IncidentRef = Omit<QuestionRef, 'question'>;
+/** Identifies the incident of a question. */
+export type IncidentRef = Omit<QuestionRef, 'question'>;
 
 /** Loads a question and its origin. Both are undefined for an unknown question. */
 export async function loadQuestion(store: Store, { tenant, incident, question }: QuestionRef) {
@@ -30,7 +31,7 @@ export async function listOrigins(store: Store, { tenant, incident }: IncidentRe
   return (await loadItems(store, schemas.questionOrigin, pk, prefixes.questionOrigin)).map(({ value }) => value);
 }
 
-/** Lists an incident's questions as users see them, oldest first. */
+/** Lists the questions to the LLM as users see them, oldest first. */
 export async function listQuestions(store: Store, ref: IncidentRef, now: Instant): Promise<Question[]> {
   const records = await listItems(store, schemas.question, llmPartition(ref.tenant, ref.incident), prefixes.question);
   const origins = new Map((await listOrigins(store, ref)).map((origin) => [origin.question, origin]));

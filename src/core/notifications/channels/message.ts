@@ -188,7 +188,8 @@ async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: Ap
   const { name, plan, dryRun, edit, status, planHash } = details;
   const { facts, change, fits } = layOutPlan(details);
   const others = toFacts({
-    "Approver's question": status === 'info_needed' ? request.question : undefined,
+    "Approver's question": status === 'info_needed' || request.response ? request.question : undefined,
+    Answer: request.response?.message,
     ...context,
     'Edited by': edit?.by,
     Risk: [plan.action.risk, describePlan(details).confidence].filter(Boolean).join(', '),

@@ -8,7 +8,7 @@ import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
 import { getApprovalRequest, requireProposal } from '../../approvals/requests.ts';
-import { submitDecision } from '../../approvals/submit.ts';
+import { noSecrets, submitDecision } from '../../approvals/submit.ts';
 import { loadApprovalDetails } from '../../incidents/approval-details.ts';
 import { confirmQuestion } from '../../incidents/questions/ask.ts';
 import { loadQuestion } from '../../incidents/questions/store.ts';
@@ -29,9 +29,6 @@ import { askToConfirmQuestion } from './slack-questions.ts';
 type ClickPorts = Pick<Ports, 'clock' | 'ids' | 'store' | 'site' | 'channels' | 'settings'>;
 type Vote = NonNullable<Confirmable['vote']>;
 type Action = SlackClick['actions'][0];
-
-/** Secrets are needed only to check the link in an email. */
-const noSecrets = { read: async () => [] };
 
 /**
  * Handles an authenticated Slack interaction, and tells the user who clicked what happened.

@@ -6,8 +6,8 @@ import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts
 import { QuestionRequest } from '../../../contracts/llm/question.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { canApprove } from '../../approvals/approvers.ts';
-import { askQuestion } from '../../incidents/questions/ask.ts';
 import { loadQuestion, type QuestionRef } from '../../incidents/questions/store.ts';
+import { askQuestion } from '../../incidents/questions/thread.ts';
 import { requireIncident } from '../../incidents/transitions.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -20,7 +20,7 @@ import { listSlackChannels } from './channels.ts';
 import { isInChannelProjects } from './message.ts';
 import { explainLinking, findLinkedUser, loadSlackAccount, recordSlackEvent } from './slack-accounts.ts';
 
-type MentionPorts = Pick<Ports, 'clock' | 'ids' | 'store' | 'site' | 'channels'>;
+type MentionPorts = Pick<Ports, 'clock' | 'ids' | 'store' | 'settings' | 'site' | 'channels'>;
 
 /**
  * Turns a mention of the app in an incident's thread into a question, and ignores every other event. A refusal is shown
@@ -36,16 +36,16 @@ export async function handleSlackEvent(ports: MentionPorts, app: SlackApp, paylo
   const id = `${event.user_team ?? event.team ?? mention.team_id}-${event.user}`;
   const { account } = await loadSlackAccount(store, app.tenant, id);
   const user = await findLinkedUser(store, app.tenant, account);
-  const refusal = user && (await ask(ports, { mention, channels, user, account: id }));
-  if (user !== undefined && refusal === undefined) return;
+  const notice = user && (await ask(ports, { mention, channels, user, account: id }));
+  if (user !== undefined && notice === undefined) return;
 
   const code = `mg${ports.ids.secret()}`;
   if (!(await recordSlackEvent(ports, app.tenant, id, event.ts, user ? undefined : { code }))) return;
-  const reply = refusal ?? explainLinking(ports, 'Nothing was asked', code);
+  const reply = notice ?? explainLinking(ports, 'Nothing was asked', code);
   await ports.channels.replyInSlack(app, { channel: event.channel, user: event.user, thread: event.thread_ts }, reply);
 }
 
-/** Returns the reason if the question is refused. */
+/** Returns what to tell the sender, unless the LLM will answer in the thread. */
 async function ask(
   ports: MentionPorts,
   { mention, channels, user, account }: { mention: SlackMention; channels: Channel[]; user: User; account: string },
@@ -71,8 +71,9 @@ async function ask(
     if (!request.success) return { text: `Could not ask: ${formatIssues(request.error)}.` };
     const credential = { method: 'slack', id: account } as const;
     const store = { ...ports.store, via: describeCredential(credential) };
-    await askQuestion({ ...ports, store }, { ...user, credential }, ref, { ...request.data, channel: channel.name });
-    return undefined;
+    const question = { ...request.data, channel: channel.name };
+    const { to } = await askQuestion({ ...ports, store }, { ...user, credential }, ref, question);
+    return to ? { text: sanitize(`Sent to ${to}. The answer will appear on the request for approval.`) } : undefined;
   } catch (error) {
     // Slack repeats the event after any other error.
     if (!(error instanceof MendgateError) || !['NotFound', 'Unprocessable'].includes(error.code)) throw error;

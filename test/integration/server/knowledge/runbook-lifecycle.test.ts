@@ -156,6 +156,32 @@ test('the page that an alert links is shown and drafted, and a sibling never tak
   expect(alerts[0]?.alert.runbookUrl).toBe(annotations.runbook_url);
 });
 
+test.each([
+  ['lists the alert', '---\nalert: KubePodCrashLooping\n---\n# Disk is full', 'skipped'],
+  ['is named after the alert', '# KubePodCrashLooping', 'skipped'],
+  ['describes the cause', '# KubePodCrashLooping\nIt is OOMKilled if its memory limit is exceeded.', 'created'],
+])('with a known cause, a document that %s is drafted only if it is about that cause', async (_, start, status) => {
+  const server = await startTestServer();
+  await addDocument(server, { path: 'runbooks/a.md', text: `${start}\n## Fix\nRun \`df -h /var\`.` });
+  const { incident } = await server.openApprovalRequest();
+  await finishIncident(server, 'rejected');
+  expect(await waitForDraft(server, incident)).toMatchObject({ status });
+  expect((await getDetails(server)).overview.page !== undefined).toBe(status === 'created');
+});
+
+test('a document that was drafted for an unknown cause is not drafted again under the same title', async () => {
+  const server = await startTestServer();
+  const text = '# KubePodCrashLooping\nIt is OOMKilled if its memory limit is exceeded.\n## Fix\nRun `df -h /var`.';
+  await addDocument(server, { path: 'runbooks/a.md', text });
+  const { incident } = await server.openApprovalRequest();
+  expect(await raise(server, 'KubePodCrashLooping')).toMatchObject([{ status: 'created' }]);
+  const { approvalRequests } = IncidentDetails.parse(await read(server, `incidents/${incident}`));
+  for (const request of approvalRequests)
+    await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
+  expect(await waitForDraft(server, incident)).toMatchObject({ message: expect.stringContaining('same title') });
+  expect(RunbookList.parse(await read(server, 'runbooks')).items).toHaveLength(1);
+});
+
 test('automatic drafting pauses at the limit, and an archived draft does not return', async () => {
   const server = await startTestServer();
   const body = { automatic: true, minSimilarity: 0.8, minRelevance: 0.5, maxUnreviewed: 1 };

@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest';
 import { formatApprovalName } from '../../../../src/core/approvals/requests.ts';
 import { expectProblem, startTestServer } from '../../../support/server/http.ts';
-import { findEndedIncident } from '../../../support/server/test-server.ts';
+import { ask, startServerWithLlm } from '../../../support/server/reasoning.ts';
+import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
+import { propose } from '../../../support/submitted-plans.ts';
 
 test('keeps the request open after a question and accepts a later approval', async () => {
   const server = await startTestServer();
@@ -81,6 +83,39 @@ test('tracks questions and answers in the approval summary and audit log', async
   ]);
   expect(server.appliedCount()).toBe(1);
   expectProblem(await sendAnswer('too late'), 409, 'Conflict');
+});
+
+test('a question goes to the submitter of a pending plan, unless that is the asker', async () => {
+  const { server } = await startServerWithLlm();
+  const body = { cluster: 'demo', namespace: 'shop', proposals: [propose('workload.restart', 'web')] };
+  await server.send('POST', '/api/v1/proposals', { as: 'bob', body });
+  const request = await server.until('an approval request', () => findPendingApproval(server));
+  const path = `/api/v1/incidents/${request.incident}/questions`;
+  const askAs = (as: 'ada' | 'bob', text: string) => {
+    server.advance(1);
+    return ask(server, text, { as });
+  };
+
+  expect(await askAs('ada', 'Why?')).toMatchObject({ to: 'bob', status: 'pending' });
+  expect(await server.approvalRequest()).toMatchObject({ status: 'info_needed', question: 'Why?' });
+  const answer = { as: 'bob', body: { message: 'It hangs.' } } as const;
+  await server.send('POST', `/api/v1/approvals/${formatApprovalName(request)}/answer`, answer);
+  expect(await askAs('bob', 'Is it safe?')).not.toHaveProperty('to');
+  await askAs('ada', 'Since when?');
+  expectProblem(
+    await server.send('POST', path, { as: 'ada', body: { text: 'A', plan: 'none' } }),
+    422,
+    'Unprocessable',
+  );
+  await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
+  await askAs('ada', 'What now?');
+
+  expect((await server.send('GET', path, { as: 'vera' })).body.items).toMatchObject([
+    { text: 'Why?', status: 'answered', reply: { by: 'bob', text: 'It hangs.' } },
+    { text: 'Is it safe?', answer: { model: expect.any(String) } },
+    { text: 'Since when?', status: 'failed' },
+    { text: 'What now?', answer: { model: expect.any(String) } },
+  ]);
 });
 
 test('expires a request with an unanswered question', async () => {

@@ -16,10 +16,12 @@ import {
 } from '../../../support/server/channels.ts';
 import { expectProblem } from '../../../support/server/http.ts';
 import { answerWithFix, ask, startServerWithLlm } from '../../../support/server/reasoning.ts';
+import { findPendingApproval } from '../../../support/server/test-server.ts';
+import { propose } from '../../../support/submitted-plans.ts';
 
 const path = '/slack/default/channel-ops';
 
-async function setUp() {
+async function setUp({ isSubmitted = false } = {}) {
   const { server, requests } = await startServerWithLlm(
     {
       question: (input, question) =>
@@ -30,7 +32,11 @@ async function setUp() {
     { usersWithEmail: [] },
   );
   const slack = await setUpSlack(server);
-  const { incident } = await server.openApprovalRequest();
+  const body = { cluster: 'demo', namespace: 'shop', proposals: [propose('workload.restart', 'web')] };
+  if (isSubmitted) await server.send('POST', '/api/v1/proposals', { as: 'bob', body });
+  else await server.openApprovalRequest();
+  const { incident } = await server.until('a plan', () => findPendingApproval(server));
+  await server.drain();
   const send = async (event: object) => {
     expect((await server.send('POST', path, signEvent(event, server.now()))).body).toEqual({});
   };
@@ -68,6 +74,20 @@ test('a mention is answered once in the thread, as literal text and without the 
   expect(answer?.blocks).toContain('{"type":"text","text":"Tell <!channel> to open https[:]//evil.example');
   expect(answer?.blocks).not.toContain(questions[0]?.answer?.sources[0]?.message);
   expect(server.errors).toEqual([]);
+});
+
+test('a mention goes to the submitter of a plan once, and the request shows the answer', async () => {
+  const { server, slack, send, listQuestions } = await setUp({ isSubmitted: true });
+  const mention = buildMention('UADA', 'Why now?');
+  await send(mention);
+  await send(mention);
+  expect(slack.bodies('/chat.postEphemeral').at(-1)?.text).toContain('Sent to bob');
+  const questions = await listQuestions();
+  expect(questions).toMatchObject([{ by: 'ada', to: 'bob', status: 'pending' }]);
+  const answer = { as: 'bob', body: { message: 'It hangs.' } } as const;
+  await server.send('POST', `/api/v1/approvals/${questions[0]?.approvalRequest}/answer`, answer);
+  await server.drain();
+  expect(slack.bodies('/chat.update').at(-1)?.blocks).toContain('It hangs.');
 });
 
 test('the request URL is verified, and an event needs a signature', async () => {

@@ -1,0 +1,129 @@
+import Box from '@cloudscape-design/components/box';
+import Button from '@cloudscape-design/components/button';
+import StatusIndicator from '@cloudscape-design/components/status-indicator';
+import { useQueryClient } from '@tanstack/react-query';
+import { type ReactNode, useState } from 'react';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import { controlLabels } from '../../src/contracts/incidents/control.ts';
+import type { Citation } from '../../src/contracts/knowledge/citation.ts';
+import { getOutcomeName, type Proposal } from '../../src/contracts/remediation/remediation.ts';
+import { api } from '../api/client.ts';
+import { canApprove, useCurrentUser } from '../app/session.ts';
+import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { LlmLabel } from '../components/labels.tsx';
+import { RouterLink } from '../components/router-link.tsx';
+import { LazyDetails, Section } from '../components/section.tsx';
+import { useNowInstant } from '../components/time.tsx';
+import { Message } from '../components/untrusted-text.tsx';
+import { PassageList } from '../knowledge/citations.tsx';
+import { ManualSteps } from '../llm/reasoning.tsx';
+import { PlanSummary } from '../plan/plan-summary.tsx';
+import { PlanDetails } from '../plan/plan-view.tsx';
+import { GeneratePlanButton } from '../review/incident-cards.tsx';
+import { IncidentDraft } from '../runbooks/incident-draft.tsx';
+import { type Fix, listFixes } from '../view-models/fixes.ts';
+import { pluralize } from '../view-models/format.ts';
+import { outcomeLabels } from '../view-models/outcomes.ts';
+import { toDisplayLine } from '../view-models/text.ts';
+
+/** Lists every way to fix an incident. `page` is the team's document about the problem. */
+export function FixesSection({ details, page }: { details: IncidentDetails; page: Citation | undefined }): ReactNode {
+  const { incident } = details;
+  const fixes = listFixes(details, useNowInstant());
+  const canPlan = canApprove(useCurrentUser());
+  const client = useQueryClient();
+  const [selected, setSelected] = useState<Fix>();
+  const plan = async ({ id, replaces }: NonNullable<Fix['offer']>, { reason }: FormValues) => {
+    if (replaces) {
+      const body = { action: id, planHash: replaces.planHash };
+      await api.call('select-alternative', { params: { approvalRequest: replaces.name }, body });
+    } else await api.call('request-plan', { params: { incident: incident.id }, body: { type: 'plan', id, reason } });
+    await client.invalidateQueries();
+  };
+  const offer = selected?.offer;
+  return (
+    <Section title="Fixes">
+      <ul className="mg-fixes" aria-label="Fixes">
+        {fixes.length === 0 && !page && <li>Mendgate has not found a fix.</li>}
+        {fixes.map((fix) => (
+          <li key={fix.proposal?.id ?? fix.title}>
+            <FixItem fix={fix} details={details} />
+            {canPlan && fix.offer && (
+              <Button ariaLabel={`${controlLabels.plan}: ${toDisplayLine(fix.title)}`} onClick={() => setSelected(fix)}>
+                {controlLabels.plan}
+              </Button>
+            )}
+          </li>
+        ))}
+        {page && (
+          <li>
+            <PassageList passages={[page]} />
+          </li>
+        )}
+        {['escalated', 'recovered', 'closed'].includes(incident.status) && !incident.runbook && (
+          <IncidentDraft incident={incident} />
+        )}
+      </ul>
+      {canPlan && (
+        <LazyDetails title="Plan again from new evidence">
+          {() => <GeneratePlanButton incident={incident} />}
+        </LazyDetails>
+      )}
+      {offer && (
+        <FormDialog
+          title={controlLabels.plan}
+          fields={offer.replaces ? [] : [{ name: 'reason', label: 'Reason' }]}
+          submit={(values) => plan(offer, values)}
+          onClose={() => setSelected(undefined)}
+        >
+          <strong>{toDisplayLine(selected.title)}</strong>
+          <span>The new plan needs approval, and replaces the pending one, if there is one.</span>
+        </FormDialog>
+      )}
+    </Section>
+  );
+}
+
+function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): ReactNode {
+  const { title, note, proposal, advisedFor, record } = fix;
+  const last = record?.recent[0];
+  return (
+    <div>
+      <strong>
+        <Message text={title} maxLength={1000} />
+      </strong>{' '}
+      {(advisedFor || proposal?.plan.origin === 'llm') && <LlmLabel />}
+      <Box color="text-body-secondary">
+        {note && <Message text={note} maxLength={2000} />}{' '}
+        {record && `It worked ${record.successes} of ${pluralize(record.uses, 'time')} before. `}
+        {last && <RouterLink href={`/incidents/${encodeURIComponent(last.incident)}`}>See the last time</RouterLink>}
+      </Box>
+      {proposal && <PlanItem proposal={proposal} details={details} />}
+      {advisedFor && <LazyDetails title="All steps">{() => <ManualSteps finding={advisedFor} />}</LazyDetails>}
+    </div>
+  );
+}
+
+function PlanItem({ proposal, details }: { proposal: Proposal; details: IncidentDetails }): ReactNode {
+  const remediation = details.remediations.find((item) => item.proposal === proposal.id);
+  const isPending = details.approvalRequests.some(
+    (item) => item.proposal === proposal.id && ['pending', 'info_needed'].includes(item.status),
+  );
+  const [icon, label] = remediation ? outcomeLabels[getOutcomeName(remediation)] : (['stopped', 'replaced'] as const);
+  return (
+    <>
+      <StatusIndicator type={isPending ? 'pending' : icon}>
+        {isPending ? 'waiting for a decision' : label}
+      </StatusIndicator>
+      <LazyDetails title="Plan details">
+        {() => (
+          <div className="mg-stack">
+            {/* The card of a pending plan shows its summary. */}
+            {!isPending && <PlanSummary context={proposal} />}
+            <PlanDetails {...proposal} />
+          </div>
+        )}
+      </LazyDetails>
+    </>
+  );
+}

@@ -1,0 +1,102 @@
+import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
+import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
+import type { Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
+import { getStatusName } from '../../src/contracts/incidents/incident.ts';
+import type { Solution } from '../../src/contracts/knowledge/graph.ts';
+import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
+import { listPendingApprovals } from './approvals.ts';
+import { formatPercent } from './format.ts';
+
+/** One way to fix an incident. All of its text is untrusted. */
+export interface Fix {
+  title: string;
+  /** What to know before choosing it. A plan has its status instead. */
+  note?: string | undefined;
+  /** The ID of its action, if that is known. */
+  action?: string | undefined;
+  proposal?: Proposal;
+  /** How to get a plan for it: as an alternative of the request that it replaces, or by the ID of a control. */
+  offer?: { id: string; replaces?: ApprovalDetails };
+  /** The finding for which an LLM wrote these manual steps. */
+  advisedFor?: Finding;
+  /** How its action has worked in earlier incidents. */
+  record?: Solution | undefined;
+}
+
+/**
+ * Lists each fix once: the plans, newest first, what can be planned instead, manual advice, and what worked before.
+ * Fixes with the same title are the same to a reader, so they become one entry.
+ */
+export function listFixes(details: IncidentDetails, now: string): Fix[] {
+  const fixes = listPlans(details);
+  const isOver = ['recovered', 'closed'].includes(getStatusName(details.incident));
+  for (const fix of [...listOffers(details, now), ...(isOver ? [] : listAdvice(details))]) {
+    const same = fixes.find(({ title }) => title === fix.title);
+    if (same === undefined) fixes.push(fix);
+    else if (fix.offer) same.offer ??= fix.offer;
+  }
+  for (const record of isOver ? [] : (details.reasoning?.solutions ?? [])) {
+    const action = record.action.replace(/^llm:/, '');
+    const same = fixes.find((fix) => fix.action === action || fix.proposal?.plan.strategy?.name === record.action);
+    if (same !== undefined) same.record ??= record;
+    else if (record.successes > 0) fixes.push({ title: nameAction(action), action, record });
+  }
+  return fixes;
+}
+
+/** A plan that never ran is left out once a newer one has its title. */
+const listPlans = ({ proposals, remediations, operations }: IncidentDetails): Fix[] =>
+  proposals
+    .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt) || b.attempt - a.attempt)
+    .filter(
+      ({ id, plan }, index, all) =>
+        all.findIndex((other) => other.plan.title === plan.title) === index ||
+        operations.some(({ proposal }) => proposal === id) ||
+        remediations.some(({ proposal, status }) => proposal === id && status !== 'ended'),
+    )
+    .map((proposal) => ({ title: proposal.plan.title, action: proposal.plan.action.id, proposal }));
+
+function listOffers(details: IncidentDetails, now: string): Fix[] {
+  const { incident, controls = [] } = details;
+  const alternatives = listPendingApprovals(details, now)
+    .filter(({ kind }) => kind === 'plan_approval')
+    .flatMap((replaces) =>
+      replaces.alternatives.map(({ id, title, action, solution, confidence, opinion }) => {
+        const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
+        const note = `${solution} Risk is ${action.risk}, and confidence is ${formatPercent(confidence)}.${objection}`;
+        return { title, note, action: action.id, offer: { id, replaces } };
+      }),
+    );
+  const actions = incident.diagnosis?.findings.flatMap((finding) => finding.actions) ?? [];
+  const isBusy = incident.status === 'open' || incident.status === 'running';
+  const requestable = controls
+    .filter(({ type }) => type === 'plan' && !isBusy)
+    .map(({ id, title }) => {
+      const action = actions.find(({ message }) => message === title);
+      const note = action?.onRequest && 'Mendgate does not recommend this, but plans it if you ask.';
+      return { title, note, action: action?.id, offer: { id } };
+    });
+  return [...alternatives, ...requestable];
+}
+
+function listAdvice({ incident }: IncidentDetails): Fix[] {
+  const findings = incident.diagnosis?.findings ?? [];
+  // An escalation with a refusal says what not to do. A fix that lacks a value becomes a plan.
+  const manual = (findings[0]?.actions ?? []).filter(
+    ({ id, executable, onRequest, inputs, refusal }) =>
+      !executable && !onRequest && !inputs && !(id === 'escalate' && refusal),
+  );
+  const note = 'Mendgate cannot do this for you.';
+  return [
+    ...findings.flatMap((finding) => {
+      const [title] = finding.resolution?.steps ?? [];
+      return title === undefined ? [] : { title, note, advisedFor: finding };
+    }),
+    ...manual.map(({ id, message }) => ({ title: message ?? nameAction(id), note, action: id })),
+  ];
+}
+
+const nameAction = (id: string): string =>
+  Object.entries(recommendedActions).find(([key]) => key === id)?.[1].title ??
+  id.replace(/^runbook:(.+)@\d+$/, 'Run the runbook $1').replace(/^change\..+/, 'Revert the last change');
