@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { CallerCredential, type Principal } from '../auth/principal.ts';
+import { CallerCredential } from '../auth/principal.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import type { ApprovalRequest, Proposal } from '../remediation/remediation.ts';
@@ -65,7 +65,7 @@ export const isInProgress = ({ status, plan, to }: Question): boolean =>
  */
 export function listSubmittedRequests<Request extends Omit<ApprovalRequest, 'encryptedToken'>>(
   { approvalRequests, proposals }: { approvalRequests: readonly Request[]; proposals: readonly Proposal[] },
-  { id: user, credential }: Pick<Principal, 'id' | 'credential'>,
+  { id: user, credential }: { id: string; credential?: CallerCredential | undefined },
   now: Instant,
 ): Request[] {
   if (credential?.method === 'service-token') return [];

@@ -103,8 +103,10 @@ async function selectPage({ title, runbookUrl }: PageKey, library: Library): Pro
     });
     const confirmed = pages.filter(({ part }) => part !== undefined);
     const [page, other] = confirmed.length > 0 ? confirmed : pages.filter(({ isCertain }) => isCertain);
+    // Rule collections build each link from the alert's name, so such a link says no more than the name.
+    const foundBy = link.segments.at(-1) === foldTitle(title) ? 'name' : 'link';
     if (page !== undefined && other === undefined && page.chunks.length > 0)
-      return { document: page.document, foundBy: 'link', ...(page.part ?? { chunks: page.chunks }) };
+      return { document: page.document, foundBy, ...(page.part ?? { chunks: page.chunks }) };
   }
   const pages = documents.filter(({ type }) => pageTypes.includes(type));
   const named = rank(pages, (document) =>

@@ -94,8 +94,8 @@ function append(thread: ChannelThread, notification: Notification | undefined): 
 }
 
 function digestRequest(request: ApprovalRequest): string {
-  const { status, planHash, approvals, expiresAt, escalationLevel = 0 } = request;
-  return hashJson([status, planHash, approvals, expiresAt, escalationLevel]);
+  const { status, planHash, approvals, expiresAt, escalationLevel = 0, question } = request;
+  return hashJson([status, planHash, approvals, expiresAt, escalationLevel, ...(question ? [question] : [])]);
 }
 
 function digestIncident(snapshot: IncidentSnapshot): string {
