@@ -19,9 +19,9 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
   ) : (
     <Badge color={severityColors[severity]}>{severity}</Badge>
   );
-/** Badge for an action's risk level. */
+/** Badge for an action's risk level. Low risk is routine, so it has no color. */
 export const RiskLabel = ({ risk }: { risk: Risk }): ReactNode => (
-  <Badge color={severityColors[risk]}>{risk} risk</Badge>
+  <Badge color={risk === 'low' ? 'severity-neutral' : severityColors[risk]}>{risk} risk</Badge>
 );
 /** Badge that marks data from the demo cluster. */
 export const DemoLabel = (): ReactNode => <Badge color="green">demo cluster</Badge>;

@@ -1,9 +1,12 @@
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
-import type { Finding } from '../../src/contracts/diagnosis/diagnosis.ts';
+import { FieldDiff } from '../../src/contracts/changes/change.ts';
+import { revertActionIds } from '../../src/contracts/changes/revert.ts';
+import type { Finding, SuggestedAction } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
 import { getStatusName } from '../../src/contracts/incidents/incident.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
+import type { Target } from '../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 import { listPendingApprovals } from './approvals.ts';
 import { formatPercent } from './format.ts';
@@ -59,25 +62,39 @@ const listPlans = ({ proposals, remediations, operations }: IncidentDetails): Fi
 
 function listOffers(details: IncidentDetails, now: string): Fix[] {
   const { incident, controls = [] } = details;
-  const alternatives = listPendingApprovals(details, now)
-    .filter(({ kind }) => kind === 'plan_approval')
-    .flatMap((replaces) =>
-      replaces.alternatives.map(({ id, title, action, solution, confidence, opinion }) => {
-        const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
-        const note = `${solution} Risk is ${action.risk}, and confidence is ${formatPercent(confidence)}.${objection}`;
-        return { title, note, action: action.id, offer: { id, replaces } };
-      }),
-    );
+  const pending = listPendingApprovals(details, now).filter(({ kind }) => kind === 'plan_approval');
+  const alternatives = pending.flatMap((replaces) =>
+    replaces.alternatives.map(({ id, title, action, solution, confidence, opinion }) => {
+      const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
+      const note = `${solution} Risk is ${action.risk}, and confidence is ${formatPercent(confidence)}.${objection}`;
+      return { title, note, action: action.id, offer: { id, replaces } };
+    }),
+  );
   const actions = incident.diagnosis?.findings.flatMap((finding) => finding.actions) ?? [];
+  const rollbacks = pending
+    .flatMap(({ plan, alternatives }) => [plan, ...alternatives].map(({ action }) => ({ action, plan })))
+    .filter(({ action }) => action.id === 'workload.roll-back')
+    .map(({ action, plan }) => action.target ?? plan.preconditions[0]?.object ?? plan.target);
   const isBusy = incident.status === 'open' || incident.status === 'running';
   const requestable = controls
     .filter(({ type }) => type === 'plan' && !isBusy)
-    .map(({ id, title }) => {
+    .flatMap(({ id, title }) => {
       const action = actions.find(({ message }) => message === title);
+      if (action && rollbacks.some((workload) => isCoveredByRollback(action, workload))) return [];
       const note = action?.onRequest && 'Mendgate does not recommend this, but plans it if you ask.';
       return { title, note, action: action?.id, offer: { id } };
     });
   return [...alternatives, ...requestable];
+}
+
+/** Whether an action reverts nothing but the pod template of a workload, which rolling it back does too. */
+function isCoveredByRollback({ id, target, params }: SuggestedAction, { kind, namespace, name }: Target): boolean {
+  const { fields, others } = params;
+  const isSame = target?.kind === kind && target.namespace === namespace && target.name === name;
+  const paths = FieldDiff.array()
+    .safeParse(fields)
+    .data?.map(({ path }) => path);
+  return id === revertActionIds.revert && isSame && !others && Boolean(paths?.every((path) => path[1] === 'template'));
 }
 
 function listAdvice({ incident }: IncidentDetails): Fix[] {
@@ -87,7 +104,7 @@ function listAdvice({ incident }: IncidentDetails): Fix[] {
     ({ id, executable, onRequest, inputs, refusal }) =>
       !executable && !onRequest && !inputs && !(id === 'escalate' && refusal),
   );
-  const note = 'Mendgate cannot do this for you.';
+  const note = 'This is a manual fix.';
   return [
     ...findings.flatMap((finding) => {
       const [title] = finding.resolution?.steps ?? [];

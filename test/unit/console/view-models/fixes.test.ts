@@ -50,6 +50,17 @@ test('lists each fix once, whichever sources offer it', async () => {
     { title: 'Run the runbook flush-cache' },
   ]);
 
+  const fields = [{ path: ['spec', 'template', 'spec', 'priorityClassName'], before: 'low' }];
+  const params = { fields };
+  finding.actions = [
+    { ...action, target: finding.object, params, message: 'Undo', executable: false, onRequest: true },
+  ];
+  details.controls = [{ type: 'plan', id: 'undo', title: 'Undo' }];
+  const listTitles = () => listFixes(details, server.now()).map(({ title }) => title);
+  expect(listTitles()).toContain('Undo');
+  for (const alternative of proposal.alternatives) alternative.action = { ...action, id: 'workload.roll-back' };
+  expect(listTitles(), 'the rollback has the same effect').not.toContain('Undo');
+
   await finishIncident(server);
   expect(listFixes(await getDetails(server), server.now()).map(({ title }) => title)).toEqual([plan.title]);
 });
