@@ -22,7 +22,7 @@ test.each<[string, SourcedCall['params'], FieldDiff, string | undefined]>([
   ['value', { key: 'ZONE' }, { path: ['data', 'REGION'], before: 'eu' }, undefined],
   ['value', { key: 'REGION' }, { path: ['data', 'REGION'], after: 'eu' }, undefined],
   ['value', { key: 'DB_PASSWORD' }, { path: ['data', 'DB_PASSWORD'], before: 'hunter2' }, undefined],
-  ['value', { key: 'URL' }, { path: ['data', 'URL'], before: 'postgres://app:[REDACTED]@db' }, undefined],
+  ['value', { key: 'URL' }, { path: ['data', 'URL'], before: 'postgres://app:secret:3fa91c07@db' }, undefined],
 ])('for %s of %j, the change %j suggests %s', (name, params, field, expected) => {
   expect(suggest(name, params, field)).toEqual(expected && [expected]);
 });
