@@ -75,7 +75,7 @@ export function listSubmittedRequests<Request extends Omit<ApprovalRequest, 'enc
       const isOwn = by === user && (token === undefined || token === credential?.name);
       return ['pending', 'info_needed'].includes(status) && expiresAt > now && by !== undefined && !isOwn;
     })
-    .sort((a, b) => a.openedAt.localeCompare(b.openedAt));
+    .sort((a, b) => Date.parse(a.openedAt) - Date.parse(b.openedAt));
 }
 
 /** Who asked what, and how. It decides rights and authorship, so it is stored where no LLM function can write. */
