@@ -86,7 +86,7 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
     const attempt = attempts.find(({ id }) => isResult && id === subject);
     if (attempt) return { raw, ...describeAttempt(attempt, attempts.indexOf(attempt) + 1) };
     if (!isFull && !isMilestone(raw)) return [];
-    const text = [
+    const texts = [
       // The log has only the IDs of causes and plans.
       raw === lastDiagnosis && incident.diagnosis?.findings[0]?.cause.title,
       event === 'plan_created' && proposals.find(({ id }) => id === subject)?.plan.title,
@@ -95,8 +95,8 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
       detail.reason,
     ]
       .map((value) => [value || []].flat(2).join(' · '))
-      .find(Boolean);
-    return { raw, title: getTitle(raw), tone: getTone(raw), details: text ? [text] : [] };
+      .filter(Boolean);
+    return { raw, title: getTitle(raw), tone: getTone(raw), details: isFull ? [...new Set(texts)] : texts.slice(0, 1) };
   });
 }
 

@@ -69,9 +69,9 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   expect(posts).toEqual([]);
   await button('Approve and generate plan').click();
   await triage.waitFor({ state: 'hidden' });
+  await page.getByText('Plan details', { exact: true }).first().click();
   await page.getByText('according to a user: The cache grew').first().waitFor();
   // A severity that a user lowered does not relax the band.
-  await page.getByText('Plan details', { exact: true }).first().click();
   await button('Additional details').click();
   await page
     .getByText(/^REVIEW: /)
