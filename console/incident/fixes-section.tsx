@@ -118,8 +118,7 @@ function PlanItem({ proposal, details }: { proposal: Proposal; details: Incident
       <LazyDetails title="Plan details">
         {() => (
           <div className="mg-stack">
-            {/* The card of a pending plan shows its summary. */}
-            {!isPending && <PlanSummary context={proposal} />}
+            <PlanSummary context={proposal} />
             <PlanDetails {...proposal} />
           </div>
         )}
