@@ -1,16 +1,16 @@
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
-import StatusIndicator from '@cloudscape-design/components/status-indicator';
 import { useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { controlLabels } from '../../src/contracts/incidents/control.ts';
+import { getPlanLabel, isSettled, planLabels } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Citation } from '../../src/contracts/knowledge/citation.ts';
-import { getOutcomeName, type Proposal } from '../../src/contracts/remediation/remediation.ts';
+import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 import { api } from '../api/client.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { FormDialog, type FormValues } from '../components/form-dialog.tsx';
-import { LlmLabel } from '../components/labels.tsx';
+import { LlmLabel, Status } from '../components/labels.tsx';
 import { RouterLink } from '../components/router-link.tsx';
 import { LazyDetails, Section } from '../components/section.tsx';
 import { useNowInstant } from '../components/time.tsx';
@@ -23,7 +23,6 @@ import { GeneratePlanButton } from '../review/incident-cards.tsx';
 import { IncidentDraft } from '../runbooks/incident-draft.tsx';
 import { type Fix, listFixes } from '../view-models/fixes.ts';
 import { pluralize } from '../view-models/format.ts';
-import { outcomeLabels } from '../view-models/outcomes.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 /** Lists every way to fix an incident. `page` is the team's document about the problem. */
@@ -60,9 +59,7 @@ export function FixesSection({ details, page }: { details: IncidentDetails; page
             <PassageList passages={[page]} />
           </li>
         )}
-        {['escalated', 'recovered', 'closed'].includes(incident.status) && !incident.runbook && (
-          <IncidentDraft incident={incident} />
-        )}
+        {isSettled(incident.status) && !incident.runbook && <IncidentDraft incident={incident} />}
       </ul>
       {canPlan && (
         <LazyDetails title="Plan again from new evidence">
@@ -95,7 +92,7 @@ function FixItem({ fix, details }: { fix: Fix; details: IncidentDetails }): Reac
       {(advisedFor || proposal?.plan.origin === 'llm') && <LlmLabel />}
       <Box color="text-body-secondary">
         {note && <Message text={note} maxLength={2000} />}{' '}
-        {record && `It worked ${record.successes} of ${pluralize(record.uses, 'time')} before. `}
+        {record && `Earlier incidents recovered after it ${record.successes} of ${pluralize(record.uses, 'time')}. `}
         {last && <RouterLink href={`/incidents/${encodeURIComponent(last.incident)}`}>See the last time</RouterLink>}
       </Box>
       {proposal && <PlanItem proposal={proposal} details={details} />}
@@ -109,12 +106,10 @@ function PlanItem({ proposal, details }: { proposal: Proposal; details: Incident
   const isPending = details.approvalRequests.some(
     (item) => item.proposal === proposal.id && ['pending', 'info_needed'].includes(item.status),
   );
-  const [icon, label] = remediation ? outcomeLabels[getOutcomeName(remediation)] : (['stopped', 'replaced'] as const);
+  const label = remediation ? getPlanLabel(remediation) : planLabels.superseded;
   return (
     <>
-      <StatusIndicator type={isPending ? 'pending' : icon}>
-        {isPending ? 'waiting for a decision' : label}
-      </StatusIndicator>
+      <Status label={isPending ? planLabels.pending : label} />
       <LazyDetails title="Plan details">
         {() => (
           <div className="mg-stack">

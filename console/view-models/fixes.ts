@@ -4,7 +4,7 @@ import { FieldDiff } from '../../src/contracts/changes/change.ts';
 import { revertActionIds } from '../../src/contracts/changes/revert.ts';
 import type { Finding, SuggestedAction } from '../../src/contracts/diagnosis/diagnosis.ts';
 import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
-import { getStatusName } from '../../src/contracts/incidents/incident.ts';
+import { getStatusName } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';

@@ -86,7 +86,7 @@ export const SuppressedAlert = z.strictObject({
 export type SuppressedAlert = z.infer<typeof SuppressedAlert>;
 
 /** Formats a matcher as `name=value` pairs. */
-export const formatMatcher = (matcher: AlertMatcher): string =>
+const formatMatcher = (matcher: AlertMatcher): string =>
   Object.entries(matcher)
     .map(([name, pattern]) => `${name}=${pattern}`)
     .join(' ');
