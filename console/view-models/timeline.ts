@@ -1,5 +1,6 @@
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import type { AuditEntry, EventName } from '../../src/contracts/incidents/audit-log.ts';
+import { attemptLabels, type StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Episode } from '../../src/contracts/learning/episode.ts';
 import { toDisplayLine } from './text.ts';
 
@@ -7,7 +8,7 @@ import { toDisplayLine } from './text.ts';
 export interface TimelineEntry {
   raw: AuditEntry;
   title: string;
-  tone: 'info' | 'success' | 'warning' | 'error' | 'pending';
+  tone: StatusLabel['tone'];
   /** Untrusted text. */
   details: string[];
   /** What was concluded from an attempt. */
@@ -100,21 +101,12 @@ export function buildTimeline(log: readonly AuditEntry[], details: IncidentDetai
   });
 }
 
-const results = {
-  success: ['success', 'worked'],
-  mitigated: ['info', 'mitigated the problem'],
-  failure: ['error', 'failed'],
-  recurred: ['warning', 'did not last'],
-  unknown: ['warning', 'has no known result'],
-  not_run: ['info', 'did not run'],
-} as const satisfies Record<Episode['outcome'], readonly [TimelineEntry['tone'], string]>;
-
 function describeAttempt({ outcome, fix, observation, reflection }: Episode, number: number) {
-  const [tone, result] = results[outcome];
+  const { tone, name } = attemptLabels[outcome];
   const { insights = [], suggestions = [], note = [] } = reflection ?? {};
   return {
     tone,
-    title: `Attempt ${number} ${result}: ${toDisplayLine(fix.title)}`,
+    title: `Attempt ${number}, ${name}: ${toDisplayLine(fix.title)}`,
     details: [...new Set([observation.message, ...observation.anomalies])],
     lessons: [...new Set([insights, suggestions.map(({ reason }) => reason), note].flat())],
   };

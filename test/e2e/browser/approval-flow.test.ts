@@ -49,7 +49,7 @@ describe('approval flow for the demo incident', () => {
     expect(await dialog.textContent()).toContain(approvalRequest.planHash.slice(0, 16));
     await dialog.getByLabel('Reason').fill('seen in the browser');
     await dialog.getByRole('button', { name: 'Approve' }).click();
-    await page.getByText('Approved: Raise the memory limit of cart/app to 128Mi').waitFor();
+    await page.getByText('Approved: Raise the memory limit of cart to 128Mi').waitFor();
 
     await waitForIncidentState(page, 'recovered');
     await page.getByRole('tab', { name: 'Timeline' }).click();

@@ -39,7 +39,7 @@ describe('approval by email link on a phone', () => {
     const { server, smtp, address } = await sendApprovalEmail();
     const { page } = await browser.open(phone);
     await page.goto(address);
-    await page.getByRole('heading', { name: 'Raise the memory limit of cart/app to 128Mi' }).waitFor();
+    await page.getByRole('heading', { name: 'Raise the memory limit of cart to 128Mi' }).waitFor();
     await waitForPlan(page);
     for (const text of [
       'To approve or reject, sign in as ada',

@@ -1,6 +1,7 @@
 // These incidents were exported by an earlier version from third-party applications, so they also show that old exports replay.
 
 import { expect, test } from 'vitest';
+import { formatWithDiff } from '../../../src/contracts/diagnosis/evidence.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 
@@ -8,7 +9,7 @@ async function replay(name: string) {
   const snapshot = repoPath(`test/fixtures/exports/${name}.json.gz`);
   const { diagnosis, plans } = await diagnoseOffline({ snapshot }, {}, { plans: true, explain: true });
   const [finding = expect.unreachable()] = diagnosis.findings;
-  return { finding, plan: plans[0]?.plan.title, evidence: finding.evidence.map(({ message }) => message).join('\n') };
+  return { finding, plan: plans[0]?.plan.title, evidence: finding.evidence.flatMap(formatWithDiff).join('\n') };
 }
 
 test('an alert on a broker leads to the worker that cannot keep up, and not to its scheduler', async () => {

@@ -37,7 +37,7 @@ export interface HttpTestServer extends TestServer {
   send(method: string, path: string, init?: TestRequest): Promise<TestResponse>;
   /** Posts to the Alertmanager webhook, by default with valid credentials. */
   deliver(body: unknown, init?: TestRequest & { path?: string }): Promise<TestResponse>;
-  decide(approvalRequest: ApprovalRequest, init: TestRequest): Promise<TestResponse>;
+  decide(approvalRequest: Parameters<typeof formatApprovalName>[0], init: TestRequest): Promise<TestResponse>;
   /** Shuts down the HTTP server. Idempotent. */
   stop(): Promise<void>;
   /** Sends the demo alert and runs the workflow until approval is required. */

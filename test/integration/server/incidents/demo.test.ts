@@ -96,7 +96,7 @@ test('only the harmful one of five changes is reverted, also when the outage is 
   const { id } = (await server.incidents()).find(({ workload }) => workload === 'checkout') ?? {};
   const { overview } = IncidentDetails.parse((await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' })).body);
   expect(overview.why).toContain(
-    'to ConfigMap checkout-config: data.PAYMENT_MODE changed from "authorize" to "captrue" (',
+    'set the key PAYMENT_MODE of ConfigMap checkout-config to captrue instead of authorize',
   );
   // The other scenarios now have a change history too.
   for (const scenario of ['image', 'memory', 'image'] as const)

@@ -13,8 +13,12 @@ test('an overload of ready pods is charted, mitigated by more replicas, and left
   const { overview, findings } = await read();
   expect(overview).toMatchObject({
     title: 'cart gets more requests than it can serve',
-    why: expect.stringMatching(/^cart gets .* Requests 11\d\/s, 40\/s before\. .* requests timed out/),
-    next: { text: 'Approve or reject "Scale cart to 6 replicas".' },
+    why: 'cart gets more requests than it can serve.',
+    evidence: [
+      { caption: expect.stringMatching(/^Requests 11\d\/s, 40\/s before/) },
+      { lines: [expect.stringContaining('requests timed out')] },
+    ],
+    next: { text: 'Approve or reject "Scale cart to 6 replicas", which only mitigates the problem.' },
   });
   expect(findings).toMatchObject([
     {

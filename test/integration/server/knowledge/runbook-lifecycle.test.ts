@@ -177,10 +177,7 @@ test('a document that was drafted for an unknown cause is not drafted again unde
   expect(await raise(server, 'KubePodCrashLooping')).toMatchObject([{ status: 'created' }]);
   const { approvalRequests } = IncidentDetails.parse(await read(server, `incidents/${incident}`));
   for (const request of approvalRequests)
-    await server.decide(
-      { ...request, encryptedToken: '' },
-      { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } },
-    );
+    await server.decide(request, { as: 'ada', body: { verdict: 'rejected', planHash: request.planHash } });
   expect(await waitForDraft(server, incident)).toMatchObject({ message: expect.stringContaining('same title') });
   expect(RunbookList.parse(await read(server, 'runbooks')).items).toHaveLength(1);
 });

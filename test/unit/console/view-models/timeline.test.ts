@@ -25,7 +25,7 @@ test('the timeline has the steps to come, and then the result of the attempt', a
   const titles = buildTimeline(log, details, false).map(({ title }) => title);
   expect(titles.length).toBeLessThan(12);
   expect(titles).toContain('Approved by ada');
-  expect(titles).toContain(`Attempt 1 worked: ${details.proposals[0]?.plan.title}`);
+  expect(titles).toContain(`Attempt 1, recovered: ${details.proposals[0]?.plan.title}`);
 
   const actor = { kind: 'user', id: `ada${String.fromCharCode(0x202e)}` } as const;
   const forged = log.slice(0, 1).map((entry) => ({ ...entry, actor }));

@@ -167,7 +167,7 @@ describe('the update of a stack', () => {
     expect(plan.steps).toMatchObject([
       { title: `Restore ${name} of Lambda Function orders`, change: { action: 'lambda.restore-configuration' } },
       {
-        title: 'Restore the alias live of Lambda Function orders',
+        title: 'Restore the version of alias live of Lambda Function orders',
         change: { before: '3', publish: { replaces: '2' } },
       },
     ]);

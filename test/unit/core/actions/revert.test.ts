@@ -55,8 +55,8 @@ describe('change.revert', () => {
     const params = { fields: record(before, after) };
     const context = { target: toTarget(after), cluster: toCluster({ objects: [after] }), guardrails };
     expect(findAction('change.revert')?.build(params, context)).toMatchObject({
-      title: 'Revert containers[app].image of Deployment web',
-      solution: expect.stringMatching(/from "web:1" to "web:2"/),
+      title: 'Revert the image of Deployment web',
+      solution: 'Undo the change that set the image of web to 2 instead of 1.',
     });
   });
 

@@ -3,6 +3,7 @@ import type { AwsEvidence, AwsResourceChange, AwsResourceEvidence } from '../../
 import { formatFieldName } from '../../../../src/contracts/changes/change.ts';
 import { listBlamed } from '../../../../src/contracts/changes/suspect.ts';
 import type { Json } from '../../../../src/contracts/common/json.ts';
+import { formatWithDiff } from '../../../../src/contracts/diagnosis/evidence.ts';
 import { formatObservation } from '../../../../src/contracts/diagnosis/observation.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { diffSettings } from '../../../../src/core/evidence/aws/settings.ts';
@@ -48,7 +49,7 @@ function explain(alarm: string | Alarm, ...resources: [Resource, ...Resource[]])
     titles: findings.map(({ cause }) => cause.title),
     undo: blamed?.fields?.map(({ path }) => formatFieldName(path)),
     others: blamed?.others?.map(({ object }) => object.name),
-    evidence: (findings[0]?.evidence.map(({ message }) => message) ?? observations.map(formatObservation)).join('\n'),
+    evidence: (findings[0]?.evidence.flatMap(formatWithDiff) ?? observations.map(formatObservation)).join('\n'),
   };
 }
 
@@ -156,7 +157,7 @@ describe('a change is undone', () => {
     const jobs = queue({}, { ...traffic(rise(600, 0), rise(600, 0)), ApproximateAgeOfOldestMessage: rise(1, 500) });
     expect(explain('ApproximateAgeOfOldestMessage', listing(jobs, worker), worker)).toMatchObject({
       undo: ['eventSources[u1].enabled'],
-      titles: [expect.stringContaining('of worker')],
+      titles: [expect.stringContaining('of Lambda Function worker')],
     });
   });
 
@@ -186,7 +187,7 @@ describe('a change is undone', () => {
       },
     );
     expect(explain('Errors', changed(served, onset, ...renamed)).evidence).toMatch(
-      /^env\[TABLE\].*took effect when aliases\[live\].version changed from "6" to "8"/,
+      /set the variable TABLE .* and set the version of alias live to 8 instead of 6/,
     );
   });
 
@@ -206,7 +207,7 @@ describe('a change is undone', () => {
     const worker = changed(named('worker', edited), onset + 0.2, { handler: 'a.run' }, { handler: 'b.run' }, update);
     const result = explain('Errors', calling(worker, jobs), jobs);
     expect(result).toMatchObject({ undo: ['env[PAY].value', 'handler'], others });
-    expect(result.titles[0]).toBe('A change to the variable PAY of worker probably caused the failure');
+    expect(result.titles[0]).toBe('A change to the variable PAY of Lambda Function worker probably caused the failure');
     expect(result.evidence).toContain('by CloudFormation stack Shop, update of 07:49');
   });
 
@@ -247,7 +248,7 @@ describe('a change is undone', () => {
       'Errors',
       release(faulty, onset - 1.2, 4, state('b', 15, 'info'), state('b', 15, 'warn')),
     );
-    expect(titles[0]).toBe('A change to the code of orders probably caused the failure');
+    expect(titles[0]).toBe('A change to the code of Lambda Function orders probably caused the failure');
   });
 
   test('on the alias that published it, if the errors name the edit', () => {
@@ -300,7 +301,7 @@ describe('a change is undone', () => {
 });
 
 test.for([
-  ['only time links it to the failure', bug, 'A change to 2 settings of'],
+  ['only time links it to the failure', bug, 'A change to Lambda Function'],
   ['the errors name a setting', 'ERROR table crats does not exist', 'A change to the variable TABLE'],
 ] as const)('the title of a change to two settings, if %s', ([, error, title]) => {
   const [before, after] = [env({ LANG: 'en', TABLE: 'carts' }), env({ LANG: 'de', TABLE: 'crats' })];
@@ -312,7 +313,7 @@ describe('a change that only a human can undo', () => {
 
   test('keeps a less likely one from being undone', () => {
     const limited = changed(failing(bug), onset, { reservedConcurrency: 200 }, { reservedConcurrency: 150 });
-    expect(explain('Errors', removeKey(limited)).evidence).toContain('possibly (12%): reservedConcurrency');
+    expect(explain('Errors', removeKey(limited)).evidence).toMatch(/reserved concurrency .* \(it may be unrelated\)/);
   });
 
   test('follows an equally likely one that a plan can undo', () => {
@@ -382,7 +383,7 @@ test('a change to the role of a function that is denied a call is named, with th
   expect(explain('Errors', { ...denied, changes: [change] })).toEqual({
     titles: ['A change to IAM Role app probably caused the failure'],
     undo: undefined,
-    evidence: expect.stringMatching(/^DeleteRolePolicy.*by dana.*\n.*dynamodb:PutItem/),
+    evidence: expect.stringMatching(/^A change .*DeleteRolePolicy, by dana.*\n.*dynamodb:PutItem/),
   });
 });
 
@@ -418,7 +419,7 @@ describe('errors and signals', () => {
       explain('TargetResponseTime', slow, listing(service({}, { CPUUtilization: cpu }), slow));
     expect(explainCpu(rise(22, 98))).toMatchObject({
       titles: ['ECS service is short of CPU'],
-      evidence: expect.stringContaining('RequestCount rose from 1200 to 5000 at 07:50Z'),
+      evidence: expect.stringContaining('RequestCount rose from 1200 to 5000 at 07:50 UTC'),
     });
     expect(explainCpu(98)).toMatchObject({
       titles: [],
@@ -430,7 +431,7 @@ describe('errors and signals', () => {
     const idle = lambda({}, { Duration: stepAt(3, 100, 110), Invocations: stepAt(20, 50, undefined) });
     expect(explain('Invocations', idle)).toMatchObject({
       titles: [],
-      evidence: 'Invocations fell from 50 to 0 at 07:40Z',
+      evidence: 'Invocations fell from 50 to 0 at 07:40 UTC',
     });
   });
 });

@@ -10,6 +10,7 @@ import type { ReleaseRef } from '../../../../src/contracts/changes/suspect.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { toInstant } from '../../../../src/contracts/common/time.ts';
 import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-state.ts';
+import { formatWithDiff } from '../../../../src/contracts/diagnosis/evidence.ts';
 import type { Deployment, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
@@ -124,7 +125,9 @@ describe('the change that explains a failure', () => {
   it('is found two silent services behind the alert, and its consumers are restarted', () => {
     const { finding, plan } = investigate({ objects: silent, changes: [poolChange(610)], reads: [errorsSinceRollout] });
     expect(finding).toMatchObject({ cause: { id: 'change.preceded-failure' }, object: { name: 'settings' } });
-    expect(finding?.evidence[0]?.message).toMatch(/^data.POOL_SIZE changed from "10" to "0" \(at .*, by helm/);
+    expect(finding?.evidence[0]?.message).toMatch(
+      /set the key POOL_SIZE of ConfigMap settings to 0 instead of 10 \(by helm/,
+    );
     expect(plan?.steps.map(({ ref }) => `${ref.kind} ${ref.name}`)).toEqual([
       'ConfigMap settings',
       'Deployment prices',
@@ -143,7 +146,7 @@ describe('the change that explains a failure', () => {
       }),
     ];
     expect(investigate({ objects, changes, reads: [errorsSinceRollout] }).fixes).toEqual([
-      'Revert data.POOL_SIZE of ConfigMap settings',
+      'Revert the key POOL_SIZE of ConfigMap settings',
     ]);
   });
 
@@ -167,10 +170,10 @@ describe('the change that explains a failure', () => {
       reads: prices.reads,
       changes: [both],
     });
-    expect(finding?.evidence.find(({ role }) => role === 'suspect')?.message).toContain('errors mention');
+    expect(finding?.analysis.suspects?.[0]?.reason).toBe('named');
     expect(fixes).toEqual([
-      'Revert data.CURRENCY and data.POOL_SIZE of ConfigMap settings',
-      `Revert data.${key} of ConfigMap settings`,
+      'Revert the key CURRENCY and the key POOL_SIZE of ConfigMap settings',
+      `Revert the key ${key} of ConfigMap settings`,
     ]);
   });
 
@@ -198,7 +201,7 @@ describe('the change that explains a failure', () => {
     );
     const change = updated(settings, 610, ({ data }) => Object.assign(data, earlier));
     const { fixes } = investigate({ objects: [...callers, ...prices, settings], changes: [change] });
-    expect(fixes).toEqual(reverted.map((key) => `Revert data.${key} of ConfigMap settings`));
+    expect(fixes).toEqual(reverted.map((key) => `Revert the key ${key} of ConfigMap settings`));
   });
 
   it('is none that worked until the failure began, but a user can choose to revert those', () => {
@@ -213,12 +216,13 @@ describe('the change that explains a failure', () => {
     expect(plan).toBeUndefined();
     expect(finding?.cause.title).toBe('Calls from front to orders fail');
     expect(optional).toEqual([
-      'Revert containers[app].image of Deployment prices',
-      'Revert data.POOL_SIZE of ConfigMap settings',
+      'Revert the image of Deployment prices',
+      'Revert the key POOL_SIZE of ConfigMap settings',
     ]);
     expect(finding?.evidence.at(-1)).toMatchObject({
       role: 'other-change',
-      message: expect.stringMatching(/^also changed: data.POOL_SIZE/),
+      message: expect.stringContaining('the key POOL_SIZE'),
+      note: expect.stringMatching(/^nothing links it to the failure/),
     });
   });
 
@@ -241,8 +245,8 @@ describe('the change that explains a failure', () => {
       reads: prices.reads,
       changes: [both],
     });
-    expect(finding?.evidence.find(({ role }) => role === 'suspect')?.message).toContain('errors mention');
-    expect(fixes[0]).toBe('Revert data.POOL_SIZE and data.RETRIES of ConfigMap settings');
+    expect(finding?.analysis.suspects?.[0]?.reason).toBe('named');
+    expect(fixes[0]).toBe('Revert the key POOL_SIZE and the key RETRIES of ConfigMap settings');
   });
 
   it('is not blamed for a value that the successful lines contain too', () => {
@@ -261,7 +265,7 @@ describe('the change that explains a failure', () => {
       reads: prices.reads,
       changes: [removal],
     });
-    expect(fixes[0]).toBe('Revert data.REGION and data.ZONE of ConfigMap settings');
+    expect(fixes[0]).toBe('Revert the key REGION and the key ZONE of ConfigMap settings');
   });
 
   it('has the time of its latest repetition', () => {
@@ -315,9 +319,7 @@ describe('the change that explains a failure', () => {
       data.RULES = 'allow all;'.repeat(3000);
     });
     const { finding, fixes } = investigate({ objects: silent, changes: [emptied], reads: [errorsSinceRollout] });
-    expect(finding?.evidence[0]?.message).toMatch(
-      /^data.RULES was removed .* too large for a plan, so undo it manually/,
-    );
+    expect(finding?.evidence[0]?.note).toMatch(/too large for a plan, so undo it manually/);
     expect(fixes).toEqual([]);
   });
 
@@ -329,9 +331,7 @@ describe('the change that explains a failure', () => {
     });
     const objects = silent.map((item) => (item === settings ? tuned : item));
     const { finding } = investigate({ objects, changes: [change], reads: [frontErrors] });
-    expect(finding?.evidence.map(({ message }) => message).join('\n')).toMatch(
-      /changed from "….{9,30}-Xmx1g" to "….{9,30}-Xmx1m"/,
-    );
+    expect(finding?.evidence.flatMap(formatWithDiff).join('\n')).toMatch(/- ….{9,30}-Xmx1g\n\+ ….{9,30}-Xmx1m/);
   });
 
   it.each([
@@ -398,7 +398,7 @@ describe('a release', () => {
     const pruned = deleted(configMap('settings-7f9k', { CURRENCY: 'EUR', POOL_SIZE: '10', RETRIES: '3' }), 570);
     const situation = { ...broken, changes: [renamed, { ...pruned, notBefore: at(630) }] };
     expect(listSteps(situation)).toEqual(['kubernetes.create settings-7f9k', 'kubernetes.patch prices']);
-    expect(JSON.stringify(investigate(situation).finding?.evidence)).toContain('data.POOL_SIZE changed from');
+    expect(JSON.stringify(investigate(situation).finding?.evidence)).toContain('set the key POOL_SIZE');
   });
 
   it('never loses a variable without the argument that uses it', () => {
@@ -410,7 +410,7 @@ describe('a release', () => {
       Object.assign(spec.template.spec.containers[0], { env: undefined, args: undefined }),
     );
     const { fixes } = investigate({ objects: [...callers, ...server.objects], reads: server.reads, changes: [change] });
-    expect(fixes).toEqual([expect.stringMatching(/args and .*env|env.* and .*args/)]);
+    expect(fixes).toEqual([expect.stringMatching(/the variable MAX_CLIENTS and the arguments/)]);
   });
 
   it('tells the approver its reason, what stays, and how to undo it at the source', () => {
@@ -440,7 +440,7 @@ describe('a release', () => {
       expect.stringMatching(/^Whether image \S+ exists is not known/),
     ]);
     expect(plan && formatPlan({ plan }).split('\n')[1]).toContain('Stated reason');
-    expect(plan && describePlan({ plan, kind: 'confirmation' }).notices[1]?.text).not.toContain('Reject');
+    expect(JSON.stringify(plan && describePlan({ plan, kind: 'confirmation' }).notices)).not.toContain('Reject');
     expect(plan?.reverses?.command).toBe('helm rollback shop -n shop');
   });
 
@@ -482,7 +482,7 @@ describe('a release', () => {
       updated(now, 610, ({ spec }) => Object.assign(spec.template.spec.containers[0], { args: ['-v'] })),
     ];
     const { finding, fixes } = investigate({ objects: [...callers, ...server.objects], reads: server.reads, changes });
-    expect(fixes).toEqual(['Revert containers[app].args of Deployment prices']);
+    expect(fixes).toEqual(['Revert the arguments of Deployment prices']);
     expect(finding?.evidence.find(({ role }) => role === 'weak-suspect')?.message).toContain('TITLE');
   });
 
@@ -501,7 +501,7 @@ describe('a release', () => {
       { ...updated(settings, 100, ({ data }) => Object.assign(data, { RETRIES: '7' })), by: 'kubectl-edit' },
     ];
     const { plan } = investigate({ ...broken, changes });
-    expect(plan?.title).toBe('Revert data.POOL_SIZE of ConfigMap settings');
+    expect(plan?.title).toBe('Revert the key POOL_SIZE of ConfigMap settings');
     expect(plan?.reverses?.omitted).toEqual(['the later edit of data.RETRIES by kubectl-edit stays']);
     expect(plan?.isRestore).toBeUndefined();
   });
@@ -831,7 +831,7 @@ it('blames a ConfigMap that no pod refers to only if a workload with its own acc
     ...item,
     args: ['--config=settings'],
   }));
-  expect(investigate(situation).fixes).toEqual(['Revert data.POOL_SIZE of ConfigMap settings']);
+  expect(investigate(situation).fixes).toEqual(['Revert the key POOL_SIZE of ConfigMap settings']);
 });
 
 describe('a dependency in another namespace', () => {

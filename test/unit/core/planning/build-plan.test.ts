@@ -75,7 +75,7 @@ describe('buildPlan', () => {
   test('includes the cause, change, blast radius and rollback', () => {
     const plan = expectPlan(outOfMemory());
     expect(plan).toMatchObject({
-      title: 'Raise the memory limit of cart/app to 128Mi',
+      title: 'Raise the memory limit of cart to 128Mi',
       rootCause: 'Example cause',
       evidence: [
         { id: 'e1', from: 'pod/cart-h2-a', message: 'first observation' },
@@ -327,7 +327,7 @@ describe('buildPlan', () => {
     [
       'a requested limit above the guardrail',
       [outOfMemory(), { action: raise('9Gi') }],
-      /limits\.memory is 9Gi; the guardrail allows 8Gi/,
+      /memory limit is 9Gi; the guardrail allows 8Gi/,
     ],
     [
       'a protected namespace',

@@ -180,7 +180,7 @@ describe('the guardrails', () => {
       ok: false,
       field,
       found,
-      message: expect.stringContaining(field),
+      message: expect.stringContaining(` is ${found};`),
     });
   });
 });

@@ -196,7 +196,7 @@ describe('without an earlier revision', () => {
   test('asks for an unknown image and accepts only that value', () => {
     expect(plan(imageNotFound(), [cart()])).toMatchObject({ steps: [], inputs: [{ name: 'image' }] });
     expect(plan(imageNotFound(), [cart()], { image: 'cart:3', container: 'other' })?.title).toBe(
-      'Set the image of cart/app to cart:3',
+      'Set the image of cart to cart:3',
     );
     expect(plan(imageNotFound(), [cart()], { image: 'cart; reboot' })?.steps).toEqual([]);
   });
