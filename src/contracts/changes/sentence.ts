@@ -70,7 +70,9 @@ function describeEdit(field: ChangedField, object: string | undefined, wording: 
 }
 
 function describeEdits(change: ChangeView, wording: Wording = {}): string {
-  const { type, fields, omittedFields = 0 } = change;
+  const { type, omittedFields = 0 } = change;
+  // Every release updates labels and annotations.
+  const fields = change.fields.every(isMetadata) ? change.fields : change.fields.filter((field) => !isMetadata(field));
   const object = wording.omitsObject ? undefined : nameResource(change.object);
   if (fields.length === 0)
     return `${type ?? 'updated'} ${object ? `${formatKind(change.object.kind)} ${change.object.name}` : 'it'}`;

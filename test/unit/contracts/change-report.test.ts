@@ -67,7 +67,7 @@ test("summarizes a release by its image and not by its chart's label", () => {
   const label = { path: ['metadata', 'labels', 'helm.sh/chart'], before: 'shop-1', after: 'shop-2' };
   const release = edit(label, { path: ['image'], before: 'a:1', after: 'a:2' });
   const [line] = summarizeChanges(report([edit(label), release]));
-  expect(line).toContain('set the image of ConfigMap a to a:2 instead of a:1 and');
+  expect(line).toContain('set the image of ConfigMap a to a:2 instead of a:1.');
 });
 
 const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }];

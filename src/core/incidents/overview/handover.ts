@@ -1,12 +1,7 @@
 import { findResourceType } from '../../../contracts/aws/resource-types/registry.ts';
 import type { ChangeReport } from '../../../contracts/changes/report.ts';
 import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
-import {
-  formatResource,
-  isApplicationResource,
-  isAwsResource,
-  type Resource,
-} from '../../../contracts/common/resource.ts';
+import { isApplicationResource, isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
@@ -140,7 +135,10 @@ function listRemedies({ proposals, operations }: OverviewFacts, { actions, evide
   const warning = open.findLast(({ id, refusal }) => id === 'escalate' && refusal);
   // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
   const hasLesson = warning && evidence.some(({ from }) => from === earlierFixes);
-  const fix = hasLesson ? undefined : open.find(({ refusal }) => !(warning && refusal));
+  // Once a plan has run, the other fixes for its cause may only repeat it.
+  const candidates =
+    operations.length > 0 ? open.toSorted((a, b) => Number(a.executable) - Number(b.executable)) : open;
+  const fix = hasLesson ? undefined : candidates.find(({ refusal }) => !(warning && refusal));
   const [step] = resolution?.steps ?? [];
   const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
   const remedy =
@@ -180,10 +178,10 @@ export function describeFindings({
   // With any gap, a rule may have lacked the evidence that it needs.
   const isComplete = isCurrent && gaps.length === 0 && !notExamined && !diagnosis?.starting?.length;
   if (subject && isComplete && diagnosis?.findings.length === 0) {
-    const name = formatResource(subject);
+    const name = subject.name;
     const hasPods = isApplicationResource(subject) && subject.kind !== 'Service';
-    if (health === 'healthy' && hasPods) ruledOut.push(`Failing pods: none were found for ${name}.`);
-    ruledOut.push(`The causes that Mendgate has rules for: none matched ${name} when it was examined.`);
+    if (health === 'healthy' && hasPods) ruledOut.push(`No pod of ${name} was failing.`);
+    ruledOut.push(`None of the causes that Mendgate has rules for matched ${name}.`);
   }
   return {
     changes: changes ? describeChanges(changes, canQuote) : [],
