@@ -161,7 +161,9 @@ function QuestionForm({
     label: toDisplayLine(details.proposals.find(({ id }) => id === proposal)?.plan.title ?? value),
   }));
   const plan = plans.find(({ value }) => value === code) ?? plans[0];
-  const body = plan ? { text, plan: plan.value } : { text, replacePlan: draft.replacePlan };
+  const body = plan
+    ? { text, ...(plans.length > 1 && { plan: plan.value }) }
+    : { text, replacePlan: draft.replacePlan };
   const ask = useMutation({
     mutationFn: () =>
       api.call('ask-question', { params: { incident: details.incident.id }, idempotencyKey: key, body }),

@@ -16,6 +16,7 @@ import { InlineText } from '../components/untrusted-text.tsx';
 /** The replay repeats after each edit. The CLI covers longer histories. */
 const maxIncidents = 1000;
 
+const typingPauseMs = 400;
 const replayKey = 'policy-replay';
 
 /** Whether a replay is running. Saving waits for it, so that the user sees its warnings first. */
@@ -35,15 +36,18 @@ export function PolicyReplay({ name, draft }: { name: SettingName; draft: object
     gcTime: 0,
     staleTime: Number.POSITIVE_INFINITY,
     retry: false,
-    queryFn: ({ signal }) =>
-      runReplay(
+    queryFn: async ({ signal }) => {
+      // The next keystroke cancels this replay before it has reached the server.
+      await new Promise((resolve) => setTimeout(resolve, typingPauseMs));
+      return runReplay(
         { [name]: draft },
         {
           maxIncidents,
           fetchPage: (body) => api.call('replay-policy', { body, signal }),
           onProgress: setDone,
         },
-      ).finally(() => setDone(0)),
+      ).finally(() => setDone(0));
+    },
   });
   if (!enabled) return null;
   const failure = error && toApiError(error).status === 400 ? 'These rules cannot be saved' : 'The replay failed';

@@ -23,7 +23,10 @@ const toNumber = (value: string) => (/^\d+(\.\d+)?$/.test(value) ? value : missi
 const text: Operators = {
   is: (path, value) => (value.includes(',') ? `${path} in ${toList(value)}` : `${path} == ${quote(value)}`),
   'is not': (path, value) => (value.includes(',') ? `!(${path} in ${toList(value)})` : `${path} != ${quote(value)}`),
-  'starts with': (path, value) => `${path}.startsWith(${quote(value)})`,
+  'starts with': (path, value) => {
+    const tests = splitValues(value).map((prefix) => `${path}.startsWith(${quote(prefix)})`);
+    return tests.length > 1 ? `(${tests.join(' || ')})` : tests.join();
+  },
 };
 const number: Operators = {
   'is at most': (path, value) => `${path} <= ${toNumber(value)}`,

@@ -227,7 +227,7 @@ export const toApprovalDetails = (
 const maxOutputLines = 20;
 
 function findPreviousOutput({ proposal, confirmation, status }: ApprovalRequestView, all: readonly OperationRecord[]) {
-  if (confirmation?.approved.next !== 'execute' || status !== 'pending') return undefined;
+  if (confirmation?.approved.next !== 'execute' || !['pending', 'info_needed'].includes(status)) return undefined;
   const own = all.filter((item) => item.proposal === proposal && item.direction === 'forward' && item.output.log);
   const last = own.sort(compareOperations).at(-1);
   if (last === undefined) return undefined;

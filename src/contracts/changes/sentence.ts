@@ -70,16 +70,20 @@ function describeEdit(field: ChangedField, object: string | undefined, wording: 
 }
 
 function describeEdits(change: ChangeView, wording: Wording = {}): string {
-  const { type, omittedFields = 0 } = change;
+  const { type } = change;
   // Every release updates labels and annotations.
   const fields = change.fields.every(isMetadata) ? change.fields : change.fields.filter((field) => !isMetadata(field));
   const object = wording.omitsObject ? undefined : nameResource(change.object);
   if (fields.length === 0)
     return `${type ?? 'updated'} ${object ? `${formatKind(change.object.kind)} ${change.object.name}` : 'it'}`;
-  const distinct = [...new Map(fields.toReversed().map((field) => [field.label ?? field.name, field])).values()];
-  const shown = fields.filter((field) => distinct.includes(field)).slice(0, maxEdits);
+  // Two containers can have fields with one label. The second is only counted.
+  const shown = fields
+    .filter(({ label }, index) => !label || fields.findIndex((other) => other.label === label) === index)
+    .slice(0, maxEdits);
   const edits = shown.map((field, index) => describeEdit(field, index === 0 ? object : undefined, wording));
-  const others = distinct.length - shown.length + omittedFields;
+  // Labels and annotations are sorted last, so the fields that were omitted after one are of the same kind.
+  const omitted = fields.length < change.fields.length ? 0 : (change.omittedFields ?? 0);
+  const others = fields.length - shown.length + omitted;
   return others > 0 ? `${edits.join(', ')} and edited ${formatCount(others, 'other setting')}` : edits.join(' and ');
 }
 

@@ -52,9 +52,11 @@ export async function readTarget(
   const record = query && (await loadAlerts(ports.store, proposal)).find((item) => item.fingerprint === query.alert);
   try {
     const latest = record && (await collectAlertQuery(await openQueryContext(ports, incident, now), record));
-    const measures = { workload, chart, query: latest?.result ? latest : query };
+    const measures = { workload, chart, query: latest?.result && latest };
     const scope = { namespace: workload.namespace, logsOf: [] };
-    return await cluster.evaluate(scope, (state) => measure(state, measures, hasRecovered));
+    const reading = await cluster.evaluate(scope, (state) => measure(state, measures, hasRecovered));
+    // An earlier result stays on the chart, but says nothing about the present.
+    return { ...reading, query: reading.query ?? query };
   } catch {
     // A reading is only shown, so its failure must not change a verdict.
     return undefined;

@@ -88,7 +88,8 @@ async function loadLinkDetails(
   const { what, why, isFromLlm, evidence } = await loadOverview(store, storedIncident.value, 'users');
   // The caller may not be signed in, so apply the same redaction as in the email.
   const response = redactJson<OpenLinkResponse>({
-    approvalRequest: details,
+    // A command's output can have a customer's data, and a link is not a sign-in.
+    approvalRequest: { ...details, previousOutput: undefined },
     incident: {
       id,
       title,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
 import { describeGaps } from '../../../src/contracts/changes/history.ts';
 import { buildChangeReport, toChangeView } from '../../../src/contracts/changes/report.ts';
-import { describeDiff, summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
+import { describeDiff, summarizeChange, summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
 
 const at = '2026-03-01T12:00:00.000Z';
 const edit = (...diff: FieldDiff[]): Change => ({ at, object: { kind: 'ConfigMap', name: 'a' }, message: '', diff });
@@ -73,6 +73,13 @@ test("summarizes a release by its image and not by its chart's label", () => {
 const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }];
 const named = (value: string) => ({ key: 'name', value });
 const lines = { above: '', below: '' };
+
+test('counts the same field of a second container, and not the labels of a release', () => {
+  const image = (name: string) => ({ path: ['containers', named(name), 'image'], before: 'r:1', after: 'r:2' });
+  const labels = [...'abcde'].map((key) => ({ path: ['metadata', 'labels', key], after: 'x' }));
+  const change = toChangeView(edit(image('app'), image('proxy'), ...labels), { maxFields: 4 });
+  expect(summarizeChange(change)).toMatch(/to 2 instead of 1 and edited 1 other setting\.$/);
+});
 
 test.for<[FieldDiff, string]>([
   [

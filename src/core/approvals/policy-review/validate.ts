@@ -112,10 +112,13 @@ export function assertValidPolicy(policy: Policy): void {
 /** Warns if a policy approves plans whose action, cause, cluster and namespace none of its conditions can have named. */
 export function warnOfBroadApproval(policy: Policy): string[] {
   const names = { action: '?', cause: '?', cluster: '?', namespace: '?' };
-  const plan = { ...names, demo: false, confidence: 1, workloads: 1, hasRollback: true, dryRunPassed: true };
+  const usual = { ...names, demo: false, workloads: 1, replicas: 2, hasRollback: true, dryRunPassed: true };
+  const samples = Severity.options.flatMap((severity) =>
+    [0.85, 1].map((confidence) => ({ ...usual, severity, confidence })),
+  );
   const by = { document: 'policy', version: 0, sha256: '' };
   const risks = Risk.options.filter((risk) =>
-    Severity.options.some((severity) => evaluatePolicy(policy, { ...plan, risk, severity }, by).verdict === 'allow'),
+    samples.some((plan) => evaluatePolicy(policy, { ...plan, risk }, by).verdict === 'allow'),
   );
   if (risks.length === 0) return [];
   const plans = risks.length === Risk.options.length ? 'plans of every risk' : `${risks.join(' and ')} risk plans`;

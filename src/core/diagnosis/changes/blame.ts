@@ -1,5 +1,5 @@
 import { formatAwsRef } from '../../../contracts/aws/resources.ts';
-import { type ChangeView, toChangeView } from '../../../contracts/changes/report.ts';
+import { type ChangeView, isMetadata, toChangeView } from '../../../contracts/changes/report.ts';
 import { summarizeChange } from '../../../contracts/changes/sentence.ts';
 import { likelySuspect } from '../../../contracts/changes/suspect.ts';
 import { copyAsJson, type Json } from '../../../contracts/common/json.ts';
@@ -202,7 +202,7 @@ const doubts = {
 function nameChange({ object, type, fields: [field, ...others] }: ChangeView): string {
   if (type === 'created' || type === 'deleted')
     return `The ${type === 'created' ? 'creation' : 'deletion'} of ${nameResource(object)}`;
-  const isOnly = field !== undefined && others.every(({ label }) => label === field.label);
+  const isOnly = field !== undefined && others.every((other) => other.label === field.label || isMetadata(other));
   return `A change to ${isOnly ? `${field.label} of ` : ''}${nameResource(object)}`;
 }
 

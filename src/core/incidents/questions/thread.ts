@@ -7,6 +7,7 @@ import { listSubmittedRequests, type Question, type QuestionRequest } from '../.
 import { describeSubmitter } from '../../../contracts/remediation/submission.ts';
 import { formatApprovalName } from '../../approvals/requests.ts';
 import { noSecrets, submitDecision } from '../../approvals/submit.ts';
+import { coversPlan } from '../../platform/access/tenancy/plans.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Store } from '../../platform/ports/storage.ts';
@@ -40,7 +41,8 @@ export async function askQuestion(
   const { text, plan, replacePlan } = question;
   // Only the LLM's answer can replace a plan.
   const submitted = replacePlan ? [] : listSubmittedRequests(await loadPlans(store, ref), user, clock.now());
-  const request = submitted.find(({ code }) => code === (plan ?? code));
+  const isCovered = await Promise.all(submitted.map((item) => coversPlan(store, user, item)));
+  const request = submitted.find(({ code }, index) => isCovered[index] && code === (plan ?? code));
   if (request === undefined && plan === undefined) return askModel(ports, user, ref, question);
   if (request === undefined)
     throw new MendgateError('Unprocessable', `${plan} has no submitter whom you can ask`, 'Ask without naming a plan.');

@@ -97,7 +97,11 @@ export async function buildMessage(
   const request = snapshot.requests.find((item) => item.id === notification.approvalRequest);
   if (request !== undefined) {
     const report = await loadIncidentChanges(ports.store, snapshot.incident);
-    const facts = { Details: text, Alert: title, [changesLabel]: report && summarizeChanges(report) };
+    const facts = {
+      Details: text,
+      Alert: title,
+      [changesLabel]: report && summarizeChanges(report, { values: 'none' }),
+    };
     return { ...common, ...(await describeRequest(ports, request, facts)) };
   }
 

@@ -76,7 +76,11 @@ async function ask(
     return to ? { text: sanitize(`Sent to ${to}. The answer will appear on the request for approval.`) } : undefined;
   } catch (error) {
     // Slack repeats the event after any other error.
-    if (!(error instanceof MendgateError) || !['NotFound', 'Unprocessable'].includes(error.code)) throw error;
+    if (
+      !(error instanceof MendgateError) ||
+      !['NotFound', 'Unprocessable', 'Forbidden', 'Conflict'].includes(error.code)
+    )
+      throw error;
     return { text: sanitize(`Could not ask: ${error.message}. ${error.hint}`) };
   }
 }

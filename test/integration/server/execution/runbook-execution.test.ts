@@ -67,6 +67,13 @@ test('runs a matching runbook without a cluster, and waits at each checkpoint', 
   const { previousOutput } = await server.call('GET', `approvals/${checkpoint.code}`);
   expect(previousOutput).toEqual({ step: 1, text: expect.stringContaining('"password"') });
   expect(JSON.stringify(previousOutput)).not.toContain(reply.password);
+  const email = await server.until('an email', async () =>
+    server.mailbox.find(({ text }) => text.includes(checkpoint.code)),
+  );
+  const link = /\/decide#(\S+)/.exec(email.text)?.[1];
+  const opened = await server.send('POST', '/api/v1/links/open', { body: { link } });
+  expect(opened.body).toHaveProperty('approvalRequest.code', checkpoint.code);
+  expect(opened.body).not.toHaveProperty('approvalRequest.previousOutput');
   await server.answer(checkpoint);
   expect((await server.nextRequest()).confirmation?.command).toContain('{"to":8}');
   expect(api.requests).toEqual(['GET /queues/a%2Fb%3Fc', 'POST /pause']);

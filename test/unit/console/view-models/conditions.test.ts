@@ -11,7 +11,7 @@ import { compileCondition } from '../../../../src/core/policy/conditions.ts';
 test('every field and operator generates valid CEL that the form reads back', () => {
   for (const [field, { operators, values }] of Object.entries(conditionFields))
     for (const operator of Object.keys(operators)) {
-      const lists = 'is not' in operators && operator !== 'starts with' ? ['a, b'] : [];
+      const lists = 'is not' in operators ? ['a, b'] : [];
       for (const value of [...(values ?? ['1']), ...lists]) {
         const expression = toExpression([{ field, operator, value }]);
         compileCondition(expression);
