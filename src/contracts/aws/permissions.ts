@@ -23,10 +23,12 @@ export const ArnPattern = z
 const isRole = (arn: string): boolean =>
   /^arn:[\w-]+:iam::\d{12}:role\/(?:[\w+=,.@/-]{1,500}|[A-Za-z\d][\w+=,.@/-]{1,500}[/-]\*)$/.test(arn);
 const isTaskDefinition = (arn: string): boolean => arn.includes(':task-definition/');
+/** `ArnPattern` would accept any role name after a `*` as the Region, which IAM also matches. */
+const namesRole = (arn: string): boolean => /^arn:[^:]*:iam:|:role\//.test(arn);
 const ActionArn = z
   .string()
   .refine(
-    (arn) => isRole(arn) || ArnPattern.safeParse(arn).success,
+    (arn) => (namesRole(arn) ? isRole(arn) : ArnPattern.safeParse(arn).success),
     'must be an ARN with an account ID; the name may contain *, but that of a role only as in role/STACK-* or role/PATH/*',
   );
 /** The enabled actions, each with the resources that it may change. `ecs.roll-back` also has task definitions and their roles. */

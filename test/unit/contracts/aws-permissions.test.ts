@@ -24,6 +24,14 @@ test.for(['*', '/*', '//*', '-*', 'S*', 'Shop*', '*-*', '*/*', '??-*', '*Shop-*'
   },
 );
 
+test.for([
+  'arn:aws:iam:*:111122223333:role/*',
+  'arn:aws:iam:eu-west-1:111122223333:role/*',
+  'arn:aws:iam:*:111122223333:*',
+])('a Region does not make %s acceptable', (arn) => {
+  expect(() => listWrites(service, arn)).toThrow('role/STACK-*');
+});
+
 test('a copy can be registered and tagged only in the listed families', () => {
   expect(listWrites(service, family)).toMatchObject([
     { Action: ['ecs:UpdateService'], Resource: [service] },
