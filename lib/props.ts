@@ -1,4 +1,4 @@
-import { Stack, Token } from 'aws-cdk-lib';
+import { Stack, Token, TokenComparison } from 'aws-cdk-lib';
 import { type ISecurityGroup, type IVpc, SecurityGroup, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { Construct } from 'constructs';
@@ -81,7 +81,7 @@ export function resolveProps(scope: Construct, props: MendgateProps) {
   };
   const context = parseOptions(given, formatError);
   const record = createRecord(given, context);
-  if (key) record.options.key = Token.isUnresolved(key.keyArn) ? JSON.stringify(stack.resolve(key.keyArn)) : key.keyArn;
+  if (key) record.options.key = identifyKey(key);
   return { context: network ? { ...context, vpc: network } : context, record, securityGroups: groups };
 }
 
@@ -91,6 +91,14 @@ const renameKeys = (problems: string): string =>
     .replaceAll('mendgate:', '')
     .replace(/^ {2}stack:/m, "  the stack's stackName:")
     .replace(/^ {2}(account|region):/gm, "  the stack's env.$1:");
+
+/** A reference has only a logical ID, which keys in different stacks can share. */
+function identifyKey(key: IKey): string {
+  const owner = Stack.of(key);
+  return Token.isUnresolved(key.keyArn)
+    ? `${JSON.stringify(owner.resolve(key.keyArn))} in ${owner.stackName}`
+    : key.keyArn;
+}
 
 const isVpc = (vpc: MendgateProps['vpc']): vpc is IVpc => Construct.isConstruct(vpc);
 
@@ -114,13 +122,14 @@ function* findProblems(stack: Stack, props: MendgateProps, options: object): Gen
     if (props[name] !== undefined && !isVpc(props.vpc)) yield `${name}: requires an IVpc in vpc.`;
   if (isVpc(props.vpc) && props.vpc.selectSubnets(props.vpcSubnets).hasPublic)
     yield 'vpcSubnets: functions have no public address, so they cannot reach AWS from a public subnet. Select private ones.';
-  const { key } = props;
-  if (key === undefined) return;
+  if (props.securityGroups?.length === 0) yield 'securityGroups: is empty. Leave it out to get a new group.';
+  const { key, vpc } = props;
   // IAM policies cannot name a key by its alias.
-  if (!Construct.isConstruct(key) || 'aliasName' in key)
+  if (key !== undefined && (!Construct.isConstruct(key) || 'aliasName' in key))
     yield 'key: must be an IKey that is not an alias. Use Key.fromKeyArn.';
-  else if (![key.env.region, stack.region].some(Token.isUnresolved) && key.env.region !== stack.region)
-    yield `key: is in ${key.env.region}. Use a key in the stack's Region, ${stack.region}.`;
+  for (const [name, region] of Object.entries({ key: key?.env?.region, vpc: isVpc(vpc) ? vpc.env.region : undefined }))
+    if (Token.compareStrings(region ?? stack.region, stack.region) === TokenComparison.DIFFERENT)
+      yield `${name}: is in ${region}. Use one in the stack's Region, ${stack.region}.`;
 }
 
 function hasToken(value: unknown): boolean {

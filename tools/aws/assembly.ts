@@ -40,7 +40,10 @@ export function selectTemplate(path: string, account: string, region: string | u
     const template = parseTemplate(readFileSync(file, 'utf8'));
     return template ? [{ file, ...template }] : [];
   });
-  if (all.length === 0) throw new Error(`${path} has no template with Mendgate. Run \`npx cdk synth\` first.`);
+  if (all.length === 0)
+    throw new Error(
+      `${path} has no template with Mendgate. Run \`npx cdk synth\` first or, if you have removed the construct, remove this command too.`,
+    );
   const inAccount = all.filter(({ record }) => (record.account ?? account) === account);
   const [match, ...others] =
     inAccount.length > 1 ? inAccount.filter(({ record }) => (record.region ?? region) === region) : inAccount;

@@ -9,7 +9,7 @@ import { Alias, Key } from 'aws-cdk-lib/aws-kms';
 import { describe, expect, test } from 'vitest';
 import { Mendgate } from '../../../lib/mendgate.ts';
 import { digestRecord } from '../../../lib/option-record.ts';
-import type { MendgateProps } from '../../../lib/props.ts';
+import { type MendgateProps, resolveProps } from '../../../lib/props.ts';
 import { selectTemplate } from '../../../tools/aws/assembly.ts';
 import { connectTarget } from '../../../tools/aws/target.ts';
 import { createStubCode, findResources, readTemplates, synthesizeStack, type Template } from '../../support/cdk.ts';
@@ -106,6 +106,15 @@ test('in a Stage, uses the VPC, key, alarm, permissions boundary and qualifier o
   expect(synthesizeStage().texts).toEqual(texts);
 });
 
+test('a key of the same ID in another stack is recorded as another key', () => {
+  const [first, second] = ['KeysA', 'KeysB'].map((name) => {
+    const app = createApp();
+    const key = new Key(new Stack(app, name, { env }), 'Key');
+    return resolveProps(new Stack(app, 'Ops', { env }), { key }).record.options;
+  });
+  expect(first).not.toEqual(second);
+});
+
 test('removing the construct keeps what the guide lists', () => {
   const retained = Object.entries(synthesizeStack().template.Resources)
     .filter(([, { DeletionPolicy }]) => DeletionPolicy === 'RetainExceptOnCreate')
@@ -138,6 +147,12 @@ describe('refuses', () => {
       'public subnets',
       (stack) => ({ vpc: new Vpc(stack, 'Vpc'), vpcSubnets: { subnetType: SubnetType.PUBLIC } }),
       /vpcSubnets: .*Select private ones/,
+    ],
+    ['no security groups', (stack) => ({ vpc: new Vpc(stack, 'Vpc'), securityGroups: [] }), /securityGroups: is empty/],
+    [
+      'a VPC in another Region',
+      () => ({ vpc: new Vpc(new Stack(createApp(), 'Far', { env: { ...env, region: 'us-east-1' } }), 'Vpc') }),
+      /vpc: is in us-east-1/,
     ],
     ['an alias as the key', (stack) => ({ key: Alias.fromAliasName(stack, 'Key', 'alias/a') }), /key: .*fromKeyArn/],
     ['a key in another Region', (stack) => ({ key: Key.fromKeyArn(stack, 'Key', keyArn) }), /key: is in us-east-1/],
