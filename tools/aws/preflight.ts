@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { ACMClient, GetCertificateCommand } from '@aws-sdk/client-acm';
 import { BedrockRuntimeClient, InvokeModelCommand } from '@aws-sdk/client-bedrock-runtime';
 import { CloudFormationClient, DescribeTypeCommand, GetTemplateCommand } from '@aws-sdk/client-cloudformation';
+import { CloudWatchClient, paginateDescribeAlarms } from '@aws-sdk/client-cloudwatch';
 import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import {
   DescribeRouteTablesCommand,
@@ -103,7 +104,7 @@ function* listChecks(target: Target & Synthesized, formatOption: FormatOption): 
   const { context } = target;
   const { vpc, domain, issuer, emailFrom } = context;
   yield ['bootstrap', () => checkBootstrap(target)];
-  yield ['stack', () => findDeployableStack(target).then(() => undefined)];
+  yield ['stack', () => checkStack(target)];
   yield ['removals', () => checkOptions(target, formatOption)];
   yield ['data', () => checkStoredData(target)];
   yield ['lambda', () => checkConcurrency(target)];
@@ -126,6 +127,23 @@ async function checkBootstrap({ aws, context, bootstrapParameter }: Target & Syn
   if (await new SSMClient(aws).send(command).catch(ignoreError('ParameterNotFound'))) return undefined;
   const qualifier = bootstrapParameter.split('/')[2];
   throw new Error(`Run \`npx cdk bootstrap aws://${context.account}/${context.region} --qualifier ${qualifier}\`.`);
+}
+
+/** Mendgate takes every name with the stack's prefix for its own. Only before the first deployment is another name cheap. */
+async function checkStack(target: Target): Promise<string | undefined> {
+  const stack = await findDeployableStack(target);
+  const prefix = `${target.context.stack}-`;
+  const own = (stack ? await listResources(target, stack) : []).map(({ PhysicalResourceId }) => PhysicalResourceId);
+  const names: string[] = [];
+  const pages = paginateDescribeAlarms(
+    { client: new CloudWatchClient(target.aws) },
+    { AlarmNamePrefix: prefix, AlarmTypes: ['MetricAlarm', 'CompositeAlarm'] },
+  );
+  for await (const { MetricAlarms = [], CompositeAlarms = [] } of pages)
+    names.push(...[...MetricAlarms, ...CompositeAlarms].map(({ AlarmName = '' }) => AlarmName));
+  const hidden = names.filter((name) => !own.includes(name));
+  if (hidden.length === 0) return undefined;
+  return `Mendgate ignores alarms and resources whose names start with ${prefix}, such as your alarm ${hidden[0]}. Rename them or, before the first deployment, the stack.`;
 }
 
 /** Options for the right account can still be new or outdated, as in a colleague's clone. */

@@ -15,17 +15,23 @@ export interface ReadLimits {
 
 /** The services in which the stack has resources, as CloudFormation types and CloudWatch namespaces spell them. */
 const ownServices = /^AWS(::|\/)(Lambda|SQS|SNS|DynamoDB|StepFunctions|States|OpenSearchService|ES|Logs)\b/;
+const searchServices = /^AWS(::|\/)(OpenSearchService|ES)\b/;
 /** What can precede the stack's name in a log group, an ARN or a namespace. */
 const ownPrefixes = /^(\/aws\/(lambda|vendedlogs\/\w+)\/|arn:.*:stateMachine:|Mendgate\/)/;
 
 /** Returns an account that lists nothing outside the limits, and rejects other reads of it with `Forbidden`. */
 export function limitAccount(account: AwsAccount, { ownStack, logGroups }: ReadLimits): AwsAccount {
-  const hasOwnName = (name: string) =>
+  // Like the reader's IAM policy, this compares the case too. The name of a search domain is always in lowercase.
+  const hasOwnName = (name: string, service = '') =>
     ownStack !== undefined &&
-    `${name.replace(ownPrefixes, '')}-`.toLowerCase().startsWith(`${ownStack.toLowerCase()}-`);
-  const isOwn = ({ kind, name }: AwsRef) => ownServices.test(kind) && hasOwnName(name);
+    `${name.replace(ownPrefixes, '')}-`.startsWith(
+      `${searchServices.test(service) ? ownStack.toLowerCase() : ownStack}-`,
+    );
+  const isOwn = ({ kind, name }: AwsRef) => ownServices.test(kind) && hasOwnName(name, kind);
   const isOwnMetric = ({ namespace, dimensions }: AwsMetric) =>
-    ownServices.test(namespace) ? Object.values(dimensions).some(hasOwnName) : hasOwnName(namespace);
+    ownServices.test(namespace)
+      ? Object.values(dimensions).some((name) => hasOwnName(name, namespace))
+      : hasOwnName(namespace);
   const refuse = (subject: string) =>
     new MendgateError('Forbidden', `${subject} is named like Mendgate's own stack`, 'Look at it in the AWS console.');
   const patterns = logGroups?.map((pattern) =>

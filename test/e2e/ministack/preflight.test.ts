@@ -128,6 +128,11 @@ const tableWith = (v: number) => ({
     Items: [{ pk: { S: 'a' }, sk: { S: 'b' }, type: { S: 'PROPOSAL' }, v: { N: String(v) }, body: { S: '{}' } }],
   },
 });
+const ownAlarm = resources('<member><PhysicalResourceId>mendgate-errors</PhysicalResourceId></member>');
+const withAlarms = (...names: string[]) => ({
+  DescribeAlarms: { MetricAlarms: names.map((AlarmName) => ({ AlarmName })) },
+  ListStackResources: ownAlarm,
+});
 const allowList = { '/clusters/': cluster('API', '192.0.2.0/24') };
 
 test.each<[string, Responses, object, RegExp]>([
@@ -159,6 +164,13 @@ test.each<[string, Responses, object, RegExp]>([
     deployedWith('cluster prod', 'cluster staging', 'emailFrom', 'awsRegions'),
     {},
     /^failed: .*\n +clusters.staging is no longer set\n +emailFrom .*\n +awsRegions .*\n.*confirmChanges=/,
+  ],
+  ["the stack's own alarm", withAlarms('mendgate-errors'), {}, /^$/],
+  [
+    'an alarm that is named like the stack',
+    withAlarms('mendgate-errors', 'mendgate-shop-5xx'),
+    {},
+    /^warning: .*your alarm mendgate-shop-5xx/,
   ],
   ['an upgrade from an earlier version', deployedWith('cluster prod'), {}, /^warning: .*did not record the values/],
   ['a tuned option', recorded({ clusters }), { jobConcurrency: 4 }, /^$/],

@@ -237,7 +237,7 @@ describe('a log search', () => {
 
 test("Mendgate's own stack is neither found, described nor searched", async () => {
   const report = addLines(readHiddenWorker(), '/aws/lambda/ops-api', ['a record of another tenant']);
-  const Functions = ['ops-api', 'opsgenie-sync'].map((FunctionName) => ({ FunctionName }));
+  const Functions = ['ops-api', 'opsgenie-sync', 'Ops-Shop-worker'].map((FunctionName) => ({ FunctionName }));
   Object.assign(report.account.operations, { 'GET /functions': { Functions } });
   const metric = { namespace: 'AWS/Lambda', name: 'Errors', dimensions: { FunctionName: 'ops-api' } };
   report.account.series.push({ ...metric, value: 1 }, { ...metric, namespace: 'Mendgate/ops', value: 1 });
@@ -253,7 +253,8 @@ test("Mendgate's own stack is neither found, described nor searched", async () =
   ];
   const run = await investigate(report, calls, undefined, { access: { ownStack: 'ops' } });
   const [functions, groups, metrics, ...refused] = run.listResults();
-  expect([functions, groups]).toEqual(['AWS::Lambda::Function opsgenie-sync', '(no results)']);
+  expect(functions?.match(/ops\S+/gi)?.toSorted()).toEqual(['Ops-Shop-worker', 'opsgenie-sync']);
+  expect(groups).toBe('(no results)');
   expect(metrics).not.toContain('ops');
   for (const text of refused) expect(text).toContain("Mendgate's own stack");
 });
