@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { assetPaths } from '../../lib/paths.ts';
 import { bundleOptions } from '../build.ts';
 import { peerPackages, sharedBundleOptions } from '../bundler.ts';
@@ -11,6 +11,14 @@ import { describeThirdParties } from '../third-party.ts';
 import { buildDeclarations } from './declarations.ts';
 
 const { root } = assetPaths;
+
+/** The options' schema names the evidence sources, whose clients are imported lazily and never during synthesis. */
+const omitLazyImports: Plugin = {
+  name: 'omit-lazy-imports',
+  setup(build) {
+    build.onResolve({ filter: /./ }, ({ kind }) => (kind === 'dynamic-import' ? { external: true } : undefined));
+  },
+};
 
 /** Writes the files into a package's directory. The assets have the same paths there as in the checkout. */
 export async function writeConstruct(directory: string): Promise<void> {
@@ -24,7 +32,13 @@ export async function writeConstruct(directory: string): Promise<void> {
   const construct = await build({
     ...sharedBundleOptions,
     entryPoints: { cdk: 'lib/mendgate.ts' },
+    // Every CDK app can load CommonJS, whereas the Jest that `cdk init` sets up cannot load an ES module.
+    format: 'cjs',
+    outExtension: { '.js': '.cjs' },
+    banner: {},
+    define: { 'import.meta.dirname': '__dirname', 'import.meta.url': '__filename' },
     splitting: false,
+    plugins: [omitLazyImports],
     external: [...peerPackages],
     outdir,
     metafile: true,
@@ -41,7 +55,7 @@ export async function writeConstruct(directory: string): Promise<void> {
   const inputs = [construct, program].flatMap(({ metafile }) => Object.keys(metafile.inputs));
   for (const [name, text] of Object.entries(describeThirdParties(inputs)))
     writeFileSync(join(outdir, 'aws', name), text);
-  writeFileSync(join(outdir, 'cdk.d.ts'), buildDeclarations());
+  writeFileSync(join(outdir, 'cdk.d.cts'), buildDeclarations());
 }
 
 if (import.meta.main) await writeConstruct(root);
