@@ -1,11 +1,14 @@
 // Usage: node worker.ts FD
 // Calls a Lambda handler for each line of standard input, and writes one line with the result to the file descriptor.
-import { createWriteStream } from 'node:fs';
+import { createWriteStream, existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 
 const { _HANDLER = '', LAMBDA_TASK_ROOT, AWS_LAMBDA_FUNCTION_NAME, AWS_LAMBDA_FUNCTION_TIMEOUT } = process.env;
 const [file, name = ''] = _HANDLER.split('.');
-const handler = (await import(`${LAMBDA_TASK_ROOT}/${file}.mjs`))[name];
+const paths = ['js', 'mjs', 'cjs'].map((extension) => `${LAMBDA_TASK_ROOT}/${file}.${extension}`);
+const exported = await import(paths.find(existsSync) ?? `${LAMBDA_TASK_ROOT}/${file}`);
+// Node.js cannot list every export of a CommonJS module by name.
+const handler = exported[name] ?? exported.default?.[name];
 const results = createWriteStream('', { fd: Number(process.argv[2]) });
 
 async function invoke(request: Record<string, string>): Promise<{ ok: boolean; body: string }> {

@@ -66,7 +66,12 @@ export async function deploy(
   return Object.values(Outputs.parse(JSON.parse(readFileSync(file, 'utf8'))))[0] ?? {};
 }
 
-function runCdk(stack: Emulator, args: readonly string[], cwd = root): Promise<void> {
+/**
+ * Runs the CDK against an emulator.
+ *
+ * @throws Error with its output if it fails.
+ */
+export function runCdk(stack: Emulator, args: readonly string[], cwd = root): Promise<void> {
   const child = spawn(
     process.execPath,
     [join(root, 'node_modules', 'aws-cdk', 'bin', 'cdk'), ...args, '--no-notices'],

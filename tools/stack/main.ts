@@ -65,7 +65,7 @@ async function start(options: Options): Promise<void> {
   );
 
   console.log('Deploying the stack. This takes a minute or two.');
-  const { url, webhook, sendAlert, recordChanges } = await deployDemo(target, served, context, cleanup);
+  const { url, webhook, token, sendAlert, recordChanges } = await deployDemo(target, served, context, cleanup);
   const send = options.alerts ? sendAlert : async () => {};
   const monitor = createDemoMonitor({ demo, clock: systemClock, send });
   for (const name of scenario) {
@@ -84,7 +84,7 @@ async function start(options: Options): Promise<void> {
   console.log(`
 Console  ${url}
 Mailbox  ${url}${mailboxPath}
-CLI      npx mendgate access login ${url}
+CLI      npx mendgate --server ${url} --token ${token} incidents list
 Webhook  ${webhook.url} (bearer token ${webhook.secret})
 AWS API  ${emulator.endpoint} (${region})
 Host     ${host.name} (this machine, for connections and channels)

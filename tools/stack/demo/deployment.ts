@@ -1,3 +1,4 @@
+import { hash, randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
@@ -5,6 +6,7 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { createSecretsManagerWriter } from '../../../src/adapters/secrets/secrets-manager.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import type { ClusterTest } from '../../../src/contracts/api/tenancy.ts';
+import { formatLoginCode, tokenPrefix } from '../../../src/contracts/auth/token.ts';
 import { getIdentityName } from '../../../src/contracts/deployment/clusters.ts';
 import { backlogLabel } from '../../../src/core/evidence/history/aws/record-region.ts';
 import { getAwsHistory } from '../../../src/core/evidence/history/list-changes.ts';
@@ -43,6 +45,8 @@ export interface DemoDeployment {
   readonly url: string;
   /** The Alertmanager webhook and its bearer token. */
   readonly webhook: { url: string; secret: string };
+  /** The owner's token for the CLI. `access login` would need a browser that can reach the site. */
+  readonly token: string;
   /** Waits until each cluster and AWS Region has been read completely. Returns false if that takes over five minutes. */
   recordChanges(): Promise<boolean>;
   /** Calls a path under `/api/v1` as the owner: POST with a body, otherwise GET. Throws unless it succeeds. */
@@ -59,6 +63,7 @@ const getSecretName = (id: string) => `cluster.${id.replaceAll('.', '_')}`;
  *
  * @param context - CDK context values that override those of the demo.
  * @param cleanup - Stops the servers around the stack when it is disposed.
+ * @param deployStack - Deploys the app that has the stack. By default, it is the one in this repository.
  * @throws Error if the deployment fails or its functions cannot read a cluster.
  */
 export async function deployDemo(
@@ -66,6 +71,7 @@ export async function deployDemo(
   clusters: readonly ServedCluster[],
   context: Values,
   cleanup: AsyncDisposableStack,
+  deployStack: (emulator: Emulator, context: Values) => Promise<Values> = deploy,
 ): Promise<DemoDeployment> {
   const { stack = 'mendgate', tenant = 'default' } = context;
   const issuer = await serveOidcIssuer();
@@ -84,7 +90,7 @@ export async function deployDemo(
     ...Object.fromEntries(identities.map((identity) => [identity, identity])),
     evidence,
   }));
-  const outputs = await deploy(emulator, {
+  const outputs = await deployStack(emulator, {
     ...prepared.context,
     clusters: JSON.stringify(configs),
     issuer: issuer.url,
@@ -113,6 +119,9 @@ export async function deployDemo(
   const cluster = clusters.length === 1 ? clusters[0]?.id : undefined;
   const request = { id: 'demo', source: 'alertmanager', auth: { kind: 'bearer' }, cluster };
   const { secret } = await call<{ secret: string }>('/webhooks', request);
+  const token = tokenPrefix + randomBytes(32).toString('base64url');
+  const tokenId = hash('sha256', token);
+  await call('/logins', { id: tokenId, name: 'emulator', code: formatLoginCode(tokenId) });
   const regions: string[] = JSON.parse(context.awsRegions ?? '[]');
   const histories = [...clusters.map(({ id }) => id), ...regions.map(getAwsHistory)];
   const dynamodb = DynamoDBDocumentClient.from(new DynamoDBClient(getClientConfig(emulator)));
@@ -127,6 +136,7 @@ export async function deployDemo(
   return {
     url,
     webhook,
+    token,
     call,
     recordChanges: () =>
       pollUntil('the first read', async () => (await Promise.all(histories.map(record))).every(Boolean), {
