@@ -1,37 +1,15 @@
 // @module-tag smoke
-// A user's own CDK app with the packed package. It links to the checkout's CDK, which takes a minute to install.
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { readTemplates } from '../../support/cdk.ts';
-import { createTempDir, repoPath } from '../../support/process/run-cli.ts';
+import { repoPath } from '../../support/process/run-cli.ts';
+import { createApp, run } from './cdk-app.ts';
 import { installation } from './installation.ts';
-
-/** Returns the output of a command, which includes its error message if it fails. */
-const run = (cwd: string, [command = '', ...args]: string[], env: object = {}) =>
-  promisify(execFile)(command, args, { cwd, env: { PATH: process.env.PATH, HOME: process.env.HOME, ...env } }).then(
-    ({ stdout, stderr }) => ({ code: 0, output: stdout + stderr }),
-    ({ code, stdout, stderr }) => ({ code, output: `${stdout}${stderr}` }),
-  );
-
-async function createApp(): Promise<string> {
-  const app = createTempDir();
-  const unpacked = join(app, 'node_modules/mendgate');
-  mkdirSync(unpacked, { recursive: true });
-  expect(await run(app, ['npm', 'pack', '--silent', installation])).toMatchObject({ code: 0 });
-  await run(app, ['tar', '-xzf', ...globSync('*.tgz', { cwd: app }), '-C', unpacked, '--strip-components=1']);
-  for (const name of ['aws-cdk-lib', 'constructs', '@aws-cdk', 'cdk-nag', '@types'])
-    symlinkSync(repoPath(`node_modules/${name}`), join(app, 'node_modules', name));
-  writeFileSync(join(app, 'package.json'), '{ "type": "module" }');
-  copyFileSync(join(import.meta.dirname, 'cdk-app.ts.txt'), join(app, 'app.ts'));
-  return app;
-}
 
 /** Starts an AWS account that has a stack with this template. Returns the variables that select it. */
 async function startAccount(template: string) {
@@ -52,13 +30,17 @@ async function startAccount(template: string) {
 }
 
 test('an app type-checks, passes cdk-nag and cfn-lint, is reproducible, and can be checked in a pipeline', async () => {
-  const app = await createApp();
+  const app = await createApp('cdk-app.ts.txt');
   const node = process.execPath;
   const strict = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
   expect(await run(app, [node, repoPath('node_modules/typescript/bin/tsc'), ...strict, 'app.ts'])).toEqual({
     code: 0,
     output: '',
   });
+
+  // Jest, like Node.js with this flag, cannot require an ES module.
+  const load = [node, '--no-experimental-require-module', '--input-type=commonjs', '-e', "require('mendgate/cdk')"];
+  expect(await run(app, load)).toEqual({ code: 0, output: '' });
 
   const synthesize = async (CDK_OUTDIR: string, env: object = {}) => {
     const { code, output } = await run(app, [node, 'app.ts'], { CDK_OUTDIR, ...env });
