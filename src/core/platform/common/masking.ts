@@ -8,6 +8,7 @@ import type { PatchStep, PlanStep } from '../../../contracts/remediation/step.ts
 import { createRedactor, hide, isStrings, isVariable, memoize, type Replacer, redactJson } from './redaction.ts';
 import { blankIgnoredText } from './secrets/find-secrets.ts';
 import { findPasswordForms, findUnknownValues } from './secrets/forms.ts';
+import { blankCdkNames } from './secrets/names.ts';
 import { getOwnPatterns } from './secrets/own-patterns.ts';
 import { findContactDetails, findIdentifiers } from './secrets/personal-data.ts';
 
@@ -38,7 +39,7 @@ export function createMasker(replace: Replacer): Masker {
   function mask(original: string, find: (text: string) => Iterable<Span>): string {
     if (original.length < 6 && getOwnPatterns().length === 0) return original;
     const text = blankIgnoredText(original);
-    return replaceSpans(original, mergeSpans([...find(text), ...findPersonalData(text)]), replace);
+    return replaceSpans(original, mergeSpans([...find(blankCdkNames(text)), ...findPersonalData(text)]), replace);
   }
   const maskText = memoize((text) => mask(text, findPasswordForms));
   const maskEntry = memoize((entry) => {

@@ -90,8 +90,16 @@ export const isPasswordLike = (value: string): boolean =>
   !/^[a-z\d]+[_-][a-z\d_-]+$|^[A-Z\d_-]+$/.test(value) &&
   !isPlain(value);
 
+/** The end of a name such as `Shop-OrdersTable315BB997-1QW8ZK3T0XJ5N`: the CDK's hash, and CloudFormation's random suffix. */
+const cdkNameEnd = /[\dA-F]{8}-[A-Za-z\d]{12,13}(?![\w!@#$%^&*+-])(?<=-[A-Za-z][A-Za-z\d]{10,120}-\w{12,13})/g;
+
+/** Overwrites the end of each name from the CDK with U+E000, keeping all offsets, so that only the rest is judged. */
+export const blankCdkNames = (text: string): string =>
+  text.replace(cdkNameEnd, (match) => '\ue000'.repeat(match.length));
+
 /** Whether a value looks randomly generated: it has mixed case, and little of it forms words. */
-export function isGenerated(value: string): boolean {
+export function isGenerated(text: string): boolean {
+  const value = text.replace(cdkNameEnd, '');
   const changes = value.match(/[a-z]\d*[A-Z]|[A-Z]\d+[a-z]|[A-Z]{2}[a-z]/g)?.length ?? 0;
   if (changes < Math.max(2, value.length / 16)) return false;
   const words = (value.match(/[A-Z]?[a-z]{3,}/g) ?? []).filter((word) => /[aeiouy]/i.test(word));

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { createEvidenceRedactor } from '../../../../../src/core/platform/common/evidence-redactor.ts';
 import { maskJson, maskText } from '../../../../../src/core/platform/common/masking.ts';
 import { hasPlaceholder } from '../../../../../src/core/platform/common/redaction.ts';
@@ -184,4 +184,30 @@ test.each([
   'failed for volume "db-password" : swordfish42! was rejected',
 ])('masks a password in a similar message: %s', (message) => {
   expect(maskText(message)).not.toContain('swordfish');
+});
+
+describe('a name that CloudFormation generates for a CDK app', () => {
+  const maskVariable = (name: string, value: string) => maskJson({ env: [{ name, value }] }).env[0]?.value;
+
+  test.each([
+    'Shop-OrdersTable315BB997-1QW8ZK3T0XJ5N',
+    'https://sqs.eu-west-1.amazonaws.com/111122223333/Prod-Shop-Jobs1A2B3C4D-Ab3dEf6hIj9k.fifo',
+    'arn:aws:sns:eu-west-1:111122223333:Shop-Events0B7E4C11-Zq81xLw0pTv4',
+    'https://sqs.eu-west-1.amazonaws.com/111122223333/Shop-OrdersQueue1A2B3C4D-Ab3dEf6hIj9k',
+    '/aws/lambda/Shop-Worker8D3C21F0-x7Kq2LmP9aZt',
+    'arn:aws:iam::111122223333:role/Shop-WorkerServiceRole8D3C21F0-x7Kq2LmP9aZt',
+  ])('stays in %s', (value) => {
+    expect(maskVariable('TARGET', value)).toBe(value);
+    expect(maskText(`cannot reach ${value}, retrying`)).toContain(value);
+  });
+
+  test.each([
+    ['DB_PASSWORD', 'Shop-OrdersTable315BB997-1QW8ZK3T0XJ5N', '1QW8ZK3T0XJ5N'],
+    ['TARGET', 'x7Kq2LmP9aZt-Table315BB997-1QW8ZK3T0XJ5N', 'x7Kq2LmP9aZt'],
+    ['TARGET', 'Shop-Table315BB997-x7Kq2LmP9aZtW4', 'x7Kq2LmP9aZt'],
+    ['TARGET', 'prod-database-x7Kq2LmP9aZt', 'x7Kq2LmP9aZt'],
+    ['TARGET', '315BB997-x7Kq2LmP9aZt', 'x7Kq2LmP9aZt'],
+  ])('does not excuse %s=%s', (name, value, secret) => {
+    expect(maskVariable(name, value)).not.toContain(secret);
+  });
 });
