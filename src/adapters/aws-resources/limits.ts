@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { AwsMetric } from '../../contracts/aws/evidence.ts';
 import { httpApi } from '../../contracts/aws/resource-types/api-gateway.ts';
 import { type AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
@@ -18,6 +19,8 @@ const ownServices = /^AWS(::|\/)(Lambda|SQS|SNS|DynamoDB|StepFunctions|States|Op
 const searchServices = /^AWS(::|\/)(OpenSearchService|ES)\b/;
 /** What can precede the stack's name in a log group, an ARN or a namespace. */
 const ownPrefixes = /^(\/aws\/(lambda|vendedlogs\/\w+)\/|arn:.*:stateMachine:|Mendgate\/)/;
+
+const AlarmEvent = z.object({ detail: z.object({ alarmName: z.string() }) });
 
 /** Returns an account that lists nothing outside the limits, and rejects other reads of it with `Forbidden`. */
 export function limitAccount(account: AwsAccount, { ownStack, logGroups }: ReadLimits): AwsAccount {
@@ -53,6 +56,11 @@ export function limitAccount(account: AwsAccount, { ownStack, logGroups }: ReadL
     async listWorkloads(kind, near) {
       const { workloads, isPartial } = await account.listWorkloads(kind, near);
       return { workloads: workloads.filter(({ ref }) => !isOwn(ref)), isPartial };
+    },
+    async sampleAlarms(page) {
+      const { payloads, ...rest } = await account.sampleAlarms(page);
+      const isOwnAlarm = (event: unknown) => hasOwnName(AlarmEvent.safeParse(event).data?.detail.alarmName ?? '');
+      return { ...rest, payloads: payloads.filter((event) => !isOwnAlarm(event)) };
     },
     listMetrics: async (filter) => (await account.listMetrics(filter)).filter((metric) => !isOwnMetric(metric)),
     async readMetrics(queries, range) {
