@@ -25,6 +25,7 @@ import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
 import { fromAttributes } from '../../src/adapters/store/dynamodb/item.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
+import { sweepLimits } from '../../src/core/incidents/rediagnosis/schedule.ts';
 import type { Item } from '../../src/core/platform/ports/storage.ts';
 import { assertCompatible, listStoredProblems } from '../../src/core/platform/store/compatibility.ts';
 import { listEvidenceSecrets } from '../../src/runtime/aws/deployed-clusters.ts';
@@ -218,7 +219,9 @@ async function checkConcurrency({ aws, context }: Target): Promise<undefined> {
   const available = AccountLimit?.UnreservedConcurrentExecutions ?? 0;
   const recorders = context.clusters.length + context.awsRegions.length;
   const consumers = context.alertConcurrency + jobQueueCount * context.jobConcurrency + recorders;
-  let needed = Math.max(minUnreserved, consumers + concurrencyHeadroom);
+  // A sweep starts its repeated diagnoses at once. With a reservation, they take nothing from the other functions.
+  const diagnoses = context.reservedConcurrency['cluster-reader'] === undefined ? sweepLimits.jobs : 0;
+  let needed = Math.max(minUnreserved, consumers + diagnoses + concurrencyHeadroom);
   for (const [id, reserved] of Object.entries(context.reservedConcurrency)) {
     const command = new GetFunctionConcurrencyCommand({ FunctionName: `${context.stack}-${id}` });
     const current = await lambda.send(command).catch(ignoreError('ResourceNotFoundException'));

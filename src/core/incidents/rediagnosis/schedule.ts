@@ -17,7 +17,7 @@ type SchedulePorts = Pick<Ports, 'store' | 'checkJobs'>;
 /** Per incident. Without changes, the checks last about four days. */
 const limits = { checks: 100, changeChecks: 20, restarts: 5, knownFindings: 150 };
 /** On AWS, the jobs of one sweep run at the same time, and each occupies a Lambda instance. */
-const sweepLimits = { jobs: 100, incidentsPerJob: 25 };
+export const sweepLimits = { jobs: 100, incidentsPerJob: 25 };
 const intervalSeconds = { min: 60, max: 3840 };
 /** While pods are starting, the interval doubles only after this many checks. */
 const earlyChecksPerInterval = 4;
