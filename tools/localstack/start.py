@@ -58,7 +58,9 @@ class SubprocessExecutor(runtime_executor.RuntimeExecutor):
     def invoke(self, payload):
         print(json.dumps(payload), file=self.process.stdin, flush=True)
         result = json.loads(self.results.readline())
-        return InvocationResult(payload["invoke-id"], result["body"].encode(), not result["ok"], "")
+        # Like Lambda's runtime, it logs an uncaught error, which LocalStack stores in CloudWatch Logs.
+        logs = "" if result["ok"] else f"ERROR\tInvoke Error\t{result['body']}"
+        return InvocationResult(payload["invoke-id"], result["body"].encode(), not result["ok"], logs)
 
     def stop(self): self.process.kill()
     def get_address(self): return "127.0.0.1"

@@ -84,7 +84,7 @@ async function start(options: Options): Promise<void> {
   console.log(`
 Console  ${url}
 Mailbox  ${url}${mailboxPath}
-CLI      npx mendgate --server ${url} --token ${token} incidents list
+CLI      export MENDGATE_TOKEN=${token}; npx mendgate --server ${url} incidents list
 Webhook  ${webhook.url} (bearer token ${webhook.secret})
 AWS API  ${emulator.endpoint} (${region})
 Host     ${host.name} (this machine, for connections and channels)
