@@ -19,14 +19,16 @@ export const awsQuotas = {
   'Step Functions: `SendTaskSuccess`': { perSecond: 300, burst: 1500 },
   'Step Functions: `DescribeExecution`': { perSecond: 10, burst: 250 },
   'Lambda: concurrent executions': perMinute(1000),
-  'DynamoDB: read units of the table': perMinute(40_000),
-  'DynamoDB: write units of the table': perMinute(40_000),
+  // An on-demand table starts with these, and grows towards its quota of 40,000 only after it has been busy.
+  'DynamoDB: read units of the table': perMinute(12_000),
+  'DynamoDB: write units of the table': perMinute(4000),
   'DynamoDB: read units of the busiest key': perMinute(3000),
   'DynamoDB: write units of the busiest key': perMinute(1000),
   'S3: writes': { perSecond: 3500 },
   'KMS: requests for task tokens': { perSecond: 10_000 },
   'Secrets Manager: `GetSecretValue`': { perSecond: 10_000 },
   'STS: `AssumeRole`': { perSecond: 600 },
+  // AWS publishes no default outside the sandbox. This is the rate that new accounts commonly report.
   'SES: emails': { perSecond: 14 },
   'CloudWatch: `GetMetricData`': { perSecond: 500 },
   'API Gateway: requests (`requestsPerSecond`)': { perSecond: 200 },
