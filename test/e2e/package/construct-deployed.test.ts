@@ -43,11 +43,13 @@ test('a stack in a Stage takes an alarm of its app through an emailed approval t
   const props = { stack, llm: 'off', embeddings: 'off', openSearch: 'off' };
   const { url, token, call } = await deployDemo(target, clusters, props, cleanup, (...args) => deployApp(app, ...args));
 
-  const check = [process.execPath, join(installation, 'dist/aws.js'), 'check', 'cdk.out', '--skip-checks', 'email'];
-  expect(await run(app, check, emulator.environment)).toEqual({
+  const runCommand = (command: string, ...args: string[]) =>
+    run(app, [process.execPath, join(installation, 'dist/aws.js'), command, 'cdk.out', ...args], emulator.environment);
+  expect(await runCommand('check', '--skip-checks', 'email')).toEqual({
     code: 0,
     output: expect.stringMatching(/^ok +stack\nok +removals$/m),
   });
+  expect(await runCommand('add-owner', 'ada', 'ada@example.com')).toEqual({ code: 0, output: expect.any(String) });
 
   const cloudWatch = new CloudWatch(getClientConfig(emulator));
   const { MetricAlarms = [] } = await cloudWatch.describeAlarms({ AlarmNamePrefix: 'Prod-Shop-' });
@@ -58,7 +60,8 @@ test('a stack in a Stage takes an alarm of its app through an emailed approval t
 
   const findLink = async () => {
     const emails = (await (await fetch(`${url}/mailbox.json`)).json()) as Email[];
-    return /\/decide#(\S+)/.exec(emails.map(({ text }) => text).join('\n'))?.[1];
+    const own = emails.filter(({ to }) => to === 'demo@example.com');
+    return /\/decide#(\S+)/.exec(own.map(({ text }) => text).join('\n'))?.[1];
   };
   const link = await pollUntil('the approval email', findLink, waitOptions);
   const [request] = (await call<ListResponse<ApprovalDetails>>('/approvals')).items;
@@ -73,6 +76,10 @@ test('a stack in a Stage takes an alarm of its app through an emailed approval t
   expect(await pollUntil('the end of the incident', findEnded, waitOptions)).toMatchObject({
     source: 'cloudwatch',
     status: 'recovered',
+  });
+  expect(await runCommand('self-test', '--namespace', 'shop', '--timeout', '60')).toEqual({
+    code: 0,
+    output: expect.stringMatching(/^passed +cluster dry run/m),
   });
   // `npm run emulator` prints this command.
   expect(await createUser().run('--server', url, '--token', token, 'incidents', 'list')).toMatchObject({ code: 0 });
