@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { ACMClient, GetCertificateCommand } from '@aws-sdk/client-acm';
 import { BedrockRuntimeClient, InvokeModelCommand } from '@aws-sdk/client-bedrock-runtime';
 import { CloudFormationClient, DescribeTypeCommand, GetTemplateCommand } from '@aws-sdk/client-cloudformation';
+import { CloudWatchClient, paginateDescribeAlarms } from '@aws-sdk/client-cloudwatch';
 import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import {
   DescribeRouteTablesCommand,
@@ -24,6 +25,7 @@ import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
 import { fromAttributes } from '../../src/adapters/store/dynamodb/item.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
+import { sweepLimits } from '../../src/core/incidents/rediagnosis/schedule.ts';
 import type { Item } from '../../src/core/platform/ports/storage.ts';
 import { assertCompatible, listStoredProblems } from '../../src/core/platform/store/compatibility.ts';
 import { listEvidenceSecrets } from '../../src/runtime/aws/deployed-clusters.ts';
@@ -103,7 +105,7 @@ function* listChecks(target: Target & Synthesized, formatOption: FormatOption): 
   const { context } = target;
   const { vpc, domain, issuer, emailFrom } = context;
   yield ['bootstrap', () => checkBootstrap(target)];
-  yield ['stack', () => findDeployableStack(target).then(() => undefined)];
+  yield ['stack', () => checkStack(target)];
   yield ['removals', () => checkOptions(target, formatOption)];
   yield ['data', () => checkStoredData(target)];
   yield ['lambda', () => checkConcurrency(target)];
@@ -126,6 +128,23 @@ async function checkBootstrap({ aws, context, bootstrapParameter }: Target & Syn
   if (await new SSMClient(aws).send(command).catch(ignoreError('ParameterNotFound'))) return undefined;
   const qualifier = bootstrapParameter.split('/')[2];
   throw new Error(`Run \`npx cdk bootstrap aws://${context.account}/${context.region} --qualifier ${qualifier}\`.`);
+}
+
+/** Mendgate takes every name with the stack's prefix for its own. Only before the first deployment is another name cheap. */
+async function checkStack(target: Target): Promise<string | undefined> {
+  const stack = await findDeployableStack(target);
+  const prefix = `${target.context.stack}-`;
+  const own = (stack ? await listResources(target, stack) : []).map(({ PhysicalResourceId }) => PhysicalResourceId);
+  const names: string[] = [];
+  const pages = paginateDescribeAlarms(
+    { client: new CloudWatchClient(target.aws) },
+    { AlarmNamePrefix: prefix, AlarmTypes: ['MetricAlarm', 'CompositeAlarm'] },
+  );
+  for await (const { MetricAlarms = [], CompositeAlarms = [] } of pages)
+    names.push(...[...MetricAlarms, ...CompositeAlarms].map(({ AlarmName = '' }) => AlarmName));
+  const hidden = names.filter((name) => !own.includes(name));
+  if (hidden.length === 0) return undefined;
+  return `Mendgate ignores alarms and resources whose names start with ${prefix}, such as your alarm ${hidden[0]}. Rename them or, before the first deployment, the stack.`;
 }
 
 /** Options for the right account can still be new or outdated, as in a colleague's clone. */
@@ -200,7 +219,9 @@ async function checkConcurrency({ aws, context }: Target): Promise<undefined> {
   const available = AccountLimit?.UnreservedConcurrentExecutions ?? 0;
   const recorders = context.clusters.length + context.awsRegions.length;
   const consumers = context.alertConcurrency + jobQueueCount * context.jobConcurrency + recorders;
-  let needed = Math.max(minUnreserved, consumers + concurrencyHeadroom);
+  // A sweep starts its repeated diagnoses at once. With a reservation, they take nothing from the other functions.
+  const diagnoses = context.reservedConcurrency['cluster-reader'] === undefined ? sweepLimits.jobs : 0;
+  let needed = Math.max(minUnreserved, consumers + diagnoses + concurrencyHeadroom);
   for (const [id, reserved] of Object.entries(context.reservedConcurrency)) {
     const command = new GetFunctionConcurrencyCommand({ FunctionName: `${context.stack}-${id}` });
     const current = await lambda.send(command).catch(ignoreError('ResourceNotFoundException'));

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import type { AwsMetric } from '../../contracts/aws/evidence.ts';
 import { httpApi } from '../../contracts/aws/resource-types/api-gateway.ts';
 import { type AwsRef, formatAwsRef } from '../../contracts/aws/resources.ts';
@@ -15,17 +16,25 @@ export interface ReadLimits {
 
 /** The services in which the stack has resources, as CloudFormation types and CloudWatch namespaces spell them. */
 const ownServices = /^AWS(::|\/)(Lambda|SQS|SNS|DynamoDB|StepFunctions|States|OpenSearchService|ES|Logs)\b/;
+const searchServices = /^AWS(::|\/)(OpenSearchService|ES)\b/;
 /** What can precede the stack's name in a log group, an ARN or a namespace. */
 const ownPrefixes = /^(\/aws\/(lambda|vendedlogs\/\w+)\/|arn:.*:stateMachine:|Mendgate\/)/;
 
+const AlarmEvent = z.object({ detail: z.object({ alarmName: z.string() }) });
+
 /** Returns an account that lists nothing outside the limits, and rejects other reads of it with `Forbidden`. */
 export function limitAccount(account: AwsAccount, { ownStack, logGroups }: ReadLimits): AwsAccount {
-  const hasOwnName = (name: string) =>
+  // Like the reader's IAM policy, this compares the case too. The name of a search domain is always in lowercase.
+  const hasOwnName = (name: string, service = '') =>
     ownStack !== undefined &&
-    `${name.replace(ownPrefixes, '')}-`.toLowerCase().startsWith(`${ownStack.toLowerCase()}-`);
-  const isOwn = ({ kind, name }: AwsRef) => ownServices.test(kind) && hasOwnName(name);
+    `${name.replace(ownPrefixes, '')}-`.startsWith(
+      `${searchServices.test(service) ? ownStack.toLowerCase() : ownStack}-`,
+    );
+  const isOwn = ({ kind, name }: AwsRef) => ownServices.test(kind) && hasOwnName(name, kind);
   const isOwnMetric = ({ namespace, dimensions }: AwsMetric) =>
-    ownServices.test(namespace) ? Object.values(dimensions).some(hasOwnName) : hasOwnName(namespace);
+    ownServices.test(namespace)
+      ? Object.values(dimensions).some((name) => hasOwnName(name, namespace))
+      : hasOwnName(namespace);
   const refuse = (subject: string) =>
     new MendgateError('Forbidden', `${subject} is named like Mendgate's own stack`, 'Look at it in the AWS console.');
   const patterns = logGroups?.map((pattern) =>
@@ -47,6 +56,11 @@ export function limitAccount(account: AwsAccount, { ownStack, logGroups }: ReadL
     async listWorkloads(kind, near) {
       const { workloads, isPartial } = await account.listWorkloads(kind, near);
       return { workloads: workloads.filter(({ ref }) => !isOwn(ref)), isPartial };
+    },
+    async sampleAlarms(page) {
+      const { payloads, ...rest } = await account.sampleAlarms(page);
+      const isOwnAlarm = (event: unknown) => hasOwnName(AlarmEvent.safeParse(event).data?.detail.alarmName ?? '');
+      return { ...rest, payloads: payloads.filter((event) => !isOwnAlarm(event)) };
     },
     listMetrics: async (filter) => (await account.listMetrics(filter)).filter((metric) => !isOwnMetric(metric)),
     async readMetrics(queries, range) {
