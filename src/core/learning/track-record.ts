@@ -71,7 +71,7 @@ function findLocalSetback(proposal: Proposal, records: readonly Strategy[]): str
   const { fixes = [], results = [], recent = [] } = records.find(({ scope }) => scope.level === 'resource') ?? {};
   const hash = hashFix(proposal.plan);
   if (fixes.some((fix) => fix.hash === hash && fix.last?.worked === false)) return 'this fix failed here the last time';
-  if (results.at(-1) === false) return 'this strategy failed, did not last or was declined here the last time';
+  if (results.at(-1) === false) return 'this strategy failed, recurred or was declined here the last time';
   if (recent[0]?.outcome === 'unknown') return 'the result of its last run here is unknown';
   const runs = recent.filter(({ at }) => secondsBetween(at, proposal.createdAt) < 86_400).length;
   return runs >= maxRunsPerDay ? `this strategy has already run here ${runs} times in 24 hours` : undefined;

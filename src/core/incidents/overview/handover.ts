@@ -4,7 +4,7 @@ import { summarizeChanges } from '../../../contracts/changes/sentence.ts';
 import { isApplicationResource, isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import { quoteShellWord, toSentence, truncateText } from '../../../contracts/common/text.ts';
 import { formatUtcMinute } from '../../../contracts/common/time.ts';
-import type { Finding } from '../../../contracts/diagnosis/diagnosis.ts';
+import type { Finding, SuggestedAction } from '../../../contracts/diagnosis/diagnosis.ts';
 import { describeGap, isUnexplained, parseUnexplainedGap } from '../../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { findMatchingPage } from '../../../contracts/incidents/matching-page.ts';
@@ -135,9 +135,10 @@ function listRemedies({ proposals, operations }: OverviewFacts, { actions, evide
   const warning = open.findLast(({ id, refusal }) => id === 'escalate' && refusal);
   // What earlier fixes have shown replaces the usual advice. Any other warning only says what not to do.
   const hasLesson = warning && evidence.some(({ from }) => from === earlierFixes);
-  // Once a plan has run, the other fixes for its cause may only repeat it.
-  const candidates =
-    operations.length > 0 ? open.toSorted((a, b) => Number(a.executable) - Number(b.executable)) : open;
+  // After a plan was rejected or has failed, the other fixes that Mendgate could run may only repeat it.
+  const getOrder = ({ executable, message }: SuggestedAction) =>
+    Number(executable) + Number(proposals.some(({ plan }) => plan.title === message));
+  const candidates = proposals.length > 0 ? open.toSorted((a, b) => getOrder(a) - getOrder(b)) : open;
   const fix = hasLesson ? undefined : candidates.find(({ refusal }) => !(warning && refusal));
   const [step] = resolution?.steps ?? [];
   const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;

@@ -271,7 +271,7 @@ describe('an alert without a cluster', () => {
     await server.deliver(alert, generic);
     const draft = await server.until('the draft', async () => (await server.readDetails()).draft);
     expect(draft.runbook?.name).toBe('mailqueuebackloggrowing');
-    expect(server.mailbox[0]?.text.replace(/\s+/g, ' ')).toContain(`matching page "${alert.title}" (mail.md)`);
+    expect(server.mailbox[0]?.text.replace(/\s+/g, ' ')).toContain(`Read "${alert.title}"`);
   });
 
   test('is offered a runbook that needs none', async () => {

@@ -287,7 +287,7 @@ describe('errors behind the healthy targets of an ECS service', () => {
       240,
       ['panic: nil map'],
       'change.preceded-failure',
-      'the failure began as it took effect',
+      'A change at 2026-03-01 07:43 UTC',
     ],
     ['a read-only database, despite a deployment', 240, [readOnly], 'workload.failure-starts-here', '--read-only'],
     ['a deployment without any log', 30, [], 'change.preceded-failure', 'it was updated'],

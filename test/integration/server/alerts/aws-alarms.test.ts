@@ -147,7 +147,7 @@ test.each([
 });
 
 test.for([
-  ['2026-03-01T07:59:00.000+0000', [expect.stringContaining('was updated')]],
+  ['2026-03-01T07:59:00.000+0000', [expect.stringContaining('updated Lambda Function orders')]],
   ['2026-01-01T00:00:00.000+0000', []],
 ])('an empty history rules out no change to a function modified at %s', async ([LastModified, changes]) => {
   const Configuration = {

@@ -55,9 +55,11 @@ test('the incident and its notifications show the change to the failing workload
   });
   const [email] = server.mailbox;
   const sent = [email?.text, email?.html, ...['/chat.postMessage', '/teams'].map((path) => receiver.bodies(path)[0])];
-  for (const message of sent.map((item) => JSON.stringify(item))) {
+  for (const [index, message] of sent.map((item) => JSON.stringify(item)).entries()) {
+    // The members of a channel need not be users, so they get no values.
+    const edit = index < 2 ? 'set the replica count of cart to 2 instead of 5' : 'edited the replica count of cart';
     expect(message).toContain(
-      'Deployment shop/cart: spec.replicas: 5 → 2 (2026-03-01 11:10:00 UTC, by helm, Helm release shop, revision 12, healthy before)',
+      `A change at 11:10 UTC ${edit} (by helm, Helm release shop, revision 12, healthy before).`,
     );
     expect(message).toContain('2 more changes.');
     expect(message).not.toContain('flags-21');
@@ -66,7 +68,7 @@ test('the incident and its notifications show the change to the failing workload
   await server.until('the escalation', () => findEndedIncident(server));
   await server.drain();
   const [mail, card] = [server.mailbox.at(-1)?.text, JSON.stringify(receiver.bodies('/teams').at(-1))];
-  for (const quoted of ['spec.replicas: 5 → 2', 'exit 137']) {
+  for (const quoted of ['to 2 instead of 5', 'exit 137']) {
     expect(mail).toContain(quoted);
     expect(card).not.toContain(quoted);
   }

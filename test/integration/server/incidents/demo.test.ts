@@ -53,12 +53,12 @@ test.for(DemoScenario.exclude(['config', 'leak', 'input', 'traffic']).options)(
 );
 
 test.for([
-  ['memory', 'cart is down (0 of 2 pods ready)', 'limit 64Mi', 'cart/app to 128Mi'],
+  ['memory', 'cart is down (0 of 2 pods ready)', 'limit 64Mi', 'raise the memory limit of cart'],
   [
     'variable',
     'checkout cannot roll out: its new pods fail, and 2 old pods',
     'DATABASE_URL is not set',
-    'Set DATABASE_URL',
+    'DATABASE_URL of',
   ],
   ['command', 'search cannot roll out', 'no such file or directory', 'Correct /usr/local/bin/search'],
   ['traffic', 'pods ready, and its requests are affected: success rate', 'Requests 114/s', 'Add replicas'],
@@ -71,7 +71,7 @@ test.for([
     return (await server.incidents()).find(({ status }) => status === 'escalated');
   });
   const { overview } = IncidentDetails.parse((await server.send('GET', `/api/v1/incidents/${id}`, { as: 'ada' })).body);
-  expect([overview.now?.text, overview.why, overview.next.text]).toEqual(
+  expect([overview.now?.text, JSON.stringify(overview.evidence), overview.next.text]).toEqual(
     texts.map((text) => expect.stringContaining(text)),
   );
 });

@@ -73,7 +73,7 @@ describe('a plan that is approved while its workload is healthy', () => {
     await server.fire(cart);
     await server.approve({ isQuiet: true });
     expect([(await server.incident()).status, server.appliedCount()]).toEqual(['waiting', 0]);
-    expect(JSON.stringify((await server.getDetails()).overview)).toContain('if the problem shows again');
+    expect(JSON.stringify((await server.getDetails()).overview)).toContain('starts if it fails again');
     server.symptom.isQuiet = false;
     await server.untilApplied();
   });

@@ -133,7 +133,7 @@ test('rules out no change, and nothing from before the last alert', async () => 
     return IncidentDetails.parse(await server.get(`incidents/${(await server.reach('escalated')).id}`)).overview;
   };
   expect((await escalate('First')).ruledOut).toEqual([
-    expect.stringContaining('pods'),
+    expect.stringContaining('No pod'),
     expect.stringContaining('rules'),
   ]);
   const { objects } = server.ports;

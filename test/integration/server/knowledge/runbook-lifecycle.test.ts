@@ -123,7 +123,7 @@ test('a reviewer reads the passages, selects a command and confirms it in the CL
     mendgate('runbooks', ...args, '--server', server.address, '--token', tokenFor('owner'));
   expect((await run('show', name)).stdout).toMatch(/2\. Fix .*\n {3}systemctl restart <unit>\n {3}> 1\. Never run/);
   const file = join(createTempDir(), 'draft.yaml');
-  writeFileSync(file, `${(await run('export', name)).stdout}connection: billing\n`);
+  writeFileSync(file, `${(await run('show', name, '--format', 'yaml')).stdout}connection: billing\n`);
   await run('import', file, '--select', '2');
   expect((await run('show', name)).stdout).toContain('2. Fix: systemctl restart <unit>\n   systemctl restart $');
   expect((await run('activate', name, '2', '--confirm', '2,4')).stdout).toContain('active v2');

@@ -276,7 +276,7 @@ describe('logs', () => {
     const { get, gaps, result } = await collect('one-vendor-error', ...flood);
     expect(messages(get('vouchers').logs)).toContainEqual(expect.stringContaining('status code 500'));
     expect(gaps).toMatch(/too many matching lines/);
-    expect(result().observations?.map(formatObservation)[0]).toMatch(/retry .*at least \d{3} times since 07:57Z/);
+    expect(result().observations?.map(formatObservation)[0]).toMatch(/retry .*at least \d{3} times since 07:57 UTC/);
   });
 });
 
@@ -311,7 +311,7 @@ describe('the result', () => {
   });
 
   test.each<[report: string, first: RegExp]>([
-    ['one-vendor-error', /status code 500.*logged once at 07:57Z/],
+    ['one-vendor-error', /status code 500.*logged once at 07:57 UTC/],
     ['lockouts-after-release', /account locked.*logged 5 times/],
   ])('of %s has what was seen, and no finding', async (name, first) => {
     const { findings, observations = [] } = (await collect(name)).result();
@@ -366,7 +366,7 @@ describe('the first screen of an incident that no change caused', () => {
       'a balance that drained',
       site,
       'site-db',
-      /^site-db is running out of BurstBalance\nBurstBalance fell from 85 to 0 between 06:2\dZ and 07:51Z/,
+      /^site-db is running out of BurstBalance\nBurstBalance fell from 85 to 0 between 06:2\d UTC and 07:51 UTC/,
     ],
     [
       'a balance that drained for longer than was read',
@@ -406,7 +406,7 @@ describe('the first screen of an incident that no change caused', () => {
       'an event well before the failure',
       site,
       'site-db',
-      /Reset master credentials \(at 07:20Z\)/,
+      /Reset master credentials \(at 07:20 UTC\)/,
       respond('DescribeEvents', {
         Events: { Event: [{ Date: '2026-03-01T07:20:00Z', Message: 'Reset master credentials' }] },
       }),

@@ -77,7 +77,7 @@ describe('request email', () => {
   const email = renderRequestEmail(buildContext(), url);
 
   test('starts its subject with the severity and what is broken', () => {
-    expect(email.subject).toBe('[critical] cart: OOMKilled - Approval needed (prod-eu/shop)');
+    expect(email.subject).toBe('[critical] cart: OOMKilled - Approval needed (prod-eu/shop, bcdfg)');
   });
 
   test('shows the fix and the link before the evidence', () => {
