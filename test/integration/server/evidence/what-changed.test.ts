@@ -73,7 +73,7 @@ test('the incident and its notifications show the change to the failing workload
     expect(card).not.toContain(quoted);
   }
   for (const message of [mail, card])
-    expect(message).toMatch(/request expired.*kubectl --context demo -n shop.*spec\.replicas/s);
+    expect(message).toMatch(/request expired.*kubectl --context demo -n shop.*replica count/s);
 });
 
 const denied = new MendgateError('Forbidden', 'the history was denied', 'Allow it.');
