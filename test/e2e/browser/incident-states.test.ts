@@ -312,10 +312,11 @@ test('without a fix, the page hands over the investigation', { timeout: 600_000 
   await page.getByText('No LLM is configured').waitFor();
   await page.locator('.mg-incident a[href="https://wiki.example.com/dns"]').waitFor();
   await page
-    .getByRole('button', { name: `Copy ${next.commands[0]}` })
+    .getByRole('button', { name: /^Copy .*incidents evidence/ })
     .first()
     .click();
-  expect(await page.evaluate('navigator.clipboard.readText()')).toBe(next.commands[0]);
+  // The console puts the invocation that reaches this server in place of `mendgate`.
+  expect(await page.evaluate('navigator.clipboard.readText()')).toContain(next.commands[0]?.replace(/^mendgate/, ''));
 
   await page.goto(`${server.address}/incidents`);
   await page.getByRole('link', { name: /CheckoutSlow/ }).waitFor();

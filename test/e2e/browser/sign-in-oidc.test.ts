@@ -104,7 +104,7 @@ describe('OIDC sign-in', () => {
     page.on('framenavigated', (frame) => addresses.push(frame.url()));
     await page.goto(`${gatewayUrl}/incidents/${approvalRequest.incident}/evidence`);
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByText('Not covered by the dry run').waitFor();
+    await page.getByRole('tab', { name: 'Evidence', selected: true }).waitFor();
     expect(new URL(page.url()).pathname).toBe(`/incidents/${approvalRequest.incident}/evidence`);
     expect(new URL(page.url()).search).toBe('');
     for (const token of issuer.tokens) for (const address of addresses) expect(address).not.toContain(token);
