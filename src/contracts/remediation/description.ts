@@ -214,7 +214,7 @@ function summarizeAttempts(attempts: readonly string[]): string {
 }
 
 function describeAuthor({ by = 'an unknown author', at, revision, reason }: ReversedChange): string {
-  const made = `Made by ${by}${revision ? ` (${revision})` : ''}${at ? ` at ${formatUtcMinute(at)}` : ''}.`;
+  const made = `Made by ${by}${revision ? ` (${revision})` : ''}${at ? `, and recorded at ${formatUtcMinute(at)}` : ''}.`;
   return `${reason ? `Stated reason: "${reason}". ` : ''}${made}`;
 }
 

@@ -13,7 +13,9 @@ export function describeRelease(cluster: ClusterState, release: RankedRelease): 
     return keys.length > 0 ? keys : field;
   });
   const [suspect] = toSuspects(cluster, release);
-  const others = suspect?.others?.map(({ object: { kind, name } }) => `${kind} ${name}`);
+  const others = suspect?.others?.map(
+    ({ object, manifest }) => `${manifest ? 'the deletion of ' : ''}${object.kind} ${object.name}`,
+  );
   const notes = [
     reason === 'dangling' && type === 'updated' && 'no Service has the new address',
     suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,

@@ -26,10 +26,17 @@ const maxLines = { withCause: 2, withoutCause: 5 };
 export function describeObservations(observations: readonly Observation[], screen: Screen): string[] {
   if (observations.length === 0) return [];
   const { findings, subject, canQuote } = screen;
-  const quoted = canQuote ? findings.flatMap(({ evidence }) => evidence.map(({ message }) => message)) : [];
+  const cited = canQuote ? findings.flatMap(({ evidence }) => evidence) : [];
+  const quoted = cited.map(({ message }) => message);
   const added = observations.filter((item, index) => {
     // Without its message, a check says nothing.
     if (!canQuote && item.type === 'check') return false;
+    // A later check can have read another value than the finding quotes, and both would read as a contradiction.
+    if (
+      item.type === 'signal' &&
+      cited.some(({ from, message }) => from === item.from && message.startsWith(`${item.name} `))
+    )
+      return false;
     const earlier = observations.slice(0, index).filter(({ resource }) => isSameResource(resource, item.resource));
     return ![...quoted, ...earlier.map(formatObservation)].some((line) => isStatedIn(line, item));
   });

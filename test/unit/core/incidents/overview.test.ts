@@ -416,6 +416,10 @@ describe('what was seen', () => {
     expect(show(observations, [finding(0.3, evidence)])).toHaveLength(3);
   });
 
+  test('does not add a second value of a metric that the finding quotes', () => {
+    expect(show([latency], [finding(0.9, 'latency is 4 s')])).toEqual([]);
+  });
+
   test('quotes nothing to a channel', () => {
     const observations: Observation[] = [
       error('private'),

@@ -161,7 +161,7 @@ function toFit(context: FitContext): PartFit {
   const canBeUndone = writable.length > 0 && !writable.some(({ before = null }) => hasPlaceholder(before));
   const object = toAwsResource(view.evidence, change.object ?? view.ref);
   // Time alone does not say which of several settings is at fault.
-  const count = best.signs.named || best.signs.isFailing ? 1 : fields.length;
+  const count = best.signs.named || best.signs.isFailing ? 1 : Math.max(fields.length, published.length);
   const setting = count > 1 ? `${count} settings` : best.field && formatFieldName(best.field.path);
   const isLate = (change.notBefore ?? at) > context.onset.latest;
   const place = findPlace(
@@ -182,7 +182,10 @@ function toFit(context: FitContext): PartFit {
       best.field && {
         title: `A change to ${labelField(best.field.path)} of ${nameResource(object)} probably caused the failure`,
       }),
-    describe: () => ({ change: toShownChange(change, object, best.field, fields), notes: [] }),
+    describe: () => ({
+      change: toShownChange(change, object, best.field, count > 1 ? [...published, ...fields] : fields),
+      notes: [],
+    }),
     toSuspects: ({ confidence, reason }) => [
       {
         object,
