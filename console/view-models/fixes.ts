@@ -66,7 +66,9 @@ function listOffers(details: IncidentDetails, now: string): Fix[] {
   const alternatives = pending.flatMap((replaces) =>
     replaces.alternatives.map(({ id, title, action, solution, confidence, opinion }) => {
       const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
-      const note = `${solution} Risk is ${action.risk}, and confidence is ${formatPercent(confidence)}.${objection}`;
+      const reason = solution.startsWith(`${title}.`) ? solution.slice(title.length + 1) : solution;
+      const note =
+        `${reason} Risk is ${action.risk}, and confidence is ${formatPercent(confidence)}.${objection}`.trim();
       return { title, note, action: action.id, offer: { id, replaces } };
     }),
   );

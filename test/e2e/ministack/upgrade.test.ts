@@ -1,14 +1,17 @@
 // Usage: UPGRADE_FROM=COMMIT npx vitest run test/e2e/ministack/upgrade.test.ts
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { CloudFormationClient, paginateListStackResources } from '@aws-sdk/client-cloudformation';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { assetPaths } from '../../../lib/paths.ts';
 import type { AuditLogPage } from '../../../src/contracts/api/incidents.ts';
 import { verifyChain } from '../../../src/core/platform/store/audit-chain.ts';
 import { readAudit } from '../../../tools/k8s/kube.ts';
 import { deploy } from '../../../tools/stack/deploy.ts';
+import { region } from '../../../tools/stack/up.ts';
 import { faults } from '../../support/cluster/faults.ts';
 import { buildAlertPayload, deployWithFault, filterPersistedWrites } from '../../support/cluster/helpers.ts';
 import { createDeploymentClient } from './deployed/client.ts';
@@ -34,6 +37,21 @@ function checkOut(commit: string): string {
   return folder;
 }
 
+/** Lists the physical IDs of the stack's tables, buckets and keys. */
+async function listStatefulResources(endpoint: string): Promise<(string | undefined)[]> {
+  const client = new CloudFormationClient({
+    endpoint,
+    region,
+    credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
+  });
+  const ids = [];
+  for await (const page of paginateListStackResources({ client }, { StackName: 'Mendgate' }))
+    for (const { ResourceType = '', PhysicalResourceId } of page.StackResourceSummaries ?? [])
+      if (/::(?:Table|GlobalTable|Bucket|Key)$/.test(ResourceType)) ids.push(PhysicalResourceId);
+  expect(ids.length).toBeGreaterThanOrEqual(3);
+  return ids;
+}
+
 test('a request from before an upgrade is approved by its link and runs once', { timeout: 1_800_000 }, async (t) => {
   const commit = process.env.UPGRADE_FROM || findLatestRelease();
   if (!commit) {
@@ -57,10 +75,16 @@ test('a request from before an upgrade is approved by its link and runs once', {
   const { name, planHash, incident } = await deployment.waitForApprovalRequest(namespace, token);
   const { link } = await deployment.waitForApprovalEmail('ada', incident);
 
+  // The saved document has every field of its release, including those that have been retired since.
+  await deployment.updateSettings('diagnosis', { logLines: 321 }, token);
+  const stateful = await listStatefulResources(deployed.endpoint);
+
   const defaultConfig = writeTestConfig();
   onTestFinished(() => rmSync(defaultConfig, { recursive: true, force: true }));
   expect(await deploy(deployed.emulator, { ...deployed.context, defaultConfig })).toMatchObject(deployed.outputs);
 
+  expect(await listStatefulResources(deployed.endpoint)).toEqual(expect.arrayContaining(stateful));
+  expect(await deployment.get('/api/v1/settings/diagnosis', token)).toMatchObject({ document: { logLines: 321 } });
   expect(listWrites()).toEqual([]);
   const body = { verdict: 'approved', planHash, link: link.text };
   expect(await deployment.request('POST', `/api/v1/approvals/${name}/decision`, { token, body })).toMatchObject({

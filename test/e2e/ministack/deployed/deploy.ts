@@ -1,7 +1,7 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import knowledge from '../../../../layers/default-config/knowledge.json' with { type: 'json' };
+import { assetPaths } from '../../../../lib/paths.ts';
 import { type ControlPlane, startControlPlane, stopControlPlane } from '../../../../tools/k8s/kube.ts';
 import { startOpenSearch } from '../../../../tools/opensearch/server.ts';
 import { bootstrap, deploy, type Emulator, getMiniStackContext } from '../../../../tools/stack/deploy.ts';
@@ -49,9 +49,11 @@ export interface RunningDeployment {
 }
 
 /** Longer search deadlines, so that a slow machine does not lose citations. */
-const profiles = Object.fromEntries(
-  Object.entries(knowledge.profiles).map(([name, profile]) => [name, { ...profile, timeoutSeconds: 30 }]),
-);
+function lengthenDeadlines(defaults: string) {
+  const { profiles } = JSON.parse(readFileSync(join(defaults, 'knowledge.json'), 'utf8'));
+  const entries = Object.entries<object>(profiles).map(([name, profile]) => [name, { ...profile, timeoutSeconds: 30 }]);
+  return { profiles: Object.fromEntries(entries) };
+}
 
 /** The log of a pod that has lost its database. Like most drivers, it names only an IP address. */
 const databaseLog = ['starting', 'FATAL dial tcp 10.0.4.9:5432: connect: connection refused'];
@@ -59,15 +61,14 @@ const databaseLog = ['starting', 'FATAL dial tcp 10.0.4.9:5432: connect: connect
 export const emailFrom = 'mendgate@example.com';
 
 /** Writes the default configuration of a checkout. It hides the simulator's annotations, which would reveal the fault. */
-export const writeTestConfig = (config: Parameters<typeof writeFastConfig>[0] = {}, checkout?: string): string =>
-  writeFastConfig(
-    {
-      ...config,
-      knowledge: { profiles },
-      diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
-    },
-    checkout && join(checkout, 'layers', 'default-config'),
-  );
+export function writeTestConfig(
+  config: Parameters<typeof writeFastConfig>[0] = {},
+  checkout = assetPaths.root,
+): string {
+  const defaults = join(checkout, 'layers', 'default-config');
+  const diagnosis = { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] };
+  return writeFastConfig({ ...config, knowledge: lengthenDeadlines(defaults), diagnosis }, defaults);
+}
 
 /** Starts the emulator and the servers that the functions use, then deploys the stack. Cleans up on failure. */
 export async function startDeployment(
