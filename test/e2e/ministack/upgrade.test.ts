@@ -45,7 +45,7 @@ async function listStatefulResources(endpoint: string): Promise<(string | undefi
     credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
   });
   const ids = [];
-  for await (const page of paginateListStackResources({ client }, { StackName: 'Mendgate' }))
+  for await (const page of paginateListStackResources({ client }, { StackName: 'mendgate' }))
     for (const { ResourceType = '', PhysicalResourceId } of page.StackResourceSummaries ?? [])
       if (/::(?:Table|GlobalTable|Bucket|Key)$/.test(ResourceType)) ids.push(PhysicalResourceId);
   expect(ids.length).toBeGreaterThanOrEqual(3);
