@@ -1,7 +1,13 @@
 import Alert from '@cloudscape-design/components/alert';
 import type { ReactNode } from 'react';
 import type { AutonomySettings } from '../../src/contracts/learning/settings.ts';
-import { BandFlags, isAutomatic, listConditions, type Policy } from '../../src/contracts/remediation/policy.ts';
+import {
+  BandFlags,
+  isAutomatic,
+  listConditions,
+  type Policy,
+  type PolicyCondition,
+} from '../../src/contracts/remediation/policy.ts';
 import { type Field, splitChoices } from '../components/form-dialog.tsx';
 import { InlineText } from '../components/untrusted-text.tsx';
 import { FieldSection, type SettingForm } from '../settings/setting-form.tsx';
@@ -62,7 +68,7 @@ export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonom
           name: 'position',
           label: 'Position',
           description: 'A rule overrules those after it.',
-          initial: String(rule ? rules.indexOf(rule) + 1 : 1),
+          initial: String(rule ? rules.indexOf(rule) + 1 : countSafeguards(rules, policy) + 1),
           options: Array.from({ length: rules.length + (rule ? 0 : 1) }, (_, index) => String(index + 1)),
         },
       ]}
@@ -71,6 +77,12 @@ export function Rules({ form, autonomy }: { form: SettingForm<'policy'>; autonom
       toChanges={(conditions) => ({ conditions, order: conditions.map(({ id }) => id) })}
     />
   );
+}
+
+/** Counts the first rules that ask for the usual review, such as that for critical incidents. A new rule must not overrule them unnoticed. */
+function countSafeguards(rules: readonly PolicyCondition[], { defaultBand }: Policy): number {
+  const index = rules.findIndex(({ band }) => band !== defaultBand);
+  return index === -1 ? rules.length : index;
 }
 
 const flagLabels: Record<keyof BandFlags, string> = {

@@ -18,7 +18,8 @@ export const missingValue = '…';
 const quote = (text: string) => (/^[\w .:/@-]*$/.test(text) ? `'${text}'` : JSON.stringify(text));
 const splitValues = (value: string) => value.split(',').flatMap((item) => item.trim() || []);
 const toList = (value: string) => `[${splitValues(value).map(quote).join(', ')}]`;
-const toNumber = (value: string) => (/^\d+(\.\d+)?$/.test(value) ? value : missingValue);
+const toNumber = (value: string, max: number) =>
+  /^\d+(\.\d+)?$/.test(value) && Number(value) <= max ? value : missingValue;
 
 const text: Operators = {
   is: (path, value) => (value.includes(',') ? `${path} in ${toList(value)}` : `${path} == ${quote(value)}`),
@@ -28,10 +29,11 @@ const text: Operators = {
     return tests.length > 1 ? `(${tests.join(' || ')})` : tests.join();
   },
 };
-const number: Operators = {
-  'is at most': (path, value) => `${path} <= ${toNumber(value)}`,
-  'is at least': (path, value) => `${path} >= ${toNumber(value)}`,
-};
+const upTo = (max: number): Operators => ({
+  'is at most': (path, value) => `${path} <= ${toNumber(value, max)}`,
+  'is at least': (path, value) => `${path} >= ${toNumber(value, max)}`,
+});
+const number = upTo(Number.POSITIVE_INFINITY);
 const flag: Operators = { is: (path, value) => (value === 'yes' ? path : value === 'no' ? `!${path}` : missingValue) };
 
 /** The fields that the form offers, by label, with the values that it suggests. */
@@ -42,7 +44,7 @@ export const conditionFields: Record<string, { path: string; operators: Operator
   Cluster: { path: 'target.cluster', operators: text },
   Severity: { path: 'incident.severity', operators: text, values: Severity.options },
   Cause: { path: 'plan.cause', operators: text },
-  Confidence: { path: 'plan.confidence', operators: number },
+  Confidence: { path: 'plan.confidence', operators: upTo(1), values: ['0.7', '0.8', '0.9'] },
   Workloads: { path: 'plan.workloads', operators: number },
   Pods: { path: 'plan.replicas', operators: number },
   Irreversible: { path: 'plan.irreversible', operators: flag, values: ['yes', 'no'] },

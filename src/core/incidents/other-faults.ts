@@ -1,5 +1,6 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
+import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
 import { maxLeadSeconds } from '../execution/verification/remaining-fault.ts';
 import type { Observation } from '../execution/verification/verifier.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -17,7 +18,9 @@ export async function addOtherFault(store: Store, incident: Incident, observatio
   const { check, symptoms, otherFault } = observation;
   if (check.is !== 'passed' || symptoms?.isPending || otherFault !== undefined || !incident.cluster) return observation;
   const other = await findOtherOutage(store, incident);
-  return other ? { ...observation, otherFault: `incident ${other.id} in the same namespace is not over` } : observation;
+  return other
+    ? { ...observation, otherFault: `another incident in the namespace, "${formatIncidentTitle(other)}", is not over` }
+    : observation;
 }
 
 /** Finds another recent incident in the namespace that still has an outage. */

@@ -61,12 +61,13 @@ test.for([
     expect(await simulate('shop')).toContain('Auto-approved because the plan matches the rule');
     expect(await simulate('pay')).not.toContain('Auto-approved');
 
+    const getOrder = async () => (await server.get<{ document: Policy }>('/api/v1/settings/policy')).document.order;
+    expect((await getOrder()).slice(0, 3)).toEqual(['critical-incident', 'high-risk-plan', 'Shop']);
     await click('Edit Shop');
     await dialog.getByRole('button', { name: /^Position/ }).click();
-    await page.getByRole('option', { name: '3' }).click();
+    await page.getByRole('option', { name: '1' }).click();
     await submitDialog(page, 'Save rule');
-    const { document } = await server.get<{ document: Policy }>('/api/v1/settings/policy');
-    expect(document.order.indexOf('Shop')).toBe(2);
+    expect((await getOrder()).indexOf('Shop')).toBe(0);
 
     await click('Add always-safe action');
     await submitDialog(page, 'Add always-safe action', { Action: 'workload.restart', Namespace: 'pay' });

@@ -66,7 +66,11 @@ function describeApprovers(attempt: Attempt): string | undefined {
   const request = findApproval(attempt);
   if (request?.status === 'approved')
     return `approved by ${request.approvals.join(' and ')}${request.approvedAlone ? ' in single-approver mode' : ''}`;
-  return attempt.proposal.policy?.verdict === 'allow' ? 'approved by policy' : undefined;
+  const { policy } = attempt.proposal;
+  if (policy?.verdict !== 'allow') return undefined;
+  const isByRule =
+    policy.autonomyVersion === undefined && policy.overriddenBy === undefined && policy.matched !== 'defaultBand';
+  return isByRule ? `approved by the rule "${policy.matched}"` : 'approved by policy';
 }
 
 function describeNotRun(attempt: Attempt): Sentences {

@@ -45,3 +45,9 @@ test('neither an unfinished row nor a value with quotes widens a rule', () => {
   expect(() => build('Workloads', 'is at most', '1 || true')).toThrow();
   expect(build('Namespace', 'is', "a' || true || 'b").test({ target: { namespace: 'shop' } })).toBe(false);
 });
+
+test('a confidence in percent is not valid, because it would match every plan or none', () => {
+  expect(() =>
+    compileCondition(toExpression([{ field: 'Confidence', operator: 'is at most', value: '70' }])),
+  ).toThrow();
+});

@@ -264,8 +264,11 @@ test.for<[string, Parts, object]>([
   ],
   [
     'an approval by policy',
-    { ...recovered, proposal: { policy: { verdict: 'allow' } } },
-    { done: ['Recovered after "Fix", approved by policy, at 2026-03-01 12:00 UTC.'], ...next('No action is needed.') },
+    { ...recovered, proposal: { policy: { verdict: 'allow', matched: 'Staging' } } },
+    {
+      done: ['Recovered after "Fix", approved by the rule "Staging", at 2026-03-01 12:00 UTC.'],
+      ...next('No action is needed.'),
+    },
   ],
   [
     'added replicas, after the incident is closed',
