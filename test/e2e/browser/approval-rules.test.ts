@@ -54,6 +54,9 @@ test.for([
     await see('Give each condition a valid value.');
     await dialog.getByRole('combobox').last().fill('shop');
     await dialog.getByLabel('Name', { exact: true }).click();
+    // By default, the rule is below the one for critical incidents, so it would not have approved the demo's plan.
+    await dialog.getByRole('button', { name: /^Position 3/ }).click();
+    await page.getByRole('option', { name: '1' }).click();
     await see('could run without approval');
     await inspect('approval-rule-form', false);
     await submitDialog(page, 'Add rule');
@@ -61,13 +64,12 @@ test.for([
     expect(await simulate('shop')).toContain('Auto-approved because the plan matches the rule');
     expect(await simulate('pay')).not.toContain('Auto-approved');
 
-    const getOrder = async () => (await server.get<{ document: Policy }>('/api/v1/settings/policy')).document.order;
-    expect((await getOrder()).slice(0, 3)).toEqual(['critical-incident', 'high-risk-plan', 'Shop']);
     await click('Edit Shop');
     await dialog.getByRole('button', { name: /^Position/ }).click();
-    await page.getByRole('option', { name: '1' }).click();
+    await page.getByRole('option', { name: '3' }).click();
     await submitDialog(page, 'Save rule');
-    expect((await getOrder()).indexOf('Shop')).toBe(0);
+    const { document } = await server.get<{ document: Policy }>('/api/v1/settings/policy');
+    expect(document.order.indexOf('Shop')).toBe(2);
 
     await click('Add always-safe action');
     await submitDialog(page, 'Add always-safe action', { Action: 'workload.restart', Namespace: 'pay' });

@@ -81,7 +81,11 @@ test('a request from before an upgrade is approved by its link and runs once', {
 
   const defaultConfig = writeTestConfig();
   onTestFinished(() => rmSync(defaultConfig, { recursive: true, force: true }));
-  expect(await deploy(deployed.emulator, { ...deployed.context, defaultConfig })).toMatchObject(deployed.outputs);
+  // Earlier releases recorded their options in this output, and users connect to nothing by it.
+  const outputs = Object.entries(deployed.outputs).filter(([name]) => name !== 'ConfiguredParts');
+  expect(await deploy(deployed.emulator, { ...deployed.context, defaultConfig })).toMatchObject(
+    Object.fromEntries(outputs),
+  );
 
   expect(await listStatefulResources(deployed.endpoint)).toEqual(expect.arrayContaining(stateful));
   expect(await deployment.get('/api/v1/settings/diagnosis', token)).toMatchObject({ document: { logLines: 321 } });
