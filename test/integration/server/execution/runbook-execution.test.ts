@@ -54,7 +54,10 @@ async function setUp({
 
 test('runs a matching runbook without a cluster, and waits at each checkpoint', async () => {
   const clusters = { open: () => Promise.reject(new MendgateError('NotFound', 'no cluster', 'Add one.')) };
-  const { api, server, fire } = await setUp({ wrapPorts: (ports) => ({ ...ports, clusters }) });
+  const { api, server, fire } = await setUp({
+    usersWithEmail: ['ada'],
+    wrapPorts: (ports) => ({ ...ports, clusters }),
+  });
   await fire();
   const plan = await server.nextRequest();
   expect(api.requests).toEqual([]);
