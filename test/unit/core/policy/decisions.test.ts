@@ -21,7 +21,7 @@ function formatDecision({ verdict, band, matched, flags, overriddenBy, warning }
   return `${verdict[0]}${band[0]}${matched.slice(0, 2)}${bits.map(Number).join('')}${marks}`;
 }
 
-/** The first decision, those before the start and before a step, the quorum, the minutes to wait and the hold. */
+/** The first decision, those before the start and before a step, the quorum, the minutes to wait and what blocks it. */
 async function decideCase(store: Store, seed: number): Promise<string> {
   const { config, incident, proposal, now } = await storeCase(store, seed);
   const ports = { store, settings: createSettingsReader(store, config) };
