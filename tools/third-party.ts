@@ -37,7 +37,9 @@ export function describeThirdParties(inputs: readonly string[]) {
 }
 
 function listPackages(inputs: readonly string[]): ShippedPackage[] {
-  const locked: Record<string, { dev?: boolean }> = JSON.parse(readText('package-lock.json')).packages;
+  const locked: Record<string, { dev?: boolean; devOptional?: boolean }> = JSON.parse(
+    readText('package-lock.json'),
+  ).packages;
   // Generated modules have a prefix with a colon.
   const folders = new Set(inputs.flatMap((path) => /^[^:]*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
   const packages = new Map<string, ShippedPackage>();
@@ -45,7 +47,8 @@ function listPackages(inputs: readonly string[]): ShippedPackage[] {
     // Old packages have a list, `licenses`.
     const { name, version, licenses, license = licenses?.[0]?.type } = JSON.parse(readText(folder, 'package.json'));
     if (license === undefined) throw new Error(`${folder} declares no license and cannot be bundled`);
-    if (locked[folder]?.dev || folder.replace('node_modules/', '') in manifest.devDependencies)
+    // The lock file decides, because a package that only tests import can still ship as part of another one.
+    if (locked[folder]?.dev || locked[folder]?.devOptional)
       throw new Error(`${name} ships, but is a development dependency. List it in "dependencies" and run npm install.`);
     packages.set(`${name}@${version}`, { folder, name, version, license });
   }
