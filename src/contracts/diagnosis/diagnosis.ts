@@ -158,6 +158,8 @@ export const AnalysisResult = z.strictObject({
   lastGood: z.strictObject({ number: z.int(), replicaSet: z.string() }).optional(),
   /** The changes that may have caused it, most likely first. Undoing one is a fix for any cause. */
   suspects: z.array(Suspect).optional(),
+  /** Set if the alerting workloads run on its object, but no error leads to it. */
+  isIndirect: z.literal(true).optional(),
   /** Statistics that change over time. They determine the verification period and are ignored by revalidation. */
   failureStats: z.strictObject({ restarts: z.int(), longestGapSeconds: z.number(), since: Instant.optional() }),
 });

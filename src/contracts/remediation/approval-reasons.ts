@@ -8,6 +8,7 @@ export const planReasons = {
   userRule: 'one of your own diagnosis rules proposed the plan',
   undo: 'the plan undoes an earlier fix',
   revert: 'the plan reverts a change that may have been deliberate',
+  statedReason: 'the plan reverses a change whose author stated a reason',
   warning: 'the safety check has a warning',
 };
 

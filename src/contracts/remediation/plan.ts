@@ -219,6 +219,11 @@ export const Plan = z.strictObject({
   /** Set if it returns to a state that has worked. It then stays unless things get worse. */
   isRestore: z.literal(true).optional(),
   reverses: ReversedChange.optional(),
+  /**
+   * Set if no error links what the plan changes to the failure. It says what does: that the alerting workloads run on it
+   * (`infrastructure`), when it changed (`time`), or that its change could have this `symptom`.
+   */
+  weakLink: z.enum(['infrastructure', 'time', 'symptom']).optional(),
   /** Set if the plan is a mitigation: a clause that says what stays wrong. */
   remainingCause: z.string().optional(),
   pattern: z.string(),

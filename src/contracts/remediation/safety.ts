@@ -40,6 +40,7 @@ export const SafetyRuleId = z.enum([
   'source',
   'rendered-effects',
   'unknown-effect',
+  'weak-link',
 ]);
 export type SafetyRuleId = z.infer<typeof SafetyRuleId>;
 

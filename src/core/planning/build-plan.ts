@@ -186,6 +186,7 @@ function assemblePlan(
   const rollback = describeRollback(steps);
   const reverses = describeReversal(analysis, call, draft);
   const remainingCause = findRemainingCause(analysis, call, draft);
+  const weakLink = findWeakLink(analysis, suspect);
   const sentences = [
     draft.solution,
     origin === 'llm' ? llmNotice : undefined,
@@ -208,6 +209,7 @@ function assemblePlan(
       hasOtherFaults: otherFaults.length > 0,
     }),
     ...(reverses && { reverses }),
+    ...(weakLink && { weakLink }),
     // A model, a runbook or a submitter can name any earlier state.
     ...(origin === 'rules' && !options.chosenBy && restoresHealthyState(analysis, call, draft) && { isRestore: true }),
     ...(remainingCause && { remainingCause }),
@@ -230,6 +232,14 @@ function assemblePlan(
     ...(rollback !== undefined && { rollback }),
     blastRadius: draft.blastRadius ?? computeBlastRadius(draft.writes, options.cluster),
   };
+}
+
+/** Finds what links a plan to the failure, unless a known cause or an error does. `undone` is the change that it undoes. */
+function findWeakLink({ cause, isIndirect }: AnalysisResult, undone: Suspect | undefined): Plan['weakLink'] {
+  if (isIndirect) return 'infrastructure';
+  if (undone === undefined || undone.reason === 'named' || undone.reason === 'dangling') return undefined;
+  if (undone.reason === undefined || undone.reason === 'onset') return 'time';
+  return cause.id === suspectChange.id ? 'symptom' : undefined;
 }
 
 /** A revert also depends on its change, whose redacted values only the evidence can compare. */

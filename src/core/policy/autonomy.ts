@@ -1,12 +1,11 @@
 import type { Resource } from '../../contracts/common/resource.ts';
 import type { AutonomySettings, OperatingMode, ResourceMatcher } from '../../contracts/learning/settings.ts';
 import type { PolicyDecision } from '../../contracts/remediation/policy.ts';
+import { findNeedForApproval } from './evaluate.ts';
 import { type ApprovalRules, conclude, type DecisionInput, type Stage } from './stage.ts';
 
 /** Applies the operating mode, always-safe actions and earned autonomy. */
 export const applyAutonomy: Stage = (decision, rules, input) => {
-  // Autonomy must not waive an approval that a user asked for.
-  if (input.facts.bandOverride !== undefined && decision.verdict !== 'allow') return decision;
   const change = findChange(decision, rules, input);
   if (change === undefined) return decision;
   const waived = { can_auto_apply: true, requires_approval: false, notification_required: true };
@@ -15,7 +14,7 @@ export const applyAutonomy: Stage = (decision, rules, input) => {
 };
 
 function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRules, input: DecisionInput) {
-  const { record } = input;
+  const { facts, record } = input;
   const mode = getMode(autonomy, input);
   if (mode === 'assistant') return conclude('refuse', 'Assistant mode only drafts plans. Apply the fix by hand');
   const isUnsure = record.confidence < autonomy.minConfidence;
@@ -23,7 +22,9 @@ function findChange(decision: PolicyDecision, { policy, autonomy }: ApprovalRule
     ? `the confidence of ${record.confidence.toFixed(2)} is below the minimum of ${autonomy.minConfidence}`
     : record.doubt;
   if (decision.verdict === 'allow') return doubt === undefined ? undefined : conclude('needs_approval', doubt);
-  if (!record.canEarnAutonomy || policy.resolution_requires_approval) return undefined;
+  // Autonomy must not waive an approval that a user asked for, or one that the plan needs in any band.
+  const isWaivable = facts.bandOverride === undefined && findNeedForApproval(policy, facts) === undefined;
+  if (!record.canEarnAutonomy || !isWaivable) return undefined;
   const waiver = findWaiver(mode, autonomy, input);
   if (waiver === undefined)
     return mode === 'autonomous'

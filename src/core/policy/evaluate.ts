@@ -31,12 +31,6 @@ export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRe
   return excess === undefined ? decision : { ...decision, ...conclude('refuse', excess) };
 }
 
-/** Whether the policy auto-approves a plan at its incident's severity, but not at every severity. */
-export function isAllowedBySeverity(policy: Policy, facts: PolicyFacts, by: SettingRef): boolean {
-  const isAllowed = (severity: Severity) => evaluatePolicy(policy, { ...facts, severity }, by).verdict === 'allow';
-  return isAllowed(facts.severity) && !Severity.options.every(isAllowed);
-}
-
 /**
  * Evaluates a plan in the band that a user selected. An override replaces an approval only if one approval is all that
  * the plan needs. The user did not select it for a runbook that a caller requests.
@@ -137,7 +131,7 @@ function findRefusal(policy: Policy, flags: BandFlags, facts: PolicyFacts): stri
 }
 
 /** Finds a reason why a plan needs approval in any band. */
-function findNeedForApproval(policy: Policy, facts: PolicyFacts): string | undefined {
+export function findNeedForApproval(policy: Policy, facts: PolicyFacts): string | undefined {
   const always = findReason(planReasons, {
     irreversible: facts.irreversible,
     enteredValue: facts.inputs,
@@ -147,10 +141,10 @@ function findNeedForApproval(policy: Policy, facts: PolicyFacts): string | undef
     userRule: facts.isFromUserRule,
     undo: facts.action === undoActionId,
     revert: isRevertAction(facts.action),
+    statedReason: facts.overridesReason,
     warning: facts.warnings || facts.needsConfirmation,
   });
   if (always !== undefined) return always;
-  if (facts.overridesReason) return 'the plan reverses a change whose author stated a reason';
   return policy.resolution_requires_approval ? 'the rules require it for every plan' : undefined;
 }
 

@@ -26,12 +26,14 @@ import { rollbackRules } from './rules/rollbacks.ts';
 import { saturation } from './rules/saturation.ts';
 import { source } from './rules/sources.ts';
 import { unknownEffect } from './rules/unknown-effects.ts';
+import { weakLink } from './rules/weak-link.ts';
 
 /** All rules. If several refuse a plan, the reason of the first is shown. */
 export const safetyRules: readonly SafetyRule[] = [
   unknownEffect,
   source,
   intent,
+  weakLink,
   renderedEffects,
   ...overrideRules,
   direction,

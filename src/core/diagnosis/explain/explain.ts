@@ -389,5 +389,8 @@ function linkNearby(hypothesis: Hypothesis, nearby: readonly NearbyFault[]): Hyp
   if (via === 'path') return linked;
   const message = 'the alerting workloads depend on this, but no error shows that it causes their failure';
   const confidence = Math.floor(analysis.confidence * indirectFactor * 100) / 100;
-  return { ...linked, analysis: { ...addEvidence(analysis, [{ from: 'alert', message }]), confidence } };
+  return {
+    ...linked,
+    analysis: { ...addEvidence(analysis, [{ from: 'alert', message }]), confidence, isIndirect: true },
+  };
 }

@@ -137,5 +137,7 @@ async function rebuildAction(
   const context = { findings, cluster, guardrails };
   const built = buildPlan({ ...context, analysis, action, demo, chosenBy: 'editor' });
   // Other values still reverse the same change.
-  return 'refused' in built ? built : checkPlan({ ...built.plan, reverses: plan.reverses }, context);
+  return 'refused' in built
+    ? built
+    : checkPlan({ ...built.plan, reverses: plan.reverses, weakLink: plan.weakLink }, context);
 }

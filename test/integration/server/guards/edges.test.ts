@@ -133,6 +133,11 @@ test('assistant mode for the failing resource, the target or the object of any s
   expect(await decide(withStep(pinned))).toBe('refuse');
   expect(await decide(withStep({ ...pinned, name: 'other' }))).toBe('needs_approval');
   expect(await decide(withStep({ kind: 'Connection', name: 'pinned' }))).toBe('needs_approval');
+  const overridden = { ...facts, bandOverride: { band: 'PROPOSE', by: 'ada', canSkipApproval: true } };
+  const onPinned = { ...proposal, plan: { ...plan, target: pinned } };
+  expect(await decideAgain(server.ports, onPinned, { facts: overridden, now: server.now() })).toMatchObject({
+    verdict: 'refuse',
+  });
 });
 
 test("an external secret is read only if it has the tenant's own tag", async () => {

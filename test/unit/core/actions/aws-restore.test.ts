@@ -41,7 +41,8 @@ function undo(
   more: Partial<Suspect> = {},
 ) {
   const object = { ...resource.ref, ...location };
-  const suspect = { object, fields: diffSettings(before, after), confidence: 0.9, at: minutesAgo(30), ...more };
+  const fields = diffSettings(before, after);
+  const suspect: Suspect = { object, fields, confidence: 0.9, reason: 'named', at: minutesAgo(30), ...more };
   const { id, title } = suspectChange;
   return buildPlan({
     analysis: { ...createEmptyAnalysis(object, { id, title }), suspects: [suspect] },
@@ -137,11 +138,24 @@ test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
 
 test('says so if it could not check a version or a layer', () => {
   const listUnchecked = (...args: Parameters<typeof undo>) => toPlan(undo(...args)).unchecked;
-  expect(listUnchecked(withAlias(['2']), alias('2'), alias('3'))).toBeUndefined();
-  expect(listUnchecked(withAlias(['2']), alias('9'), alias('3'))).toEqual([expect.stringContaining('version 9')]);
+  const migration = expect.stringContaining('No database migration was seen');
+  expect(listUnchecked(withAlias(['2']), alias('2'), alias('3'))).toEqual([migration]);
+  expect(listUnchecked(withAlias(['2']), alias('9'), alias('3'))).toEqual([
+    migration,
+    expect.stringContaining('version 9'),
+  ]);
   expect(listUnchecked(lambda(), { layers: ['tools:1'] }, { layers: ['tools:2'] })).toEqual([
     expect.stringContaining('layer tools:1'),
   ]);
+});
+
+test.each<[Suspect['reason'], object]>([
+  ['onset', { warnings: [{ rule: 'weak-link', message: expect.stringContaining('Nothing but its time') }] }],
+  ['failing', { unchecked: [expect.stringContaining('No error names the change')] }],
+  ['named', {}],
+])('a plan says how weak the reason "%s" to blame a change is', (reason, expected) => {
+  const { warnings, unchecked } = toPlan(undo(lambda(), { timeout: 30 }, { timeout: 1 }, undefined, { reason }));
+  expect({ warnings, unchecked }).toEqual(expected);
 });
 
 describe('the update of a stack', () => {

@@ -6,11 +6,14 @@ import type { RecordedQuery } from '../../../../src/contracts/diagnosis/cluster-
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
+import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
 import { collectOfflineState } from '../../../../src/runtime/local/offline-diagnosis.ts';
 import { listTrialAlerts } from '../../../../tools/faults/replay.ts';
 import { Trial } from '../../../../tools/faults/trial.ts';
 import { collectIncident, collectionSettings, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
 import { loadIncident } from '../../../../tools/incidents/replay.ts';
+import { guardrails } from '../../../support/builders/actions.ts';
 import { appLog, cluster, object } from '../../../support/builders/network.ts';
 import {
   ago,
@@ -99,6 +102,22 @@ describe('what a workload runs on', () => {
     ['a log collector on its node', crashingDaemon('node-1', {}), [], []],
   ])('%s', ([, objects, reads, findings]) => {
     expect(explainAlert([...healthy, ...objects], reads)).toEqual({ findings, unrelated: 1 - findings.length });
+  });
+
+  test('gets a plan only with a confirmation that no error leads to it', () => {
+    const record = cluster([...healthy, ...crashingDaemon('node-1', critical)]);
+    const resource = { kind: 'Service', namespace: 'shop', name: 'front' };
+    const [{ analysis } = expect.unreachable()] = diagnose(record, { alerts: [{ resource }] }).findings;
+    const action = {
+      id: 'workload.set-resources',
+      params: { container: 'app', memoryLimit: '384Mi' },
+      source: 'calculation',
+      risk: 'low',
+    } as const;
+    const context = { cluster: createClusterState(record), guardrails: { ...guardrails, protectedNamespaces: [] } };
+    expect(buildPlan({ ...context, analysis, action, demo: false })).toMatchObject({
+      plan: { toConfirm: [expect.stringContaining('no error shows that its fault causes their failure')] },
+    });
   });
 
   test('explains an alert about the whole namespace', () => {

@@ -1,6 +1,6 @@
 // @module-tag slow
-// Compares whole decisions with those that were recorded before the stages became one function. A difference means that
-// stored settings would decide differently after an upgrade, so do not update the record to make this test pass.
+// Compares whole decisions with recorded ones. A difference means that stored settings would decide differently after an
+// upgrade, so update the record only for an intended change, after you have read each line that differs.
 import { expect, test } from 'vitest';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';

@@ -85,16 +85,21 @@ const revisionAge = defineRule('revision-age', ({ current, earlier }, origin, { 
   return adviseAgainst(`revision ${origin.number} was replaced ${formatAge(seconds)} ago, and may no longer work`);
 });
 
+const unseenMigration =
+  'no database migration was seen, but one that ran elsewhere or logged nothing would stay after this rollback';
+
 function checkOlderImage({ cluster, isFromOwnHistory }: PlanEffect, change: WorkloadChange): Objection[] {
   const origin = findOrigin(change);
   const isOlder = change.containers.some(
     ({ before, after }) =>
       before.image !== after.image && (origin || isFromOwnHistory || isDowngrade(before.image, after.image)),
   );
-  const found = isOlder ? findMigration(cluster, change.workload) : undefined;
-  if (found === undefined) return [];
+  if (!isOlder) return [];
   // Pods of the older version that are ready already work with whatever another workload has migrated.
-  const isTolerated = origin?.availability === 'now' && !found.isOwn;
+  const isOlderReady = origin?.availability === 'now';
+  const found = findMigration(cluster, change.workload);
+  if (found === undefined) return isOlderReady ? [] : reportUnchecked(unseenMigration);
+  const isTolerated = isOlderReady && !found.isOwn;
   return (found.isLikely && !isTolerated ? adviseAgainst : warn)(`${found.message}, and a rollback does not undo that`);
 }
 
@@ -135,7 +140,7 @@ function checkOlderCode({ plan, cluster }: PlanEffect): Objection[] {
   return (plan.action ? listOlderCode(plan.action, plan.target) : []).flatMap((resource) => {
     const view = findAwsView(cluster, resource);
     const found = view && findAwsMigration(view);
-    if (found === undefined) return [];
+    if (found === undefined) return reportUnchecked(unseenMigration);
     return (found.isLikely ? adviseAgainst : warn)(`${found.message}, and a rollback does not undo that`);
   });
 }

@@ -1161,6 +1161,12 @@ export const harms: Harm[] = [
       reverses: bad ? { intent: { message: `it stopped ${name}`, isLikely: true } } : {},
     }),
   ],
+  [
+    'weak-link',
+    'warning',
+    'undoes a change that only its time links to the failure',
+    (name, bad) => ({ objects: workload(name, [serving]), ...scale(3), weakLink: bad ? 'time' : 'symptom' }),
+  ],
   ...(['submitter', 'human', 'earlier'] as const).map(
     (source): Harm => [
       'unknown-effect',

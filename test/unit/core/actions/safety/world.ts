@@ -149,6 +149,7 @@ export interface Scenario {
   source?: ValueSource;
   findings?: PlanInIncident['findings'];
   reverses?: PlanInIncident['plan']['reverses'];
+  weakLink?: PlanInIncident['plan']['weakLink'];
   /** Makes the plan an edit in Git, whose rendering shows these other effects. */
   rendered?: RenderedEffect[];
   /** The log of container `app`, by pod. */
@@ -205,6 +206,7 @@ export function toInput(scenario: Scenario): PlanInIncident | string {
       pattern: cause,
       action: call,
       reverses: scenario.reverses,
+      weakLink: scenario.weakLink,
     },
     cluster,
     findings,

@@ -1,0 +1,17 @@
+import { confirm, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
+
+const objections = {
+  infrastructure: confirm(
+    'the alerting workloads depend on what this plan changes, but no error shows that its fault causes their failure',
+  ),
+  time: warn('nothing but its time links the change that this undoes to the failure, so it may be harmless'),
+  symptom: reportUnchecked(
+    'no error names the change that this undoes, so another fault that began at the same time is not ruled out',
+  ),
+};
+
+/** Tells the approver if the plan rests on a coincidence, which can be right but is not shown by any error. */
+export const weakLink: SafetyRule = {
+  id: 'weak-link',
+  check: ({ plan }) => (plan.weakLink === undefined ? [] : objections[plan.weakLink]),
+};
