@@ -93,7 +93,10 @@ export function describeTopic(session: Session, ref: AwsRef): Promise<Described>
 }
 
 /** Describes a stream. The functions that consume it are related. */
-export async function describeStream({ config, optional, toArn }: Session, { name }: AwsRef): Promise<Described> {
+export async function describeStream(session: Session, { kind, name }: AwsRef): Promise<Described> {
+  const { config, optional, toArn } = session;
+  const streams = await optional('configuration', listAny(session, kind));
+  if (streams && !streams.isPartial && !streams.items.includes(name)) return undefined;
   const arn = toArn('kinesis', `stream/${name}`);
   const consumers = await optional('consumers', listConsumers(config, arn));
   return {
