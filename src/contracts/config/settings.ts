@@ -46,9 +46,9 @@ export const WorkflowSettings = z.strictObject({
   singleApprover: z.boolean().optional(),
   requestsPerMinute: z
     .strictObject({
-      /** The rate limit of each user in local mode. Without `requestsPerMinute`, there is none. */
+      /** The rate limit of each user. Without `requestsPerMinute`, there is none. */
       user: z.int().min(10),
-      /** The rate limit of each webhook in local mode. */
+      /** The rate limit of each webhook. */
       webhook: z.int().min(1),
     })
     .optional(),

@@ -442,6 +442,7 @@ describe('the first screen of an incident that no change caused', () => {
       'clicks',
       /is throttled\nWriteProvisionedThroughputExceeded/,
       calling('clicks'),
+      respond('ListResources', { ResourceDescriptions: [{ Identifier: 'clicks' }] }),
       set('Kinesis', 'WriteProvisionedThroughputExceeded', { StreamName: 'clicks' }, step(0, 700)),
     ],
     [

@@ -17,7 +17,7 @@ import { listItems } from '../../workloads/workload.ts';
 import { formatPod, isCordonedBy, type PlanEffect, type WorkloadChange } from '../effect.ts';
 import { hasRun, isDowngrade } from '../images.ts';
 import { getProvenSeconds, listCurrentPods } from '../revisions.ts';
-import { adviseAgainst, confirm, type Objection, type SafetyRule, warn } from '../rule.ts';
+import { adviseAgainst, confirm, type Objection, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 import { diffSettings, readSettings, type SettingChange } from '../settings.ts';
 
 /** These paths belong to the node, and each node has its own. */
@@ -113,13 +113,21 @@ const ephemeralData: SafetyRule = {
       pod.spec.containers.flatMap((container) => {
         const type = getStoreType(container);
         const volumes = listMounts(pod, container).map(({ volume }) => volume);
-        if (type === undefined || volumes.some(isPersistent) || !hasRun([pod], container.image)) return [];
+        if (volumes.some(isPersistent) || !hasRun([pod], container.image)) return [];
+        const hasEmptyDir = volumes.some((volume) => 'emptyDir' in volume);
+        const { name } = getPodOwner(pod);
+        if (type === undefined)
+          return hasEmptyDir && !expendable.includes(pod)
+            ? reportUnchecked(
+                `whether ${name} needs the files in its emptyDir volume, which is deleted with a pod, is not known`,
+              )
+            : [];
         // An emptyDir outlasts a crash, but the container's own files do not.
         const isIntact = isReady(pod) || hasLostReadiness(pod);
-        if (!isIntact && !volumes.some((volume) => 'emptyDir' in volume)) return [];
+        if (!isIntact && !hasEmptyDir) return [];
         const isServing = type === 'database' && isIntact && !expendable.includes(pod);
         return (isServing ? adviseAgainst : confirm)(
-          `${getPodOwner(pod).name} has no persistent volume, so replacing ${formatPod(pod)} deletes its data`,
+          `${name} has no persistent volume, so replacing ${formatPod(pod)} deletes its data`,
           getPodOwner(pod),
         );
       }),

@@ -118,3 +118,13 @@ test('recreating a ConfigMap changes no setting of its consumers', () => {
   const result = check({ objects, target: toTarget(manifest), action: 'change.recreate', params: { manifest } });
   expect(result).toMatchObject({ refusals: [], warnings: [] });
 });
+
+test('a restart says that the emptyDir of an unknown application was not checked', () => {
+  const container = { volumeMounts: [{ name: 'spool', mountPath: '/spool' }] };
+  const restart = (release: Release) =>
+    check({ objects: workload('web', [{ pods: ['ready', 'ready'], ...release }]), action: 'workload.restart' })
+      .unchecked;
+  const spec = { volumes: [{ name: 'spool', emptyDir: {} }] };
+  expect(restart({ container, spec })).toEqual([expect.stringContaining('emptyDir')]);
+  expect(restart({})).toEqual([]);
+});
