@@ -222,7 +222,7 @@ export function answerLlmFault(input: AgentInput): ScriptedReply | undefined {
   const plan = steps.map((step) => ({ ...step, target: step.target && { ...step.target, namespace } }));
   const readLog = fault.labels
     ? { tool: 'logs', name: Object.values(fault.labels)[0] }
-    : { tool: 'aws_logs', kind: fault.object.kind, name: `${namespace}/${fault.object.name}`, terms: ['partition'] };
+    : { tool: 'aws_logs', kind: fault.object.kind, name: `${namespace}/${fault.object.name}`, filter: 'partition' };
   if (input.turn === 0) return { calls: [readLog, { tool: 'propose', plan }] };
   // The record of an earlier incident can quote the same line, and is no evidence.
   const observations = input.observations.filter(({ type }) => type === 'cluster');

@@ -105,7 +105,8 @@ test('an upgrade keeps a pending request and its emailed link', { timeout: 600_0
   const request = await openRequest(namespace);
   const link = await waitForLink('pending-ada', namespace);
 
-  expect(await upgrade({ maxEvictions: 49 })).toEqual(deployment.outputs);
+  // Only the digest of the options changes, so no resource was replaced.
+  expect(await upgrade({ maxEvictions: 49 })).toEqual({ ...deployment.outputs, OptionsDigest: expect.any(String) });
   expect((await getSettings('guardrails')).document).toMatchObject({ maxEvictions: 49 });
 
   expect(listWrites(namespace)).toEqual([]);
