@@ -34,7 +34,7 @@ export function createRecorder(namespaces?: string[]) {
     throw new MendgateError('Forbidden', 'read-only', '');
   };
   const client: Cluster = {
-    ...{ demo: false, patch: refuse, create: refuse, delete: refuse, evict: refuse },
+    ...{ patch: refuse, create: refuse, delete: refuse, evict: refuse },
     getRedactionKey: async () => state.key,
     list: async (kind, namespace) => select(kind, namespace),
     get: async ({ kind, namespace, name }) => select(kind, namespace, name)[0],

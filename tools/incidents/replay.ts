@@ -97,7 +97,6 @@ function createReplayCluster({ base, evidence, withheldLogs }: Recording): Clust
     );
   };
   return {
-    demo: false,
     async list(kind, namespace) {
       const error = getReadError({ kind });
       if (error) throw error;

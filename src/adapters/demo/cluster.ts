@@ -41,7 +41,8 @@ export function catchUp({ store, clock, timings }: DemoDependencies): { controll
 /** Implements the `Cluster` port of the demo cluster for one identity. */
 export function createDemoClient(deps: DemoDependencies, identity: ClusterIdentity): Cluster {
   return {
-    demo: true,
+    isSimulated: true,
+    listableKinds: [...recordedKinds, 'Pod', 'EndpointSlice', 'Event'],
     list: async (kind, namespace) => {
       const { controller, now } = catchUp(deps);
       return listObjects(createClusterView(controller, now), kind, namespace);

@@ -45,7 +45,6 @@ export function createKubernetesCluster(
     });
 
   return {
-    demo: false,
     toClusterTime(at) {
       const skewSeconds = transport.getClockSkewMs() / 1000;
       return Math.abs(skewSeconds) < clockSkewToleranceSeconds ? at : addSeconds(at, Math.round(skewSeconds));

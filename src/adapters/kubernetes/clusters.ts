@@ -50,7 +50,7 @@ export function createKubernetesClusters(
       const config = configs.find((candidate) => candidate.id === id);
       const connect = config && findConnector(config, connectors);
       if (config === undefined || connect === undefined) throw unknownClusterError(id, configs, connectors);
-      if (config.kind !== 'demo' && config[identity] === undefined)
+      if (config[identity] === undefined)
         throw new MendgateError(
           'Forbidden',
           `cluster ${id}: no ${getIdentityName(identity)} identity is configured`,
@@ -88,8 +88,6 @@ export function createKubernetesClusters(
 
 function findConnector(config: ClusterConfig, connectors: ClusterConnectors) {
   switch (config.kind) {
-    case 'demo':
-      return connectors.demo?.bind(undefined, config);
     case 'kubeconfig':
       return connectors.kubeconfig?.bind(undefined, config);
     case 'in-cluster':

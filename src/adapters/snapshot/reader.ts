@@ -188,7 +188,6 @@ async function readCluster(files: readonly SnapshotFile[], unreadable: EvidenceG
       throw new MendgateError('Unprocessable', 'a snapshot cannot be changed', hint);
     };
     return {
-      demo: false,
       hasLocalLogs: true,
       missingLists: unlisted,
       ...(signals.hasSignals() && { signals }),

@@ -7,7 +7,7 @@ import { Option } from 'commander';
 import type * as z from 'zod';
 import type { RequestQuery } from '../../contracts/api/client.ts';
 import { formatIssues, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { DocumentType, isDemoDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
+import { DocumentType, isSampleDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
 import { FileFormat } from '../../contracts/knowledge/format.ts';
 import { type EmbeddingStatus, FileOptions } from '../../contracts/knowledge/ingestion.ts';
 import { SearchRequest, type SearchResult } from '../../contracts/knowledge/search.ts';
@@ -152,7 +152,7 @@ export const knowledgeCommand = defineCommand({
         await withKnowledge(session, 'read', (client) => {
           async function* readLines() {
             for (const document of await listDocuments(client)) {
-              if (isDemoDocument(document)) continue;
+              if (isSampleDocument(document)) continue;
               const chunks = await client.listAll('list-knowledge-chunks', {
                 params: { document: document.id },
                 query: { include: 'embeddings', limit: pageSize },

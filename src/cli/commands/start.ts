@@ -286,7 +286,7 @@ function printFeatures(
     printLine('  cluster   demo (simulated; no real resources are changed)');
     printLine(`  try next  ${command} demo start config  (find the one harmful change among five)`);
   }
-  for (const cluster of clusters.filter((config) => config.kind !== 'demo'))
+  for (const cluster of clusters)
     printLine(
       `  cluster   ${cluster.id}: ${cluster.executor === undefined ? 'read-only (to execute approved plans, see docs/guides/connect-clusters.md)' : `approved plans run as ${cluster.executor}`}`,
     );

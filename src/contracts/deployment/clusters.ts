@@ -17,7 +17,6 @@ const localOptions = {
 
 /** A cluster and the identities used to access it. An omitted identity is not granted. */
 export const ClusterConfig = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('demo'), id: nonEmptyString }),
   z
     .strictObject({
       kind: z.literal('kubeconfig'),

@@ -1,3 +1,4 @@
+import { simulatedClusterId, toDataset } from '../deployment/simulation.ts';
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
@@ -28,12 +29,12 @@ export const DocumentRef = z.strictObject({
 });
 export type DocumentRef = z.infer<typeof DocumentRef>;
 
-/** Labels the sample documents that the demo loads. */
-export const demoMetadata = { dataset: 'demo' } as const;
+/** Labels the sample documents that come with a simulated cluster. */
+export const sampleMetadata = { dataset: toDataset(true) };
 
-/** Whether a document is one of the demo's samples or the record of a demo incident. */
-export const isDemoDocument = ({ source, metadata }: Pick<DocumentRef, 'source' | 'metadata'>): boolean =>
-  metadata.dataset === demoMetadata.dataset || (source === 'mendgate' && metadata.cluster === 'demo');
+/** Whether a document is a sample. The record of a simulated incident counts as one. */
+export const isSampleDocument = ({ source, metadata }: Pick<DocumentRef, 'source' | 'metadata'>): boolean =>
+  metadata.dataset === sampleMetadata.dataset || (source === 'mendgate' && metadata.cluster === simulatedClusterId);
 
 /** The audience of documents that every project can read. */
 export const sharedAudience = '*';

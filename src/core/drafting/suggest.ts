@@ -24,7 +24,7 @@ import {
   toCitation,
 } from '../incidents/proposals/citations.ts';
 import type { SearchPorts } from '../knowledge/retrieval/search.ts';
-import { getDataset } from '../learning/fixes.ts';
+import { isSimulatedIncident } from '../learning/fixes.ts';
 import type { LlmPorts } from '../llm/client.ts';
 import { listRunbooks } from '../planning/runbooks/store.ts';
 import type { Store } from '../platform/ports/storage.ts';
@@ -165,8 +165,8 @@ async function suggestFromKnowledge(
   const { incident, alerts } = context.details;
   const description = normalizeLine(toLiteral(alerts[0]?.alert.description ?? ''), 300);
   const problem = { alert: toAlertPattern(incident), cause: context.cause?.title, description };
-  const isDemo = getDataset(incident) === 'demo';
-  const topics = (page ? [page] : await findTopics(ports, incident.tenant, { ...problem, isDemo })).filter(
+  const allowsSamples = isSimulatedIncident(incident);
+  const topics = (page ? [page] : await findTopics(ports, incident.tenant, { ...problem, allowsSamples })).filter(
     (topic) => topic === page || (topic.relevance >= context.settings.minRelevance && isAboutCause(topic, context)),
   );
   // If the closest page has no steps, the steps of the next one are for another problem.

@@ -19,8 +19,8 @@ export interface Problem {
   /** The title of the diagnosed cause, if it is known. */
   cause: string | undefined;
   description: string;
-  /** Allows the demo's sample documents as sources. */
-  isDemo?: boolean;
+  /** Allows sample documents as sources. */
+  allowsSamples?: boolean;
 }
 
 const headingShare = 0.4;
@@ -37,7 +37,7 @@ export const isRecord = ({ chunks }: Topic): boolean =>
 export async function findTopics(ports: SearchPorts, tenant: string, problem: Problem): Promise<Topic[]> {
   const query = `${problem.alert}\n${problem.cause ?? problem.description}`;
   const { items } = await searchKnowledge(ports, tenant, {
-    excludeDemo: !problem.isDemo,
+    excludeSamples: !problem.allowsSamples,
     text: query,
     profile: 'planning',
     limit: 10,

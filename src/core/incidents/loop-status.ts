@@ -1,3 +1,4 @@
+import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { LoopStage, LoopStatus } from '../../contracts/api/reflexion.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
@@ -33,10 +34,11 @@ export async function loadLoopStatus(store: Store, tenant: string, id: string, n
     ({ value }) => value,
   );
   const latest = log.findLast(({ event }) => event === 'plan_created')?.subject;
-  const { plan, demo } = proposals.find((proposal) => proposal.id === latest) ?? {};
+  const proposal = proposals.find((item) => item.id === latest);
+  const plan = proposal?.plan;
   const { selfAwareness, learningVelocity } = await readMetrics(
     store,
-    { tenant, dataset: demo ? 'demo' : 'live' },
+    { tenant, dataset: toDataset(proposal && hasSimulationFlag(proposal)) },
     now,
   );
   const { loop, success, requiresHuman } = statusViews[status];

@@ -2,7 +2,7 @@
 
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { foldTitle } from '../../contracts/common/text.ts';
-import { type DocumentRef, getAudience, isDemoDocument, sharedAudience } from '../../contracts/knowledge/document.ts';
+import { type DocumentRef, getAudience, isSampleDocument, sharedAudience } from '../../contracts/knowledge/document.ts';
 import { splitCamelCase } from '../../contracts/knowledge/text.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { listDocuments } from './documents.ts';
@@ -38,7 +38,7 @@ const commonDirectory = /(?:run|play)books?$|^(?:docs?|wiki|alerts?|sops?|pages?
  */
 export async function findAlertPage(
   { store, knowledge }: Pick<Ports, 'store' | 'knowledge'>,
-  { tenant, project, isDemo }: { tenant: string; project?: string | undefined; isDemo: boolean },
+  { tenant, project, allowsSamples }: { tenant: string; project?: string | undefined; allowsSamples: boolean },
   alert: PageKey,
 ): Promise<AlertPage | undefined> {
   const { items, cursor } = await listDocuments(store, tenant, { limit: maxListedDocuments });
@@ -56,7 +56,7 @@ export async function findAlertPage(
   const documents = [...new Map(all.map((document) => [document.id, document])).values()].filter(
     (document) =>
       document.source !== 'mendgate' &&
-      (isDemo || !isDemoDocument(document)) &&
+      (allowsSamples || !isSampleDocument(document)) &&
       (project === undefined || [project, sharedAudience].includes(getAudience(document))),
   );
   const withHeading = hits.filter(({ title }) => title.split(' > ').some((heading) => isNamed(heading, alert.title)));

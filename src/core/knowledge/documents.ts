@@ -1,6 +1,6 @@
 import type { DocumentList, DocumentQuery } from '../../contracts/api/knowledge.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { type DocumentRef, isDemoDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
+import { type DocumentRef, isSampleDocument, type KnowledgeDocument } from '../../contracts/knowledge/document.ts';
 import type { DocumentRecord, KnowledgeMessage, UploadedFile } from '../../contracts/knowledge/ingestion.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
@@ -17,13 +17,13 @@ export async function hasDocuments(store: Pick<Store, 'query'>, tenant: string):
   return (await store.query({ pk: documentPartition(tenant), limit: 1 })).items.length > 0;
 }
 
-/** Whether the tenant has a document that is not the demo's. From then on, lists and searches omit the demo's. */
+/** Whether the tenant has a document that is not a sample. From then on, lists and searches omit the samples. */
 export async function hasOwnDocuments(store: Pick<Store, 'query'>, tenant: string): Promise<boolean> {
-  for await (const { value } of scanDocuments(store, tenant, 10)) if (!isDemoDocument(value.document)) return true;
+  for await (const { value } of scanDocuments(store, tenant, 10)) if (!isSampleDocument(value.document)) return true;
   return false;
 }
 
-/** Reads the records of all documents, including the demo's. */
+/** Reads the records of all documents, including the samples. */
 export async function* scanDocuments(
   store: Pick<Store, 'query'>,
   tenant: string,
@@ -55,7 +55,7 @@ export const toDocumentRef = ({ id, title, path, type, source, metadata, project
 /** Lists documents in ID order, which keeps the documents of one file together. */
 export async function listDocuments(store: Store, tenant: string, query: DocumentQuery): Promise<DocumentList> {
   const items: KnowledgeDocument[] = [];
-  const excludeDemo = await hasOwnDocuments(store, tenant);
+  const excludeSamples = await hasOwnDocuments(store, tenant);
   let after = query.cursor;
   for (let pages = 0; pages < maxPagesPerList; pages++) {
     const page = await store.query({ pk: documentPartition(tenant), limit: 200, ...(after && { after }) });
@@ -64,7 +64,7 @@ export async function listDocuments(store: Store, tenant: string, query: Documen
       for (const {
         value: { document },
       } of parseList(schemas.document, [item])) {
-        if (excludeDemo && isDemoDocument(document)) continue;
+        if (excludeSamples && isSampleDocument(document)) continue;
         const { type = document.type, source = document.source } = query;
         if (document.type === type && document.source === source) items.push(document);
       }

@@ -6,7 +6,7 @@ import { hasExecutableAction } from '../planning/select-findings.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import { describeExhaustion, findExhaustedField, isMemoryLimit, listInsufficientFixes } from './amounts.ts';
-import { getDataset, toProblem } from './fixes.ts';
+import { isSimulatedIncident, toProblem } from './fixes.ts';
 import { loadStrategies } from './memory.ts';
 
 /** The source of the evidence that failed fixes provide. */
@@ -20,10 +20,10 @@ export async function loadExhaustedFixes(
   now: Instant,
 ): Promise<ExhaustedFix[]> {
   const learning = (await settings.read(incident.tenant, 'learning')).value;
-  const demo = getDataset(incident) === 'demo';
+  const isSimulated = isSimulatedIncident(incident);
   // Only a fix that Mendgate can run has a history, and reading one costs three queries.
   const fixes = findings.filter(hasExecutableAction).map(async ({ cause, object }) => {
-    const strategies = await loadStrategies(store, toProblem({ ...incident, demo }, cause.id, object));
+    const strategies = await loadStrategies(store, toProblem({ ...incident, isSimulated }, cause.id, object));
     const field = findExhaustedField(listInsufficientFixes(strategies, learning, now));
     return field ? [{ cause: cause.id, object, ...field }] : [];
   });

@@ -1,3 +1,4 @@
+import { hasSimulationFlag, simulatedClusterId, toDataset } from '../../contracts/deployment/simulation.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
@@ -15,19 +16,22 @@ import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { hashJson } from '../platform/store/hash.ts';
 import { isFromLlm, isFromUserRule } from '../policy/facts.ts';
 
-/** Returns the history that an incident may draw on. AWS resources are real, whichever webhook reported them. */
-export const getDataset = ({ cluster, resource }: Pick<Incident, 'cluster' | 'resource'>): Dataset =>
-  cluster === 'demo' && !(resource && isAwsResource(resource)) ? 'demo' : 'live';
+/** Whether an incident is about a simulated cluster. AWS resources are real, whichever webhook reported them. */
+export const isSimulatedIncident = ({ cluster, resource }: Pick<Incident, 'cluster' | 'resource'>): boolean =>
+  cluster === simulatedClusterId && !(resource && isAwsResource(resource));
 
-/** Identifies a cause on a resource. The demo cluster has its own history. */
+/** Returns the history that an incident may draw on. */
+export const getDataset = (incident: Incident): Dataset => toDataset(isSimulatedIncident(incident));
+
+/** Identifies a cause on a resource. A simulated cluster has its own history. */
 export function toProblem(
-  { tenant, cluster, demo }: Pick<Proposal, 'tenant' | 'cluster' | 'demo'>,
+  { tenant, cluster, isSimulated }: Pick<Proposal, 'tenant' | 'cluster'> & { isSimulated: boolean | undefined },
   cause: string,
   resource: Resource,
 ): Problem {
   return {
     tenant,
-    dataset: demo ? 'demo' : 'live',
+    dataset: toDataset(isSimulated),
     cause,
     cluster: formatAwsLocation(resource) ?? cluster ?? '',
     resource,
@@ -37,12 +41,12 @@ export function toProblem(
 /** Returns the problem that a proposal is meant to fix. */
 export function getProblem(proposal: Proposal): Problem {
   const { runbook, pattern, preconditions, target } = proposal.plan;
-  if (runbook === undefined) return toProblem(proposal, pattern, preconditions[0]?.object ?? target);
+  if (runbook === undefined) return toProblem({ ...proposal, isSimulated: hasSimulationFlag(proposal) }, pattern, preconditions[0]?.object ?? target);
   // Without a diagnosed cause, a runbook's history is kept under its own name.
   const { causes } = runbook.variables;
   const [cause = pattern] = Array.isArray(causes) ? causes : [];
-  // Policy treats every runbook as real, but an outage of the demo cluster must not count as one.
-  return toProblem({ ...proposal, demo: proposal.cluster === 'demo' }, String(cause), target);
+  // Policy treats every runbook as real, but a simulated outage must not count as one.
+  return toProblem({ ...proposal, isSimulated: proposal.cluster === simulatedClusterId }, String(cause), target);
 }
 
 /** Returns the name of the strategy that a plan uses. A new version of a runbook inherits neither record nor autonomy. */

@@ -39,7 +39,7 @@ const formatValue = (value: unknown): string =>
 
 /** Describes a human's fix as an episode. */
 export function toManualEpisode(
-  incident: Incident & { demo: boolean },
+  incident: Incident & { isSimulated: boolean | undefined },
   { cause, object }: AnalysisResult,
   changes: FieldChange[],
   now: Instant,

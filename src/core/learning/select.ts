@@ -20,8 +20,8 @@ type SelectionPorts = Pick<Ports, 'store' | 'settings'>;
 
 /** Selects the plan with the best strategy for a finding. Fixes that worked on the resource before are candidates too. */
 export async function selectBestPlan(ports: SelectionPorts, options: SelectOptions & Selection): Promise<SelectResult> {
-  const { incident, finding, demo, chosen } = options;
-  const problem = toProblem({ ...incident, demo }, finding.analysis.cause.id, finding.analysis.object);
+  const { incident, finding, isSimulated, chosen } = options;
+  const problem = toProblem({ ...incident, isSimulated }, finding.analysis.cause.id, finding.analysis.object);
   const history = await loadHistory(ports, problem, options);
   const isFromRules = getOrigin(finding.analysis) === 'rules';
   const canRecall = isFromRules && chosen?.inputs === undefined;

@@ -1,3 +1,4 @@
+import { simulationNote } from '../../contracts/deployment/simulation.ts';
 import { hasRawParams, isRevertAction } from '../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import { Json } from '../../contracts/common/json.ts';
@@ -54,7 +55,7 @@ export interface BuildPlanOptions {
   sources?: ValueSources | undefined;
   cluster: ClusterState;
   guardrails: Guardrails;
-  demo: boolean;
+  isSimulated?: boolean | undefined;
   /** Set if a runbook or an API caller names the action, so that it need not follow from the cause. */
   chosenBy?: 'runbook' | 'submitter' | 'editor';
   /** Other objects that must recover. */
@@ -198,7 +199,7 @@ function assemblePlan(
     rootCause: cause.title,
     evidence: analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line })),
     solution: sentences.filter((item) => item !== undefined).join(' '),
-    basis: describeBasis(analysis, manager, options.demo),
+    basis: describeBasis(analysis, manager, options.isSimulated),
     confidence: estimateConfidence({
       diagnosis: suspect?.confidence ?? analysis.confidence,
       cause: suspect ? undefined : analysis.analyzer,
@@ -304,12 +305,12 @@ function describeStepRollback(step: PlanStep): string {
 }
 
 /** Says what a plan's diagnosis is based on. */
-export function describeBasis(analysis: AnalysisResult, manager: ResourceManager | undefined, demo: boolean): string {
+export function describeBasis(analysis: AnalysisResult, manager?: ResourceManager, isSimulated = false): string {
   const notes = [
     getOrigin(analysis) === 'llm'
       ? "LLM-generated; the confidence starts from the model's own estimate"
       : `rule-based: ${analysis.analyzer}`,
-    ...(demo ? ['demo cluster'] : []),
+    ...(isSimulated ? [simulationNote] : []),
     ...(manager === undefined ? [] : [`managed by ${manager.name}`]),
   ];
   return notes.join('; ');

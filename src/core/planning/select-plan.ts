@@ -43,7 +43,7 @@ export interface SelectOptions {
   built?: BuiltPlans | undefined;
   /** Reorders the viable plans. It can add plans, and says why it leaves any out. */
   rank?: (plans: Plan[]) => BuiltPlans;
-  demo: boolean;
+  isSimulated?: boolean | undefined;
   /** Set if the result is only offered beside another plan. */
   isAlternative?: boolean;
 }
@@ -74,7 +74,7 @@ export function selectPlan(options: SelectOptions): SelectResult {
 }
 
 /** Builds a plan for each of a finding's actions, in order. */
-function buildPlans({ finding, findings, chosen, cluster, guardrails, demo }: SelectOptions): BuiltPlans {
+function buildPlans({ finding, findings, chosen, cluster, guardrails, isSimulated }: SelectOptions): BuiltPlans {
   const plans: Plan[] = [];
   const refusals: string[] = [];
   const unsafe: string[] = [];
@@ -87,7 +87,7 @@ function buildPlans({ finding, findings, chosen, cluster, guardrails, demo }: Se
   // The rules do not recommend a plan that the check advises against. A model or a user can still ask for it.
   const isWanted = ({ id }: ActionCall) => getOrigin(analysis) === 'llm' || id === chosen?.action;
   for (const call of calls) {
-    const result = buildPlan({ ...call, analysis, affected, otherFaults, cluster, guardrails, demo, findings });
+    const result = buildPlan({ ...call, analysis, affected, otherFaults, cluster, guardrails, isSimulated, findings });
     if ('refused' in result) {
       refusals.push(result.refused);
       if (result.unsafe) unsafe.push(`"${result.unsafe}" is not offered, because ${result.refused}.`);

@@ -114,7 +114,7 @@ function askAboutIntent({ object }: Suspect, intent: Intent): SuggestedAction {
 function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAction {
   const { analysis, cluster } = context;
   const { id, params, target = analysis.object } = action;
-  const result = buildPlan({ ...context, action, demo: false });
+  const result = buildPlan({ ...context, action });
   const advice = analysis.recommendations?.find((item) => item.id === id)?.message ?? findAction(id)?.title ?? id;
   if ('plan' in result) {
     const { risk } = result.plan.action;

@@ -1,3 +1,4 @@
+import { simulationFlag, toSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import { LRUCache } from 'lru-cache';
 import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
@@ -16,7 +17,7 @@ export const conditionVariables = {
     steps: 'int',
     irreversible: 'bool',
   },
-  target: { cluster: 'string', namespace: 'string', demo: 'bool' },
+  target: { cluster: 'string', namespace: 'string', [simulationFlag]: 'bool' },
 };
 
 const compiled = new LRUCache<string, Predicate>({
@@ -39,12 +40,12 @@ export const matchesCondition = (source: string, facts: PolicyFacts): boolean =>
 
 function toVariables(facts: PolicyFacts) {
   const { severity, action, cause, risk, origin = 'rules', confidence, irreversible = false } = facts;
-  const { workloads, replicas = 0, steps = 1, cluster = '', namespace = '', demo } = facts;
+  const { workloads, replicas = 0, steps = 1, cluster = '', namespace = '', isSimulated } = facts;
   const size = { workloads: BigInt(workloads), replicas: BigInt(replicas), steps: BigInt(steps) };
   return {
     incident: { severity },
     plan: { action, cause, risk, origin, confidence, irreversible, ...size },
-    target: { cluster, namespace, demo },
+    target: { cluster, namespace, ...toSimulationFlag(isSimulated) },
   };
 }
 
@@ -56,14 +57,14 @@ function toVariables(facts: PolicyFacts) {
  */
 export function matchesWithoutChosenFacts(source: string, facts: PolicyFacts): boolean | undefined {
   const variables = toVariables(facts);
-  const { chosen, demo } = facts;
+  const { chosen, isSimulated } = facts;
   try {
     const condition = compileCondition(source);
     if (chosen && condition.testsPresence) return undefined;
     return condition.test({
       ...variables,
       ...(chosen && { incident: {} }),
-      ...(chosen?.hasChosenTarget && { target: { demo } }),
+      ...(chosen?.hasChosenTarget && { target: toSimulationFlag(isSimulated) }),
     });
   } catch {
     return undefined;

@@ -1,3 +1,4 @@
+import { hasSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
@@ -31,7 +32,7 @@ export interface PolicyFacts {
   namespace?: string;
   /** Other namespaces that the steps change. */
   otherNamespaces?: readonly string[];
-  demo: boolean;
+  isSimulated?: boolean | undefined;
   confidence: number;
   workloads: number;
   replicas?: number;
@@ -74,7 +75,7 @@ export const isFromLlm = (plan: Plan): boolean =>
 export function buildPolicyFacts(input: {
   plan: Plan;
   cluster?: string | undefined;
-  demo: boolean;
+  isSimulated?: boolean | undefined;
   bandOverride?: Incident['bandOverride'];
   hasSuppliedInputs?: boolean | undefined;
   chosen?: ChosenFacts | undefined;
@@ -82,7 +83,7 @@ export function buildPolicyFacts(input: {
   /** Undefined if no dry run was attempted, in which case the rollback is also unverified. */
   dryRun: (Pick<DryRunResult, 'ok'> & { rollback: Pick<DryRunResult['rollback'], 'ok'> }) | undefined;
 }): PolicyFacts {
-  const { plan, demo, severity, dryRun } = input;
+  const { plan, isSimulated, severity, dryRun } = input;
   const isLlmPlan = isFromLlm(plan);
   const effects = listEffects(plan);
   const namespaces = effects.flatMap(({ resource }) => resource.namespace ?? []);
@@ -106,7 +107,7 @@ export function buildPolicyFacts(input: {
     cluster: formatAwsLocation(plan.target) ?? input.cluster,
     ...(plan.target.namespace !== undefined && { namespace: plan.target.namespace }),
     otherNamespaces: [...new Set(namespaces)].filter((namespace) => namespace !== plan.target.namespace),
-    demo,
+    isSimulated,
     // A model or submitter must not be able to select a more lenient band with its confidence.
     confidence: isLlmPlan || plan.origin === 'external' ? 0 : plan.confidence,
     workloads: plan.blastRadius.workloads,
@@ -138,7 +139,7 @@ export const getProposalFacts = ({
   buildPolicyFacts({
     plan: proposal.value.plan,
     cluster: proposal.value.cluster,
-    demo: proposal.value.demo,
+    isSimulated: hasSimulationFlag(proposal.value),
     severity: incident.value.triage?.severity,
     bandOverride: incident.value.bandOverride,
     hasSuppliedInputs: proposal.value.hasSuppliedInputs,

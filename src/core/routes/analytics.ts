@@ -1,3 +1,4 @@
+import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import { median } from 'simple-statistics';
 import type { EpisodeQuery, StrategyView } from '../../contracts/api/analytics.ts';
 import type { Instant } from '../../contracts/common/time.ts';
@@ -63,7 +64,7 @@ export const analyticsHandlers = defineHandlers('analytics', {
   },
 });
 
-const getDefaultDataset = (site: Ports['site']): Dataset => (site.getConfig().demo ? 'demo' : 'live');
+const getDefaultDataset = (site: Ports['site']): Dataset => toDataset(hasSimulationFlag(site.getConfig()));
 
 const matchesFilter = (value: string | undefined, filter: string | undefined): boolean =>
   filter === undefined || value === filter;

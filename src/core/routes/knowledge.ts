@@ -1,3 +1,4 @@
+import { toDataset } from '../../contracts/deployment/simulation.ts';
 import { listDocuments, requestRemoval } from '../knowledge/documents.ts';
 import { getEmbeddingStatus, requestEmbedding } from '../knowledge/ingestion/embedding.ts';
 import { encodeChunk } from '../knowledge/ingestion/export-format.ts';
@@ -97,9 +98,9 @@ export const knowledgeHandlers = defineHandlers('knowledge', {
   'get-knowledge-graph': async ({ store }, { user, query }) => {
     const { cause, dataset } = query;
     const { tenant } = user;
-    const isDemo = dataset === undefined && (await listSolutions(store, { tenant, dataset: 'live' })).length === 0;
+    const isSimulated = dataset === undefined && (await listSolutions(store, { tenant, dataset: 'live' })).length === 0;
     return ok({
-      solutions: await listSolutions(store, { tenant, cause, dataset: dataset ?? (isDemo ? 'demo' : 'live') }),
+      solutions: await listSolutions(store, { tenant, cause, dataset: dataset ?? toDataset(isSimulated) }),
     });
   },
   'get-knowledge-embeddings': async (ports, { user }) => ok(await getEmbeddingStatus(ports, user.tenant)),

@@ -1,3 +1,4 @@
+import { Dataset } from '../../contracts/learning/episode.ts';
 import { loadLoopStatus } from '../incidents/loop-status.ts';
 import {
   listAutonomy,
@@ -32,7 +33,7 @@ export const reflexionHandlers = defineHandlers('reflexion', {
   },
   'list-autonomy': async ({ store }, { user, query }) => {
     const { dataset } = query;
-    const datasets = dataset === undefined ? (['live', 'demo'] as const) : [dataset];
+    const datasets = dataset === undefined ? Dataset.options : [dataset];
     const lists = await Promise.all(datasets.map((item) => listAutonomy(store, user.tenant, item)));
     return ok({ items: lists.flat(), cursor: null });
   },

@@ -1,7 +1,6 @@
 import { channelHandlers, slackHandlers, slackLinkHandlers } from './channels.ts';
 import { clusterHandlers } from './clusters.ts';
 import { connectionHandlers } from './connections.ts';
-import { demoHandlers } from './demo.ts';
 import { diagnosisHandlers } from './diagnoses.ts';
 import { evidenceSourceHandlers, evidenceTestHandlers } from './evidence-sources.ts';
 import { generalHandlers } from './general.ts';
@@ -17,7 +16,7 @@ import { submissionHandlers } from './submissions.ts';
 import { configHandlers, healthHandlers, openApiHandlers } from './system.ts';
 import { webhookHandlers } from './webhooks.ts';
 
-/** All route handlers. A test checks them against the route table. */
+/** All route handlers of the core. */
 export const routeGroups = [
   ...generalHandlers,
   receiveWebhookHandlers,
@@ -39,7 +38,6 @@ export const routeGroups = [
   repositoryTestHandlers,
   clusterHandlers,
   sessionHandlers,
-  demoHandlers,
   llmModelHandlers,
   serviceFixHandlers,
   submissionHandlers,

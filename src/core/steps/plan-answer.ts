@@ -121,7 +121,7 @@ async function draftPlan(
     cluster,
     guardrails,
     now,
-    demo: reader.demo,
+    isSimulated: reader.isSimulated,
   });
   if ('refused' in draft) return draft;
   const foreign = await findForeignTarget(store, draft.proposal);

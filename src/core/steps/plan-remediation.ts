@@ -138,7 +138,7 @@ async function draftProposals(
     const draft = drafts.get(findRecord(finding))?.draft;
     return draft !== undefined && 'refused' in draft;
   };
-  const common = { incident, guardrails, now, demo: reader.demo, attempt: state.followUp?.attempt ?? 1 };
+  const common = { incident, guardrails, now, isSimulated: reader.isSimulated, attempt: state.followUp?.attempt ?? 1 };
   const { maxAttempts } = (await ports.settings.read(tenant, 'workflow')).value;
   const relevant = await selectOwnFindings(ports.store, incident, selectRelevantFindings(incident));
   const recommended = findRecommended(relevant);

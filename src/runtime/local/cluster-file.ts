@@ -20,7 +20,7 @@ const evidenceOptions = {
     .never('replace it with evidence: [{ type: prometheus, url: URL, credentialFile: TOKEN_FILE }]')
     .optional(),
 };
-const [, Kubeconfig, InCluster] = ClusterConfig.options;
+const [Kubeconfig, InCluster] = ClusterConfig.options;
 const ListedCluster = z.discriminatedUnion('kind', [
   Kubeconfig.safeExtend(evidenceOptions),
   InCluster.safeExtend(evidenceOptions),

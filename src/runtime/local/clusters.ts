@@ -1,3 +1,4 @@
+import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import { readFileSync } from 'node:fs';
 import type { DemoCluster } from '../../adapters/demo/index.ts';
 import { createClusterSources } from '../../adapters/evidence/client.ts';
@@ -56,10 +57,10 @@ export function createLocalClusters(demo: DemoCluster | undefined, configs: read
   const kubeconfigClusters = createKubeconfigClusters(configs);
   return {
     async open(id, identity, context) {
-      if (id === 'demo' && demo !== undefined) return demo.cluster(identity);
+      if (id === simulatedClusterId && demo !== undefined) return demo.cluster(identity);
       const config = configs.find((candidate) => candidate.id === id);
       if (config === undefined) {
-        const clusterIds = [...(demo ? ['demo'] : []), ...configs.map((candidate) => candidate.id)];
+        const clusterIds = [...(demo ? [simulatedClusterId] : []), ...configs.map((candidate) => candidate.id)];
         throw new MendgateError(
           'NotFound',
           // List the clusters in the message, because the incident records the message but not the hint.
@@ -74,12 +75,12 @@ export function createLocalClusters(demo: DemoCluster | undefined, configs: read
 
 /** Describes the clusters of a local server for its users. */
 export function describeClusters(hasDemo: boolean, configs: readonly ClusterConfig[]): ClusterInfo[] {
-  const all: readonly ClusterConfig[] = hasDemo ? [...configs, { kind: 'demo', id: 'demo' }] : configs;
-  return all.map((config) => ({
+  const configured = configs.map((config) => ({
     id: config.id,
     ...('namespaces' in config && { namespaces: config.namespaces }),
-    identities: clusterIdentities.filter((identity) => config.kind === 'demo' || config[identity] !== undefined),
+    identities: clusterIdentities.filter((identity) => config[identity] !== undefined),
   }));
+  return hasDemo ? [...configured, { id: simulatedClusterId, identities: [...clusterIdentities] }] : configured;
 }
 
 /** Throws if a kubeconfig cannot be read or lacks a context. It does not contact the clusters. */

@@ -38,7 +38,7 @@ export async function buildOfflinePlans(options: {
   config: DefaultConfig;
 }): Promise<OfflinePlans> {
   const { cluster, at, records, findings, config } = options;
-  const demo = 'demo' in cluster && cluster.demo;
+  const isSimulated = 'isSimulated' in cluster && cluster.isSimulated;
   const policyVersion = { document: 'policy', version: 0, sha256: hashJson(config.policy as Json) };
   const plans: OfflinePlans['plans'] = [];
   const unplanned: OfflinePlans['unplanned'] = [];
@@ -57,7 +57,7 @@ export async function buildOfflinePlans(options: {
       unplanned.push({ object, reason: state.message });
       continue;
     }
-    const draft = selectPlan({ finding: record, findings, cluster: state, guardrails: config.guardrails, demo });
+    const draft = selectPlan({ finding: record, findings, cluster: state, guardrails: config.guardrails, isSimulated });
     if ('refused' in draft) {
       unplanned.push({ object, reason: draft.refused });
       continue;
@@ -69,7 +69,7 @@ export async function buildOfflinePlans(options: {
       incomplete.push(plan);
       continue;
     }
-    const facts = buildPolicyFacts({ plan, demo, severity: undefined, dryRun: assumedDryRun });
+    const facts = buildPolicyFacts({ plan, isSimulated, severity: undefined, dryRun: assumedDryRun });
     plans.push({ plan, policy: evaluatePolicy(config.policy, facts, policyVersion) });
   }
   for (const finding of splitFindings(findings)) {

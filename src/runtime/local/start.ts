@@ -55,7 +55,7 @@ import { openSteadyClock } from './clock/steady-clock.ts';
 import type { LocalCluster } from './cluster-file.ts';
 import { createLocalClusters, describeClusters, listClusterSources } from './clusters.ts';
 import { composeServer } from './compose.ts';
-import { openDemoMonitor, removeDemoKnowledge, runDemo } from './demo.ts';
+import { openDemoMonitor, removeDemoKnowledge, runDemo } from './demo/run.ts';
 import { startDiskMonitor } from './disk-monitor.ts';
 import { createMailerFactory, type EmailOptions } from './email.ts';
 import { limitHeapGrowth } from './heap.ts';
@@ -249,7 +249,6 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
         findPendingWrite: pendingWrites.find,
         ...(sso && { sso }),
         ...(hasEmail && { sendSignInEmail: createSignInMailer(email, onError) }),
-        ...(monitor && { startDemo: monitor.start }),
       },
       email,
       config,
@@ -291,7 +290,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       if (!onlyRemediations) await requestEmbedding(ports, tenant).catch((error) => onError('embedding', error));
     });
     const metrics = { telemetry, token: metricsToken, isExposed: url !== undefined || network.isExposed };
-    const server = await startHttpServer(ports, options.port, onError, sockets, network, metrics);
+    const server = await startHttpServer(ports, options.port, onError, sockets, network, metrics, monitor);
     // Links in notifications need a base URL. Default to the listen address.
     siteInfo = { url: server.address, ...siteInfo };
     // Closes after the jobs have finished, so that alerts and the kill switch are accepted until then.

@@ -48,7 +48,7 @@ test("assumes the identity's role to access an EKS cluster", async () => {
     { role: `${roles}executor`, name: 'proposal-1', source: 'ada' },
     { role: `${roles}executor`, name: 'proposal-1', source: 'ada' },
   ]);
-  expect([sameRegion.demo, otherRegion.demo]).toEqual([false, false]);
+  expect([sameRegion.isSimulated, otherRegion.isSimulated]).toEqual([undefined, undefined]);
   const listError = await captureError(sameRegion.list('Pod'));
   expect([listError.code, listError.hint]).toEqual([
     'Unavailable',

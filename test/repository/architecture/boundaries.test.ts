@@ -140,6 +140,13 @@ test('all imports respect the module boundaries', () => {
   expect(files.flatMap((path) => findViolations(path, readText(path)))).toEqual([]);
 });
 
+// The demo is a set of adapters and their configuration. The core knows only whether a cluster is simulated.
+test('the core does not mention the demo', () => {
+  const mentionsDemo = (text: string) => /(?:(?<![a-z])demo|Demo|DEMO)s?(?![a-z])/.test(text);
+  expect(['isDemo', 'demo_started', "'demo'", 'demoted'].map(mentionsDemo)).toEqual([true, true, true, false]);
+  expect(listFiles('src/core/**/*.ts').filter((path) => mentionsDemo(readText(path)))).toEqual([]);
+});
+
 test.each([
   ['src/core/unlisted/a.ts', ''],
   ['src/contracts/a.ts', "import type { Ports } from '../core/platform/ports/ports.ts';"],

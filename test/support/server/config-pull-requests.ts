@@ -65,7 +65,7 @@ export async function planConfigFix(fault: ConfigFault, { provider = 'github', s
   const mappings = [{ cluster: 'demo', namespace: 'shop', path: 'shop', valueFiles }];
   const body = { provider, url: host.url, token, mappings };
   await server.send('POST', '/api/v1/repositories/deploy', { as: 'owner', body });
-  const client = { demo: false, get: async () => live, list: async () => [] };
+  const client = { get: async () => live, list: async () => [] };
   const ports = {
     ...server.ports,
     clusters: { ...server.ports.clusters, open: async () => client },

@@ -29,7 +29,7 @@ function extend(client: Cluster, { objects = [], edit, logs = {}, isDemo = true 
   const select = (kind: string) => objects.filter((object) => object.kind === kind);
   return {
     ...client,
-    demo: isDemo,
+    ...(!isDemo && { isSimulated: false, listableKinds: undefined }),
     async list(kind, ...rest) {
       const own = ['Node', 'ConfigMap', 'Ingress'].includes(kind) ? [] : await client.list(kind, ...rest);
       return [...own.map((object) => ({ ...object, ...edit?.(object) })), ...select(kind)];

@@ -4,7 +4,7 @@ import { createDemoMonitor, type DemoMonitor } from '../../../src/adapters/demo/
 import { Problem } from '../../../src/contracts/common/errors.ts';
 import type { ApprovalRequest } from '../../../src/contracts/remediation/remediation.ts';
 import { formatApprovalName } from '../../../src/core/approvals/requests.ts';
-import { recordDemoChanges } from '../../../src/runtime/local/demo.ts';
+import { recordDemoChanges } from '../../../src/runtime/local/demo/run.ts';
 import { startHttpServer } from '../../../src/runtime/local/http/server.ts';
 import {
   createTestServer,
@@ -54,9 +54,8 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
     send: (payload) => deliver(payload),
     recordChanges: () => recordDemoChanges(server.ports),
   });
-  server.ports.site.startDemo = monitor.start;
   const metrics = server.telemetry && { telemetry: server.telemetry, isExposed: false };
-  const httpServer = await startHttpServer(server.ports, 0, onError, server.sockets, undefined, metrics);
+  const httpServer = await startHttpServer(server.ports, 0, onError, server.sockets, undefined, metrics, monitor);
   let stopped: Promise<void> | undefined;
   const stop = () => (stopped ??= httpServer.close());
   onTestFinished(stop);

@@ -112,7 +112,7 @@ export function assertValidPolicy(policy: Policy): void {
 /** Warns if a policy approves plans whose action, cause, cluster and namespace none of its conditions can have named. */
 export function warnOfBroadApproval(policy: Policy): string[] {
   const names = { action: '?', cause: '?', cluster: '?', namespace: '?' };
-  const usual = { ...names, demo: false, workloads: 1, replicas: 2, hasRollback: true, dryRunPassed: true };
+  const usual = { ...names, workloads: 1, replicas: 2, hasRollback: true, dryRunPassed: true };
   const samples = Severity.options.flatMap((severity) =>
     [0.85, 1].map((confidence) => ({ ...usual, severity, confidence })),
   );

@@ -28,7 +28,7 @@ export const getAddressCheckLimit = ({ maxAddressChecks = 6 }: DiagnosisSettings
 /**
  * Checks the addresses that some workloads are configured to call, all at once. Logs only decide which come first.
  *
- * @returns The same record if there is nothing to check, or if the cluster is a snapshot or the demo.
+ * @returns The same record if there is nothing to check, or if the cluster has no address prober.
  */
 export async function addAddressChecks(
   { cluster: { addressProber }, settings }: { cluster: Pick<Cluster, 'addressProber'>; settings: DiagnosisSettings },

@@ -27,7 +27,7 @@ import { sanitizeObject, sanitizeSignals } from './sanitize.ts';
 /** Converts an error to an evidence gap reason: a stable prefix, followed by the redacted message where useful. */
 export function toGapReason(error: unknown): string {
   const message = redactText(error instanceof Error ? error.message : String(error)).slice(0, 200);
-  // Snapshots and the demo cluster use these messages for data they do not have.
+  // Snapshots and simulated clusters use these messages for data they do not have.
   const uncollected = /\bnot (in the snapshot|simulated)\b/.exec(message);
   if (uncollected !== null) return uncollected[0];
   if (!(error instanceof MendgateError)) return `failed: ${message}`;

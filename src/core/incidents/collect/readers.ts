@@ -31,7 +31,7 @@ import { alarmDescriptionHint } from '../unlocated.ts';
 
 /** Reads one kind of target. `diagnosis/graph/graph.ts` interprets what it collects. */
 export interface TargetReader {
-  demo: boolean;
+  isSimulated?: boolean | undefined;
   /**
    * Collects the evidence for a new diagnosis.
    *
@@ -73,7 +73,6 @@ export const openResource = async (ports: ResourcePorts, incident: Incident, opt
 function openService(ports: TargetPorts, incident: Incident, { at }: ReadOptions): TargetReader | undefined {
   if (incident.source !== 'probe') return undefined;
   return {
-    demo: false,
     collect: () => collectProbeEvidence(ports, incident),
     readLive: async () =>
       createClusterState({ schema: 'mendgate.cluster-state/1', source: requireCluster(incident), at, reads: [] }),
@@ -90,7 +89,6 @@ function openAwsResource(
   // Once an alarm has led to a cluster, its plans are made there.
   if (cluster !== undefined && namespace !== undefined && leadsToCluster(resource)) return undefined;
   return {
-    demo: false,
     async collect() {
       const stored = await loadItems(store, schemas.alert, incidentPartition(tenant, id), prefixes.alert);
       const alerts = stored.map(({ value }) => value.alert);
@@ -116,7 +114,7 @@ async function openCluster(
   const { tenant, project } = incident;
   const client = await ports.clusters.open(source, 'reader', { session });
   return {
-    demo: client.demo,
+    isSimulated: client.isSimulated,
     async collect(scope, { budgets = 1, rules = [], alerting } = {}) {
       const shared = shareLists(client, getScopeNamespace(scope));
       const refresh = createRefresh?.(shared);
@@ -165,9 +163,9 @@ function shareLists(client: Cluster, scope: string | undefined): Cluster {
   return {
     ...client,
     list: (kind, namespace, options) => lists.get(toKey(kind, namespace)) ?? remember(kind, namespace, options),
-    // The demo cluster refuses `list` for kinds that it does not simulate, while its history has none of them.
+    // If `list` refuses some kinds, it cannot stand in for `listObjects`, which finds no objects of those kinds.
     ...(listObjects &&
-      !client.demo && {
+      !client.listableKinds && {
         async listObjects(type, query) {
           const { namespace, name } = query;
           const kind = [...collectedKinds].find((item) => item === type.kind && kinds[item].group === type.group);

@@ -16,7 +16,7 @@ import { maySendLogs } from '../../knowledge/log-documents.ts';
 import { joinSections } from '../../knowledge/page.ts';
 import { searchKnowledge } from '../../knowledge/retrieval/search.ts';
 import { measurePhraseOverlap } from '../../knowledge/retrieval/wording.ts';
-import { getDataset } from '../../learning/fixes.ts';
+import { isSimulatedIncident } from '../../learning/fixes.ts';
 import { omitLogQuotes } from '../../llm/without-logs.ts';
 import { keepFirst } from '../../platform/common/keep-first.ts';
 import { redactText } from '../../platform/common/redaction.ts';
@@ -74,8 +74,8 @@ export async function retrieveCitations(
   const withholdsLogs = diagnosis !== undefined && !(await maySendLogs(ports.settings, tenant));
   const subject = withholdsLogs ? { ...incident, diagnosis: omitLogQuotes(diagnosis) } : incident;
   const query = (selected: Finding['cause'][]) => buildQuery(subject, alerts, selected);
-  const excludeDemo = getDataset(incident) === 'live';
-  const search = (request: SearchRequest) => searchKnowledge(ports, tenant, { ...request, excludeDemo });
+  const excludeSamples = !isSimulatedIncident(incident);
+  const search = (request: SearchRequest) => searchKnowledge(ports, tenant, { ...request, excludeSamples });
   const [found, triage, similar, ...planning] = await Promise.all([
     findIncidentPage(ports, incident, alerts),
     search({ text: query(causes), profile: 'triage' }),
@@ -127,7 +127,7 @@ export const findIncidentPage = (
 ): Promise<AlertPage | undefined> =>
   findAlertPage(
     ports,
-    { tenant: incident.tenant, project: incident.project, isDemo: getDataset(incident) === 'demo' },
+    { tenant: incident.tenant, project: incident.project, allowsSamples: isSimulatedIncident(incident) },
     { title: redactText(incident.title), runbookUrl: findRunbookUrl(incident, alerts) },
   );
 

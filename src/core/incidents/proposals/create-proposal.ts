@@ -1,3 +1,4 @@
+import { toSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
@@ -21,13 +22,13 @@ export interface ProposalOptions {
 /** A proposal that is yet to be stored, or the reason that none is possible. */
 export type DraftResult = { proposal: Proposal } | { refused: string };
 
-type Content = Pick<Proposal, 'plan' | 'demo'> &
+type Content = { plan: Plan; isSimulated: boolean | undefined } &
   Partial<Pick<Proposal, 'alternatives' | 'submission' | 'edit' | 'hasSuppliedInputs' | 'inputError'>>;
 
 /** Creates the proposal for a plan from any source. It has no dry run, policy decision or approval yet. */
 export function createProposal(options: ProposalOptions, content: Content): Proposal {
   const { incident, remediation, attempt = 1, alternative = 0, now } = options;
-  const { demo, alternatives, submission, edit, hasSuppliedInputs, inputError } = content;
+  const { isSimulated, alternatives, submission, edit, hasSuppliedInputs, inputError } = content;
   const plan = escapeDescriptions(content.plan);
   return {
     id: deriveId(remediation, attempt, alternative),
@@ -41,7 +42,7 @@ export function createProposal(options: ProposalOptions, content: Content): Prop
     alternative,
     plan,
     planHash: computePlanHash(plan),
-    demo,
+    ...toSimulationFlag(isSimulated),
     alternatives,
     submission,
     askedBy: isFromLlm(plan) ? incident.askedBy : undefined,

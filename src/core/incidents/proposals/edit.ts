@@ -1,3 +1,4 @@
+import { hasSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
@@ -63,7 +64,7 @@ function toNextProposal(source: Proposal, { incident, proposal, now }: Revision,
   const planned = { ...incident, cluster: source.cluster, alertRevision: source.alertRevision };
   return createProposal(
     { incident: planned, remediation, attempt, alternative: alternative + 1, now },
-    { ...source, inputError: refusal && redactText(refusal) },
+    { ...source, isSimulated: hasSimulationFlag(source), inputError: refusal && redactText(refusal) },
   );
 }
 
@@ -121,7 +122,7 @@ async function rebuildAction(
   { incident, proposal, now }: Revision,
   edit: PlanEdit,
 ): Promise<BuildResult> {
-  const { plan, id, tenant, demo } = proposal;
+  const { plan, id, tenant } = proposal;
   const action: SourcedCall = {
     ...plan.action,
     params: edit.after,
@@ -135,7 +136,7 @@ async function rebuildAction(
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
   const findings = incident.diagnosis?.findings;
   const context = { findings, cluster, guardrails };
-  const built = buildPlan({ ...context, analysis, action, demo, chosenBy: 'editor' });
+  const built = buildPlan({ ...context, analysis, action, isSimulated: hasSimulationFlag(proposal), chosenBy: 'editor' });
   // Other values still reverse the same change.
   return 'refused' in built ? built : checkPlan({ ...built.plan, reverses: plan.reverses }, context);
 }

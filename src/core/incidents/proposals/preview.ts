@@ -1,3 +1,4 @@
+import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import pMap from 'p-map';
 import type {
   PolicyOutcome,
@@ -50,7 +51,7 @@ export async function simulatePolicy(
   const alert = redactAlert({ ...request.alert, source: 'generic', senderId: '', status: 'firing', labels: {} });
   const triage = triageAlerts([alert], (await settings.read(tenant, 'triage')).value);
   const { cluster, namespace } = alert;
-  const target = { cluster, demo: cluster === 'demo', ...(namespace && { namespace }) };
+  const target = { cluster, isSimulated: cluster === simulatedClusterId, ...(namespace && { namespace }) };
   const resource = { kind: '', name: '', ...(namespace && { namespace }) };
   const record = { cluster: cluster ?? '', failing: resource, target: resource, changed: [], successes: 0 };
   const outcomes = listAssumedPlans(request.plan).map((plan) => {

@@ -112,12 +112,12 @@ async function draftCall(
 ): Promise<DraftResult> {
   const { incident, now } = options;
   const { analysis, affected, otherFaults } = record;
-  const { demo, readLive } = await openResource(ports, incident, { session: incident.id, at: now });
+  const { isSimulated, readLive } = await openResource(ports, incident, { session: incident.id, at: now });
   const built = buildPlan({
     analysis,
     affected,
     otherFaults,
-    demo,
+    isSimulated,
     action: call,
     findings: incident.diagnosis?.findings,
     cluster: await readLive([{ ...record, actions: [call] }]),
@@ -129,5 +129,5 @@ async function draftCall(
     .filter(({ cause }) => cause === suspectChange.id)
     .map(({ facts: { failing: _, ...facts }, ...change }) => ({ ...change, facts }));
   const plan = hasEnded(incident.status) ? { ...built.plan, preconditions: changes } : built.plan;
-  return { proposal: await attachPullRequests(ports, createProposal(options, { plan, demo }), 'request') };
+  return { proposal: await attachPullRequests(ports, createProposal(options, { plan, isSimulated }), 'request') };
 }

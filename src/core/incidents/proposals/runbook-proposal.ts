@@ -41,8 +41,8 @@ export async function draftRunbookProposal(ports: RunbookPorts, options: Runbook
     const located = { ...options, incident: await addWebhookCluster(ports, options.incident) };
     const plan = await checkWholeRunbook(ports, located, await compile(ports, located));
     const inputs = { hasSuppliedInputs: chosen?.inputs !== undefined, inputError: chosen?.inputError };
-    // Connections are real even if the incident is in the demo cluster.
-    return { proposal: createProposal(located, { plan, demo: false, ...inputs }) };
+    // Connections are real even if the incident is in a simulated cluster.
+    return { proposal: createProposal(located, { plan, isSimulated: false, ...inputs }) };
   } catch (thrown) {
     const error = toMendgateError(thrown);
     if (isResultUnknown(error)) throw error;
@@ -109,7 +109,7 @@ async function planAction(
   const cluster = await reader.readLive([{ id: runbook.name, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
   const findings = incident.diagnosis?.findings;
-  const result = buildPlan({ analysis, action, findings, cluster, guardrails, demo: reader.demo, chosenBy: 'runbook' });
+  const result = buildPlan({ analysis, action, findings, cluster, guardrails, isSimulated: reader.isSimulated, chosenBy: 'runbook' });
   if ('refused' in result) throw createRunbookError(result.refused);
   return result.plan;
 }

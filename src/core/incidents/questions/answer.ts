@@ -5,7 +5,7 @@ import type { Observation } from '../../../contracts/llm/investigation.ts';
 import type { QuestionOrigin, QuestionRecord } from '../../../contracts/llm/question.ts';
 import { maySendLogs } from '../../knowledge/log-documents.ts';
 import { type SearchPorts, searchKnowledge } from '../../knowledge/retrieval/search.ts';
-import { getDataset } from '../../learning/fixes.ts';
+import { isSimulatedIncident } from '../../learning/fixes.ts';
 import type { LlmPorts } from '../../llm/client.ts';
 import { answerQuestion, type QuestionResult } from '../../llm/investigation/question.ts';
 import { openReadContext } from '../../llm/investigation/reads/open.ts';
@@ -131,8 +131,8 @@ async function loadStored(ports: AnswerPorts, incident: Incident, text: string) 
   const { tenant } = incident;
   const details = await loadIncidentDetails(ports.store, incident);
   const known = details.reasoning === undefined ? [] : listCitations(details.reasoning).slice(0, maxPassages);
-  const excludeDemo = getDataset(incident) === 'live';
-  const found = await searchKnowledge(ports, tenant, { text, limit: maxPassages, excludeDemo }).catch((error) => {
+  const excludeSamples = !isSimulatedIncident(incident);
+  const found = await searchKnowledge(ports, tenant, { text, limit: maxPassages, excludeSamples }).catch((error) => {
     if (error instanceof MendgateError) return undefined;
     throw error;
   });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { toMendgateError } from '../../../contracts/common/errors.ts';
-import { isDemoDocument, type KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
+import { isSampleDocument, type KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
 import type {
   DocumentOutcome,
   DocumentRecord,
@@ -119,7 +119,7 @@ async function findOriginal(
     (candidate) =>
       candidate.hash === document.hash &&
       candidate.project === document.project &&
-      isDemoDocument(candidate) === isDemoDocument(document) &&
+      isSampleDocument(candidate) === isSampleDocument(document) &&
       getOwnTitle(candidate) === getOwnTitle(document) &&
       !isSameFile(candidate.id, document.id),
   );

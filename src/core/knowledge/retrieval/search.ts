@@ -1,5 +1,5 @@
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { DocumentType, isDemoDocument } from '../../../contracts/knowledge/document.ts';
+import { DocumentType, isSampleDocument } from '../../../contracts/knowledge/document.ts';
 import type { SearchRequest, SearchResult } from '../../../contracts/knowledge/search.ts';
 import { getPassageText, getQueryTerms, splitCamelCase } from '../../../contracts/knowledge/text.ts';
 import type {
@@ -18,8 +18,11 @@ import { weighQuery } from './wording.ts';
 /** The ports that a search uses. */
 export type SearchPorts = Pick<Ports, 'store' | 'settings' | 'knowledge' | 'embedder' | 'reranker'>;
 
-/** A query. `excludeDemo` leaves out the demo's sample documents and incidents. By default they are left out once the tenant has a document of its own, unless the filter asks for them. */
-export type SearchOptions = SearchRequest & { excludeDemo?: boolean };
+/**
+ * A query. `excludeSamples` leaves out sample documents and simulated incidents. By default they are left out once the
+ * tenant has a document of its own, unless the filter asks for them.
+ */
+export type SearchOptions = SearchRequest & { excludeSamples?: boolean };
 
 type Meaning = Pick<AnalyzedQuery, 'embedding' | 'scale'>;
 
@@ -47,14 +50,14 @@ export async function searchKnowledge(
   request: SearchOptions,
 ): Promise<SearchResult> {
   const hasOwn = await hasOwnDocuments(ports.store, tenant);
-  const asksForDemo = isDemoDocument({
+  const asksForSamples = isSampleDocument({
     source: request.filter?.source ?? '',
     metadata: request.filter?.metadata ?? {},
   });
-  const { excludeDemo = hasOwn && !asksForDemo } = request;
-  const isEmpty = !hasOwn && (excludeDemo || !(await hasDocuments(ports.store, tenant)));
+  const { excludeSamples = hasOwn && !asksForSamples } = request;
+  const isEmpty = !hasOwn && (excludeSamples || !(await hasDocuments(ports.store, tenant)));
   if (isEmpty) return { status: 'empty', items: [], warnings: [] };
-  return searchIndex(ports, tenant, { ...request, excludeDemo });
+  return searchIndex(ports, tenant, { ...request, excludeSamples });
 }
 
 /** Runs the retrieval pipeline of {@link searchKnowledge} without checking that there are documents. */
@@ -89,7 +92,7 @@ export async function searchIndex(
         timeoutSeconds,
       }),
     ]);
-    const isAllowed = ({ chunk }: IndexedChunk) => !(request.excludeDemo && isDemoDocument(chunk.document));
+    const isAllowed = ({ chunk }: IndexedChunk) => !(request.excludeSamples && isSampleDocument(chunk.document));
     const query = { text, embedding, scale, ...weighQuery(text, counts) };
     const ranked = rankCandidates(
       { keyword: keyword.filter(isAllowed), vector: vector.filter(isAllowed) },

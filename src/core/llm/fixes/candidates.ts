@@ -72,7 +72,7 @@ export function findCandidate(
 
 /** Shows each candidate with its ID, target and diff. */
 export function describeCandidates(subject: InvestigationSubject): Omit<Observation, 'id'>[] {
-  const context = { cluster: getClusterState(subject.clusterState), guardrails: subject.guardrails, demo: false };
+  const context = { cluster: getClusterState(subject.clusterState), guardrails: subject.guardrails };
   const texts = listCandidates(subject).flatMap(({ id, record: { analysis }, call, isProposed }) => {
     const built = buildPlan({ ...context, analysis, action: call });
     if ('refused' in built) return [];

@@ -204,7 +204,6 @@ function checkCall(
     analysis: { ...analysis, facts: Params.parse(copyAsJson(facts)), suspects },
     action: call,
     findings: diagnosis.findings,
-    demo: false,
   });
   const fix = { targets, facts, suspects };
   if ('refused' in built) {

@@ -37,7 +37,7 @@ export interface SourceLocation {
 
 /** What is needed to find the source of an object. */
 export interface LocateContext {
-  cluster: Partial<Pick<Cluster, 'findGitOpsObjects' | 'get' | 'list' | 'demo'>>;
+  cluster: Partial<Pick<Cluster, 'findGitOpsObjects' | 'get' | 'list' | 'listableKinds'>>;
   clusterName: string;
   repositories: readonly Repository[];
   /** How many managing objects have been followed. */
@@ -73,8 +73,7 @@ const toName = ({ kind, metadata: { namespace, name } }: KubeObject): SourceEdit
 async function listSiblings({ cluster }: LocateContext, live: KubeObject): Promise<KubeObject[]> {
   const { name, namespace } = live.metadata;
   if (namespace === undefined) return [];
-  // The demo cluster refuses the kinds that it does not simulate.
-  const kinds = cluster.demo ? (['Deployment'] as const) : workloadKinds;
+  const kinds = workloadKinds.filter((kind) => cluster.listableKinds?.includes(kind) ?? true);
   const lists = await Promise.all(kinds.map((kind) => cluster.list?.(kind, namespace) ?? []));
   const manager = findResourceManager(live)?.name;
   return lists

@@ -79,7 +79,10 @@ export interface LogPeriod {
  * failed) or `Unprocessable` (rejected by validation, admission or quota).
  */
 export interface Cluster {
-  readonly demo: boolean;
+  /** Set if the cluster is not real. Its plans say so, and its history never influences plans for real resources. */
+  readonly isSimulated?: boolean | undefined;
+  /** Set if `list` refuses all other kinds. */
+  readonly listableKinds?: readonly Kind[] | undefined;
   /** Telemetry for the cluster, if a source is configured. */
   readonly signals?: SignalSource;
   /** The evidence sources that apply to the cluster. `signals` merges their signals. */

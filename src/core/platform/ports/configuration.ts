@@ -1,4 +1,3 @@
-import type { DemoScenario } from '../../../contracts/api/demo.ts';
 import type { PendingPlace } from '../../../contracts/api/settings.ts';
 import type { SiteConfig } from '../../../contracts/api/system.ts';
 import type { SettingName, SettingValue } from '../../../contracts/config/settings.ts';
@@ -38,8 +37,6 @@ export interface Site {
   getDiskProblem?(): string | undefined;
   /** Returns where an item is kept if it is in effect but not in the database yet. Absent unless the server has a disk. */
   findPendingWrite?(key: Key): PendingPlace | undefined;
-  /** Starts an outage and returns its namespace. Absent unless the server has a demo cluster. */
-  startDemo?(scenario: DemoScenario): Promise<string>;
 }
 
 /** Authenticated encryption at rest. Decryption requires the same `context` as encryption. */

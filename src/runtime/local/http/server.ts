@@ -1,3 +1,5 @@
+import type { DemoMonitor } from '../../../adapters/demo/monitor.ts';
+import { createDemoHandlers } from '../demo/routes.ts';
 import type { Server } from 'node:http';
 import { type HttpBindings, serve as listen } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
@@ -39,6 +41,9 @@ const requestTimeoutMs = 30_000;
 
 type AppEnv = { Bindings: HttpBindings };
 
+/** Lists the handlers of a local server. A test checks them against the route table. */
+export const listRouteGroups = (demo?: DemoMonitor) => [...routeGroups, createDemoHandlers(demo)];
+
 /**
  * Serves the API, the console and the event stream.
  *
@@ -51,6 +56,7 @@ export async function startHttpServer(
   sockets: SocketRegistry,
   network: Network = parseNetwork(),
   metrics?: MetricsEndpoint,
+  demo?: DemoMonitor,
 ): Promise<HttpServer> {
   const { host, allowedHosts } = network;
   const getUrl = () => ports.site.getConfig().url;
@@ -72,8 +78,9 @@ export async function startHttpServer(
   const authenticate = createAuthMiddleware(ports);
   const openBody = createBodyBudget();
   const waitForTurn = createRequestTurns();
+  const groups = listRouteGroups(demo);
   for (const route of routes) {
-    const handler = findHandler(route);
+    const handler = findHandler(groups, route);
     const handle: typeof handler = async (_, request) => {
       // A webhook's sender is not known yet, and one queue for all would let any sender delay the others.
       if (route.auth !== 'webhook') await waitForTurn(`${route.id} ${request.user?.tenant} ${request.user?.id}`);
@@ -172,8 +179,8 @@ async function handleRequest(
   }
 }
 
-function findHandler(route: Route): (ports: Ports, request: Asked) => Promise<Answer> {
-  for (const group of routeGroups) {
+function findHandler(groups: ReturnType<typeof listRouteGroups>, route: Route): (ports: Ports, request: Asked) => Promise<Answer> {
+  for (const group of groups) {
     const handler = group.handle[route.id as keyof typeof group.handle];
     // All ports are passed at runtime. The types restrict each group to the ports it declares.
     if (handler !== undefined) return handler as (ports: Ports, request: Asked) => Promise<Answer>;

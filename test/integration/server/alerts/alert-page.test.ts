@@ -22,7 +22,7 @@ test('an alert selects its page by link, then by name, within its project', asyn
   const select = async (title: string, runbookUrl?: string, project = 'FINANCE') => {
     const page = await findAlertPage(
       server.ports,
-      { tenant: 'default', project, isDemo: false },
+      { tenant: 'default', project, allowsSamples: false },
       { title, runbookUrl },
     );
     return page && [page.document.path, page.section].filter(Boolean).join('#');

@@ -52,7 +52,7 @@ async function openHistory(server: Server) {
     if (writes.length > 0) await store.write(writes);
     return episode;
   }
-  const facts = buildPolicyFacts({ plan, dryRun, demo: false, severity: 'high' });
+  const facts = buildPolicyFacts({ plan, dryRun, severity: 'high' });
   const explain = async () => (await decideAgain(server.ports, proposal, { facts, now: createdAt })).reason;
   return { problem, now: createdAt, record, explain };
 }

@@ -135,7 +135,7 @@ test('an hourly limit delays the second plan, and only one of many racing plans 
 
   const { store } = server.ports;
   const plan = { risk: 'low', action: '', cause: '', confidence: 1, workloads: 1 } as const;
-  const facts = { ...plan, severity: 'low', demo: false, hasRollback: true, dryRunPassed: true } as const;
+  const facts = { ...plan, severity: 'low', hasRollback: true, dryRunPassed: true } as const;
   const context = { policy, facts, now: addSeconds(server.now(), 3600) };
   const racing = await Promise.all(['a', 'b', 'c'].map((id) => prepareStart(store, { tenant, id }, context)));
   const results = await Promise.all(

@@ -17,7 +17,8 @@ function withHangingExecutor(arrives: boolean): (ports: Ports) => Ports {
         const cluster = await ports.clusters.open(id, identity);
         if (identity !== 'executor') return cluster;
         return {
-          demo: cluster.demo,
+          isSimulated: cluster.isSimulated,
+          listableKinds: cluster.listableKinds,
           list: cluster.list,
           get: cluster.get,
           logs: cluster.logs,

@@ -23,8 +23,9 @@ async function startCountingServer() {
       list: track(cluster.list, (kind) => `list ${kind}`),
       get: track(cluster.get, ({ kind }) => `get ${kind}`),
       logs: track(cluster.logs, ({ pod }) => `logs ${pod.split('-')[0]}`),
-      // Lists are shared only for real clusters.
-      demo: false,
+      // Lists are shared only for clusters that can list every kind.
+      isSimulated: false,
+      listableKinds: undefined,
       // The scheduled recording of changes lists all namespaces.
       ...(cluster.listObjects && {
         listObjects: track(

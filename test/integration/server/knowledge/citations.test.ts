@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { formatWholeIncident } from '../../../../src/cli/output/incident.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
-import { demoMetadata } from '../../../../src/contracts/knowledge/document.ts';
+import { sampleMetadata } from '../../../../src/contracts/knowledge/document.ts';
 import { retrieveCitations } from '../../../../src/core/incidents/proposals/citations.ts';
 import { listSolutions } from '../../../../src/core/learning/graph.ts';
 import { computePlanHash } from '../../../../src/core/planning/plan-hash.ts';
@@ -73,7 +73,7 @@ describe('retrieval', () => {
 
   test("cites the demo's documents only in demo incidents", async () => {
     const server = await startTestServer();
-    await addDocument(server, { ...pastIncident, metadata: demoMetadata });
+    await addDocument(server, { ...pastIncident, metadata: sampleMetadata });
     await server.openApprovalRequest();
     expect((await getDetails(server)).reasoning?.citations).toHaveLength(1);
     const real = { ...(await server.incident()), cluster: 'prod' };

@@ -12,7 +12,8 @@ const open = (path: string, context?: string) =>
 const unreachableServer = 'http://127.0.0.1:9';
 
 test('rejects an unknown cluster or unconfigured identity without reading the file', async () => {
-  const clusters = createKubernetesClusters([{ kind: 'demo', id: 'toy' }, config('/nowhere/config')]);
+  const eks = { kind: 'eks', id: 'toy', name: 'toy', region: 'eu-west-1', reader: 'role' } as const;
+  const clusters = createKubernetesClusters([eks, config('/nowhere/config')]);
   await expect(clusters.open('other', 'reader')).rejects.toMatchObject({ code: 'NotFound', hint: 'Configured: main.' });
   await expect(clusters.open('toy', 'reader')).rejects.toMatchObject({ code: 'NotFound' });
   await expect(clusters.open('main', 'executor')).rejects.toMatchObject({ code: 'Forbidden' });
@@ -56,7 +57,7 @@ test('reads a corrected file without a restart', async () => {
   const clusters = createKubernetesClusters([config(path, 'prod')]);
   await expect(clusters.open('main', 'reader')).rejects.toMatchObject({ code: 'InvalidInput' });
   await writeFile(path, (await kubeconfigText(path)).replaceAll('"main"', '"prod"'));
-  expect((await clusters.open('main', 'reader')).demo).toBe(false);
+  expect((await clusters.open('main', 'reader')).isSimulated).toBeUndefined();
 });
 
 test('includes the server address when the connection is refused', async () => {

@@ -76,7 +76,7 @@ describe('kubectl cluster-info dump', () => {
     await expect(
       cluster.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'x' } }, options),
     ).rejects.toMatchObject(failure);
-    expect(cluster.demo).toBe(false);
+    expect(cluster.isSimulated).toBeUndefined();
   });
 });
 

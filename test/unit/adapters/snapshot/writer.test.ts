@@ -255,7 +255,6 @@ function createStubCluster(pods: KubeObject[], log?: string): Cluster {
     throw new MendgateError('Unprocessable', 'not supported', 'not supported');
   };
   return {
-    demo: false,
     list: async (kind) => (kind === 'Pod' ? pods : []),
     get: async () => undefined,
     logs: async () => log,

@@ -48,7 +48,6 @@ function undo(
     action: { ...(toUndoCall(suspect) ?? expect.unreachable()), source: 'history', risk: 'medium' },
     cluster: createClusterState(toRecord({ settings: after, ...resource }, enabled)),
     guardrails: Guardrails.parse(defaults),
-    demo: false,
   });
 }
 const toPlan = (result: ReturnType<typeof undo>) =>

@@ -33,7 +33,6 @@ function check(action: string): (...args: Case) => void {
       action: { id: action, params, risk: 'low', source: 'human' },
       cluster: toState(...objects),
       guardrails,
-      demo: false,
     });
     if (expected instanceof RegExp) expect('refused' in result && result.refused).toMatch(expected);
     else expect(result).toMatchObject({ plan: { steps: [{ changes: expected }] } });

@@ -280,7 +280,7 @@ describe.each([
   const target = toTarget(web({}));
   const analysis = createEmptyAnalysis(target, { id: 'any', title: 'Any' });
   const action = { id, params: params as Record<string, Json>, risk: 'high', source: 'history' } as const;
-  const options = { analysis, action, cluster: toCluster({ objects: [web({})] }), guardrails, demo: false };
+  const options = { analysis, action, cluster: toCluster({ objects: [web({})] }), guardrails };
 
   test('cannot be edited, and earn no autonomy', async () => {
     const toProposal = (actionId: string) =>

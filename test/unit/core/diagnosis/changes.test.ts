@@ -93,7 +93,6 @@ function investigate({
       finding: toFindingRecord(finding),
       cluster: createClusterState(record),
       guardrails,
-      demo: false,
     });
   const fixes = result.findings.flatMap(({ actions }) =>
     actions.filter(({ id, executable }) => executable && isRevertAction(id)),

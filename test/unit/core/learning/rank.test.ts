@@ -18,7 +18,6 @@ function planImage(from: string, to: string): Plan {
     action: { id: 'workload.set-image', params: { container: 'app', image: to }, source: 'history', risk: 'low' },
     cluster: toState(deployment(podTemplate(app({ image: from })))),
     guardrails,
-    demo: false,
     chosenBy: 'editor',
   });
   if ('refused' in result) throw new Error(result.refused);

@@ -39,7 +39,6 @@ function plan(proposed: ProposedStep | ProposedStep[], subject = store, live = s
     chosen: inputs && { action: accepted.action.id, inputs },
     cluster: createClusterState(live.clusterState),
     guardrails,
-    demo: false,
   });
 }
 function requirePlan(...args: Parameters<typeof plan>) {

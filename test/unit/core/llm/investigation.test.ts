@@ -60,7 +60,7 @@ function listPlans({ diagnosis: { findings }, record }: Omit<AppliedInvestigatio
   return selectFindingsToPlan(findings).flatMap((selected) => {
     const finding = [...records, ...(record ? [record] : [])].find((item) => isRecordOf(item, selected));
     const cluster = createClusterState(clusterState);
-    const result = finding && selectPlan({ finding, findings, cluster, guardrails, demo: false });
+    const result = finding && selectPlan({ finding, findings, cluster, guardrails });
     return result && 'plan' in result ? result.plan : [];
   });
 }

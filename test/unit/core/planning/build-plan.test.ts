@@ -44,7 +44,7 @@ const defaultObjects: KubeObject[] = [
 ];
 function tryBuildPlan(
   analysis: AnalysisResult,
-  overrides: Partial<{ objects: KubeObject[]; guardrails: Guardrails; action: ActionCall; demo: boolean }> = {},
+  overrides: Partial<{ objects: KubeObject[]; guardrails: Guardrails; action: ActionCall; isSimulated: boolean }> = {},
 ) {
   const { container = 'app', lastGoodImage = '', expectedPort = 0 } = analysis.facts;
   const calls: Record<string, Omit<ActionCall, 'risk'>> = {
@@ -62,7 +62,7 @@ function tryBuildPlan(
     action: { source: 'history', ...action },
     cluster: toState(...(overrides.objects ?? defaultObjects)),
     guardrails: overrides.guardrails ?? guardrails,
-    demo: overrides.demo ?? false,
+    isSimulated: overrides.isSimulated,
   });
 }
 function expectPlan(...args: Parameters<typeof tryBuildPlan>): Plan {
@@ -280,7 +280,7 @@ describe('buildPlan', () => {
   });
 
   test('mentions the demo cluster in the basis', () => {
-    expect(expectPlan(outOfMemory(), { demo: true }).basis).toContain('demo cluster');
+    expect(expectPlan(outOfMemory(), { isSimulated: true }).basis).toContain('demo cluster');
   });
 
   test("ignores the caller's risk level", () => {

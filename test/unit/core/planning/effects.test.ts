@@ -132,7 +132,6 @@ describe('the approver is asked about', () => {
         sources,
         cluster: toCluster({ objects }),
         guardrails,
-        demo: false,
         chosenBy: 'editor',
       });
     expect(build({ value: 'human' })).toMatchObject({ plan: { toConfirm: [expect.stringContaining('//ev:80')] } });

@@ -21,7 +21,7 @@ const cluster = createClusterState({
 });
 const [action] = deriveActionCalls({ analysis, cluster, guardrails });
 if (action === undefined) throw new Error('no action was proposed');
-const result = buildPlan({ analysis, action: { ...action, risk: 'medium' }, cluster, guardrails, demo: false });
+const result = buildPlan({ analysis, action: { ...action, risk: 'medium' }, cluster, guardrails });
 if ('refused' in result) throw new Error(result.refused);
 const plan = result.plan;
 const [operation] = plan.steps as [PatchStep];

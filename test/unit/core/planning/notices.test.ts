@@ -13,7 +13,6 @@ function raiseMemory(source: SourcedCall['source'], suspects: Suspect[] = []) {
     action: { id: 'workload.set-resources', params: { container: 'app', memoryLimit: '128Mi' }, source, risk: 'low' },
     cluster: toState(deployment(podTemplate(app({ resources: { limits: { memory: '64Mi' } } })))),
     guardrails,
-    demo: false,
   });
   if ('refused' in result) throw new Error(result.refused);
   // The state has no nodes.

@@ -149,7 +149,6 @@ describe('a drain', async () => {
   const decide = (changes: Partial<Policy>, rollbackPassed = true) => {
     const facts = buildPolicyFacts({
       plan,
-      demo: false,
       severity: 'low',
       dryRun: { ok: true, rollback: { ok: rollbackPassed } },
     });

@@ -14,7 +14,7 @@ function plan(): Plan {
     risk: 'medium',
     source: 'estimate',
   } as const;
-  const result = buildPlan({ analysis, action, cluster: toState(deployment()), guardrails, demo: false });
+  const result = buildPlan({ analysis, action, cluster: toState(deployment()), guardrails });
   if ('refused' in result) throw new Error(result.refused);
   return result.plan;
 }

@@ -72,7 +72,6 @@ describe('the check of images, Secrets and identities', () => {
       action,
       cluster: toState(own, ...others),
       guardrails,
-      demo: false,
       chosenBy: 'submitter',
     });
     return 'refused' in result ? result.refused : undefined;

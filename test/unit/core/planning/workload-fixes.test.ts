@@ -63,7 +63,6 @@ function plan(analysis: AnalysisResult, objects: KubeObject[], inputs?: Fields) 
     ...(inputs && { chosen: { action: actions[0]?.id ?? '', inputs } }),
     cluster: toState(...objects),
     guardrails,
-    demo: false,
   });
   return 'refused' in result ? undefined : result.plan;
 }

@@ -31,14 +31,14 @@ describe('default configuration', () => {
       for (const risk of Risk.options)
         for (const confidence of [0, 0.79, 0.8, 1])
           for (const workloads of [0, 1, 2])
-            for (const demo of [true, false])
+            for (const isSimulated of [true, false])
               for (const hasRollback of [true, false]) {
                 const facts: PolicyFacts = {
                   severity,
                   risk,
                   confidence,
                   workloads,
-                  demo,
+                  isSimulated,
                   hasRollback,
                   action: 'workload.set-resources',
                   cause: 'pod.memory-limit-exceeded',

@@ -37,7 +37,7 @@ const facts: PolicyFacts = {
   action: 'workload.set-resources',
   cause: 'pod.memory-limit-exceeded',
   namespace: 'shop',
-  demo: true,
+  isSimulated: true,
   confidence: 0.9,
   workloads: 1,
   hasRollback: true,
@@ -55,16 +55,16 @@ describe('evaluatePolicy', () => {
     ['confidence is NaN', { confidence: Number.NaN }, 'PROPOSE', 'shop', 'needs_approval'],
     ['a revert always needs approval', { action: 'change.revert' }, 'AUTO', 'demo', 'needs_approval'],
     ['so does a recreation', { action: 'change.recreate' }, 'AUTO', 'demo', 'needs_approval'],
-    ['a real cluster', { demo: false }, 'PROPOSE', 'shop', 'needs_approval'],
+    ['a real cluster', { isSimulated: false }, 'PROPOSE', 'shop', 'needs_approval'],
     ['another risk', { risk: 'high' }, 'PROPOSE', 'shop', 'needs_approval'],
-    ['another namespace', { demo: false, namespace: 'pay' }, 'REVIEW', 'defaultBand', 'needs_approval'],
-    ['two workloads', { demo: false, workloads: 2 }, 'REVIEW', 'defaultBand', 'needs_approval'],
+    ['another namespace', { isSimulated: false, namespace: 'pay' }, 'REVIEW', 'defaultBand', 'needs_approval'],
+    ['two workloads', { isSimulated: false, workloads: 2 }, 'REVIEW', 'defaultBand', 'needs_approval'],
     ['a failed dry run is refused in any band', { dryRunPassed: false }, 'AUTO', 'demo', 'refuse'],
     ['no rollback where none is required', { hasRollback: false }, 'AUTO', 'demo', 'allow'],
     ['no rollback at high risk', { hasRollback: false, risk: 'high' }, 'PROPOSE', 'shop', 'refuse'],
     [
       'no rollback in a band that requires one',
-      { hasRollback: false, demo: false, workloads: 2 },
+      { hasRollback: false, isSimulated: false, workloads: 2 },
       'REVIEW',
       'defaultBand',
       'refuse',
@@ -74,7 +74,7 @@ describe('evaluatePolicy', () => {
   });
 
   test('an unknown fact does not match', () => {
-    const { namespace: _, ...unknown } = { ...facts, demo: false };
+    const { namespace: _, ...unknown } = { ...facts, isSimulated: false };
     expect(evaluatePolicy(policy, unknown, by).matched).toBe('defaultBand');
   });
 
@@ -219,7 +219,7 @@ describe('a band override', () => {
     const chosen = { reason: 'a caller started it', severity: 'chosen', isRequested, hasChosenTarget: false } as const;
     const rules = { policy, workflow: { approvals: { medium: requiredApprovals } } } as ApprovalRules;
     const input = { facts: { ...facts, chosen, bandOverride: { band, by: 'ada', canSkipApproval } } } as DecisionInput;
-    return applyBandOverride(evaluatePolicy(policy, { ...facts, demo: false }, by), rules, input);
+    return applyBandOverride(evaluatePolicy(policy, { ...facts, isSimulated: false }, by), rules, input);
   }
 
   test('replaces a single approval', () => {

@@ -3,7 +3,9 @@ import { type Route, routes, routeWiring } from '../../../../src/contracts/api/r
 import { listRouteErrors } from '../../../../src/contracts/api/routes/route.ts';
 import { errorCodes } from '../../../../src/contracts/common/errors.ts';
 import type { PortName } from '../../../../src/contracts/deployment/wiring.ts';
-import { routeGroups } from '../../../../src/core/routes/registry.ts';
+import { listRouteGroups } from '../../../../src/runtime/local/http/server.ts';
+
+const routeGroups = listRouteGroups();
 
 describe('the route table', () => {
   test.for(routes.map((route) => [route.id, route] as const))(

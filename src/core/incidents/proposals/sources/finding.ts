@@ -50,7 +50,7 @@ export async function draftFindingProposal(
   if ('refused' in selected) return selected;
   const plan = addReportedCause(selected.plan, options.incident.correction?.likelyCause);
   const all = nameAlternatives(plan, [...(selected.alternatives ?? []), ...others]);
-  const content = { ...selected, plan, demo: options.demo, ...(all.length > 0 && { alternatives: all }) };
+  const content = { ...selected, plan, isSimulated: options.isSimulated, ...(all.length > 0 && { alternatives: all }) };
   return { proposal: await attachPullRequests(ports, createProposal(options, content)) };
 }
 
@@ -141,7 +141,7 @@ export async function rebuildFromFinding(
   const cluster = await reader.readLive([finding]);
   const draft = await draftFindingProposal(
     ports,
-    { ...options, finding, cluster, guardrails, demo: reader.demo },
+    { ...options, finding, cluster, guardrails, isSimulated: reader.isSimulated },
     others,
   );
   const isCauseMissing = finding.analysis.cause.id !== failure?.cause;

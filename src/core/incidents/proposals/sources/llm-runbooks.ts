@@ -51,7 +51,7 @@ async function planRunbook(
     origin: 'llm',
     evidence: analysis.evidence.map((line, index) => ({ id: `e${index + 1}`, ...line })),
     solution: [compiled.solution, llmNotice, call.reason].filter(Boolean).join(' '),
-    basis: `runbook ${name}, version ${compiled.runbook?.version}; ${describeBasis(analysis, undefined, false)}`,
+    basis: `runbook ${name}, version ${compiled.runbook?.version}; ${describeBasis(analysis)}`,
     confidence: estimateConfidence({
       diagnosis: analysis.confidence,
       isMitigation: false,

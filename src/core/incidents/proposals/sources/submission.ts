@@ -54,14 +54,14 @@ export async function draftSubmittedProposal(
     findings,
     cluster,
     guardrails,
-    demo: reader.demo,
+    isSimulated: reader.isSimulated,
     chosenBy: 'submitter',
   });
   if ('refused' in result) return { refused: result.refused };
 
   const plan = attributePlan(result.plan, submission, await checkReason(ports, incident.tenant, submission, cluster));
   return {
-    proposal: await attachPullRequests(ports, createProposal(options, { plan, demo: reader.demo, submission })),
+    proposal: await attachPullRequests(ports, createProposal(options, { plan, isSimulated: reader.isSimulated, submission })),
   };
 }
 

@@ -1,3 +1,4 @@
+import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
 import { createPatch, FILE_HEADERS_ONLY } from 'diff';
 import { applyPatch } from 'rfc6902';
 import { stringify } from 'yaml';
@@ -61,11 +62,11 @@ export async function draftUndoProposal(
   );
   const built = buildUndoPlan(request, fix, applied, await fetchStepState(ports, fix, incident, now));
   if ('refused' in built) return built;
-  const { cluster, demo } = fix;
+  const { cluster } = fix;
   const checked = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
   if ('refused' in checked) return { refused: checked.refused };
   const { plan } = checked;
-  const proposal = createProposal({ ...options, incident: { ...incident, cluster } }, { plan, demo });
+  const proposal = createProposal({ ...options, incident: { ...incident, cluster } }, { plan, isSimulated: hasSimulationFlag(fix) });
   return { proposal: await attachPullRequests(ports, proposal, 'request') };
 }
 

@@ -84,21 +84,21 @@ export async function openReadContext(
     }),
     recordToolCall: (call: SourceToolCall) => recordToolCall(ports, { tenant, incident: incident.id }, call),
   };
-  const createSearch = (excludeDemo: boolean) => (text: string) =>
-    searchKnowledge(ports, tenant, { text, profile: 'planning', excludeDemo });
+  const createSearch = (excludeSamples: boolean) => (text: string) =>
+    searchKnowledge(ports, tenant, { text, profile: 'planning', excludeSamples });
   const { aws, probes, notExamined } = clusterState;
   if (probes !== undefined || notExamined !== undefined) return { ...shared, search: createSearch(true) };
   if (!hasCluster(clusterState))
     return { ...shared, aws: await openAwsScope(ports, incident, clusterState), search: createSearch(true) };
   const cluster = requireCluster(incident);
   const client = await ports.clusters.open(cluster, 'reader', { session });
-  // The demo cluster has nothing to do with a connected account.
-  const mayUseAws = !client.demo || aws !== undefined;
+  // A simulated cluster has nothing to do with a connected account.
+  const mayUseAws = !client.isSimulated || aws !== undefined;
   return {
     ...shared,
     // The cluster can be investigated even if no account opens.
     aws: mayUseAws ? await openAwsScope(ports, incident, clusterState).catch(() => undefined) : undefined,
     cluster: attachHistory(ports.store, { tenant, cluster, client }, { at: now ?? clusterState.at, project }),
-    search: createSearch(!client.demo),
+    search: createSearch(!client.isSimulated),
   };
 }

@@ -19,7 +19,7 @@ export async function openWithSources(
 /** Returns the cluster with these evidence sources in place of its configured ones, and with their merged signals. */
 export function attachSources(cluster: Cluster, sources: readonly EvidenceClient[]): Cluster {
   if (sources.length === 0) return cluster;
-  // The demo cluster has signals of its own.
+  // A cluster can have signals of its own.
   const own = cluster.evidenceSources === undefined ? cluster.signals : undefined;
   const readers = [own, ...sources].filter((source): source is SignalSource => source?.read !== undefined);
   return { ...cluster, evidenceSources: sources, ...(readers.length > 0 && { signals: mergeSignals(readers) }) };

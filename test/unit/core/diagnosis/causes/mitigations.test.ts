@@ -22,7 +22,7 @@ function plan(fixes: Fix<{ demandFactor: number }>[], objects: KubeObject[], dem
   return fixes.flatMap(({ action: id, derive }) =>
     [derive(context) ?? []].flat().map((values) => {
       const action = { id, risk: findAction(id)?.risk ?? 'low', params: {}, source: 'state' as const, ...values };
-      const built = buildPlan({ analysis, action, cluster, guardrails, demo: false, chosenBy: 'submitter' });
+      const built = buildPlan({ analysis, action, cluster, guardrails, chosenBy: 'submitter' });
       if ('refused' in built) throw new Error(built.refused);
       return built.plan;
     }),

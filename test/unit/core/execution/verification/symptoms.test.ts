@@ -43,7 +43,6 @@ async function capture(before: Before): Promise<SymptomRecord> {
     action: { id, params, source: 'human', risk: 'low' },
     cluster: await reader.evaluate('shop', (cluster) => cluster),
     guardrails,
-    demo: false,
     chosenBy: 'submitter',
   });
   if ('refused' in built) throw new Error(built.refused);

@@ -102,7 +102,6 @@ export async function diagnoseExample({ evidence, ...example }: Example) {
       otherFaults: findings[0]?.otherFaults,
       cluster: state,
       guardrails,
-      demo: false,
     });
     if ('refused' in result) throw new Error(`${id} was refused: ${result.refused}`);
     return result.plan;

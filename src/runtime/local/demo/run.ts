@@ -1,26 +1,27 @@
+import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import * as z from 'zod';
-import type { DemoCluster } from '../../adapters/demo/index.ts';
-import { createDemoMonitor, type DemoMonitor } from '../../adapters/demo/monitor.ts';
-import { writePrivateFile } from '../../adapters/filesystem/private-file.ts';
-import { systemClock } from '../../adapters/shared/system-clock.ts';
-import { DemoScenario } from '../../contracts/api/demo.ts';
-import { parseTrustedJson } from '../../contracts/common/json.ts';
-import { demoMetadata, isDemoDocument } from '../../contracts/knowledge/document.ts';
-import { recordCluster } from '../../core/evidence/history/record-cluster.ts';
-import { hasOwnDocuments, requestRemoval, scanDocuments } from '../../core/knowledge/documents.ts';
-import { getDataset } from '../../core/learning/fixes.ts';
-import type { Ports } from '../../core/platform/ports/ports.ts';
-import { indexes, keys } from '../../core/platform/store/keys.ts';
-import { loadItem } from '../../core/platform/store/read.ts';
-import { schemas } from '../../core/platform/store/schemas.ts';
-import { defaultTenant } from './bootstrap.ts';
-import { addFiles, findFiles } from './knowledge-client.ts';
-import { createInProcessClient } from './offline-knowledge.ts';
-import { findPackageRoot } from './package-root.ts';
-import { sendAlertPayload } from './webhook-client.ts';
+import type { DemoCluster } from '../../../adapters/demo/index.ts';
+import { createDemoMonitor, type DemoMonitor } from '../../../adapters/demo/monitor.ts';
+import { writePrivateFile } from '../../../adapters/filesystem/private-file.ts';
+import { systemClock } from '../../../adapters/shared/system-clock.ts';
+import { DemoScenario } from '../../../contracts/api/demo.ts';
+import { parseTrustedJson } from '../../../contracts/common/json.ts';
+import { sampleMetadata, isSampleDocument } from '../../../contracts/knowledge/document.ts';
+import { recordCluster } from '../../../core/evidence/history/record-cluster.ts';
+import { hasOwnDocuments, requestRemoval, scanDocuments } from '../../../core/knowledge/documents.ts';
+import { isSimulatedIncident } from '../../../core/learning/fixes.ts';
+import type { Ports } from '../../../core/platform/ports/ports.ts';
+import { indexes, keys } from '../../../core/platform/store/keys.ts';
+import { loadItem } from '../../../core/platform/store/read.ts';
+import { schemas } from '../../../core/platform/store/schemas.ts';
+import { defaultTenant } from '../bootstrap.ts';
+import { addFiles, findFiles } from '../knowledge-client.ts';
+import { createInProcessClient } from '../offline-knowledge.ts';
+import { findPackageRoot } from '../package-root.ts';
+import { sendAlertPayload } from '../webhook-client.ts';
 
 const evaluationIntervalMs = 2000;
 const maxRecordAttempts = 20;
@@ -35,7 +36,7 @@ async function loadSampleKnowledge(ports: Ports): Promise<void> {
   await addFiles(
     createInProcessClient(ports, () => setTimeout(10)),
     files.map((file) => ({ ...file, path: relative(root, file.location).replaceAll(sep, '/') })),
-    { metadata: demoMetadata },
+    { metadata: sampleMetadata },
   );
 }
 
@@ -46,18 +47,18 @@ export async function removeDemoKnowledge(
 ): Promise<void> {
   for await (const stored of scanDocuments(ports.store, tenant)) {
     const { document } = stored.value;
-    if (!isDemoDocument(document)) continue;
+    if (!isSampleDocument(document)) continue;
     // Users can set the same labels, so a label alone never deletes a document.
     const id = document.source === 'mendgate' ? document.metadata.incident : undefined;
     const incident = id && (await loadItem(ports.store, schemas.incident, keys.incident(tenant, id)));
-    const isFromDemo = incident ? getDataset(incident.value) === 'demo' : document.path.startsWith(sampleFolder);
+    const isFromDemo = incident ? isSimulatedIncident(incident.value) : document.path.startsWith(sampleFolder);
     if (isFromDemo) await requestRemoval(ports, tenant, stored);
   }
 }
 
 /** Reads the demo cluster into the change history now, instead of at the next scheduled read. */
 export async function recordDemoChanges(ports: Ports): Promise<void> {
-  const ref = { tenant: defaultTenant, cluster: 'demo' };
+  const ref = { tenant: defaultTenant, cluster: simulatedClusterId };
   const client = await ports.clusters.open(ref.cluster, 'reader');
   const { value: settings } = await ports.settings.read(ref.tenant, 'history');
   const request = { ...ref, client, settings, namespaces: undefined, isForIncident: true };
