@@ -32,7 +32,8 @@ const monitoredFunctions: readonly FunctionId[] = [
 const fiveMinutes = Duration.minutes(5);
 const sum = { period: fiveMinutes, statistic: Stats.SUM };
 
-interface OperatorAlarmsProps {
+/** What the alarms watch, and the topic that they notify. */
+export interface OperatorAlarmsProps {
   functions: Functions;
   stateMachines: Readonly<Record<StateMachineName, StateMachine>>;
   alerts: Queue;

@@ -12,19 +12,24 @@ import {
   StateMachineType,
 } from 'aws-cdk-lib/aws-stepfunctions';
 import { Construct } from 'constructs';
+import type { DeployContext } from '../context.ts';
 import { findFunction } from '../lambda/function-specs.ts';
 import type { Functions } from '../lambda/functions.ts';
 import { assetPaths } from '../paths.ts';
 import { listTaskStates, type StateMachineName, stateMachineDefinitions } from './definitions.ts';
 
 /** Executions start through this alias, so a pending approval finishes on the version that it started with. */
-export const aliasName = 'live';
+const aliasName = 'live';
 
 const stateMachineName = (stack: Stack, machine: StateMachineName): string => `${stack.stackName}-${machine}`;
 
 /** Builds a state machine's ARN from its name, without a CloudFormation reference. */
 export const stateMachineArn = (stack: Stack, machine: StateMachineName): string =>
   formatStatesArn(stack, 'stateMachine', stateMachineName(stack, machine));
+
+/** Returns the ARN that executions are started with: that of the state machine, or of its alias. */
+export const getStartArn = (stack: Stack, machine: StateMachineName, { start }: DeployContext): string =>
+  `${stateMachineArn(stack, machine)}${start === 'alias' ? `:${aliasName}` : ''}`;
 
 /** Returns an ARN pattern that matches all executions of a state machine. */
 export const executionsArn = (stack: Stack, machine: StateMachineName): string =>

@@ -1,0 +1,61 @@
+import { Stack } from 'aws-cdk-lib';
+import type { Construct } from 'constructs';
+import type { DeployContext } from '../context.ts';
+import type { Functions } from '../lambda/functions.ts';
+import type { Storage } from '../storage/storage.ts';
+import { FailedExecutionRule } from '../workflows/failed-execution-rule.ts';
+import { stateMachineArn } from '../workflows/state-machine.ts';
+import { CloudWatchAlarmRule } from './cloudwatch-alarm-rule.ts';
+import { MinuteSchedule } from './minute-schedule.ts';
+import { OutboxStream } from './outbox-stream.ts';
+import { AlertsEventSource } from './queues.ts';
+
+/** Connects the queues, the table's stream, the event rules and the schedules to the functions that they invoke. */
+export function addTriggers(
+  scope: Construct,
+  context: DeployContext,
+  storage: Storage,
+  functions: Functions,
+): { alarmRule: CloudWatchAlarmRule } {
+  const stack = Stack.of(scope);
+  const { incidents, alerts, jobQueues, undeliveredOutbox, undeliveredEvents } = storage;
+  for (const jobs of Object.values(jobQueues)) jobs.addEventSource(functions, context.jobConcurrency);
+  new AlertsEventSource(scope, 'AlertsEventSource', {
+    alerts: alerts.queue,
+    handler: functions.get('alert-consumer'),
+    maxConcurrency: context.alertConcurrency,
+  });
+  const alarmRule = new CloudWatchAlarmRule(scope, 'CloudWatchAlarms', {
+    prefixes: context.alarmPrefixes,
+    alerts: alerts.queue,
+    deadLetterQueue: undeliveredEvents,
+    tenant: context.tenant,
+  });
+  new OutboxStream(scope, 'OutboxStream', {
+    streamArn: incidents.streamArn,
+    handler: functions.get('stream-consumer'),
+    deadLetterQueue: undeliveredOutbox,
+  });
+  new FailedExecutionRule(scope, 'FailedExecutions', {
+    stateMachineArns: [stateMachineArn(stack, 'investigation'), stateMachineArn(stack, 'remediation')],
+    handler: functions.get('workflow-failure'),
+    deadLetterQueue: undeliveredEvents,
+  });
+  new MinuteSchedule(scope, 'ChangeHistory', {
+    name: 'history',
+    description: 'Records the changes in connected clusters',
+    handler: functions.get('change-recorder'),
+    tenant: context.tenant,
+    deadLetterQueue: undeliveredEvents,
+  });
+  // Its invocations also serve as the deployment's heartbeat.
+  new MinuteSchedule(scope, 'Sweep', {
+    name: 'sweep',
+    description:
+      'Queues service probes, retries undelivered outbox rows and escalates incidents with no running execution',
+    handler: functions.get('sweeper'),
+    tenant: context.tenant,
+    deadLetterQueue: undeliveredEvents,
+  });
+  return { alarmRule };
+}
