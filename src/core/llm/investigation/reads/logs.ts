@@ -139,26 +139,51 @@ async function searchLogs(reader: ScopedReader, queries: readonly LogQuery[], in
     queries.map(async (query) => ({ query, ...(await reader.scanLog(query, period, budget)) })),
   );
   const matches = createLogMatcher(input);
-  const keepsEnd = input.minutes === undefined && !endMinutesAgo;
+  const logs = selectDistinctLogs(scans).map((scan) => findMatches(scan, { input, range, matches }));
+  return { logs, coverage: describeCoverage(scans, logs, { input, range, now }) };
+}
+
+/** What was read of one log. */
+type QueryScan = LogScan & { query: LogQuery; failure?: string };
+
+/** Leaves out unreadable logs and copies. While a container waits to restart, its current log is the previous one. */
+function selectDistinctLogs(scans: readonly QueryScan[]): QueryScan[] {
   const seen = new Set<string>();
-  const logs = scans.flatMap(({ query, records, failure }) => {
-    // While a container waits to restart, its current log is the previous one.
+  return scans.filter(({ query, records, failure }) => {
     const key = JSON.stringify([query.pod, query.container, records.length, records.at(-1)]);
-    if (seen.has(key) || (failure && records.length === 0)) return [];
+    if (seen.has(key) || (failure && records.length === 0)) return false;
     seen.add(key);
-    // A record without a time was logged after the one before it. Without an end, the range includes what is new.
-    let at = records.find(({ entry }) => entry.at)?.entry.at;
-    const dated = records.map(({ entry, lines, age }, index) => {
-      at = entry.at ?? at;
-      const isInRange = at === undefined || (at >= range.from && (!endMinutesAgo || at <= range.to));
-      return { lines, age, at, isWanted: isInRange || (keepsEnd && index >= records.length - minRecords) };
-    });
-    const matched = dated.filter(({ lines }) => matches(lines.join('\n')));
-    const found = matched.filter(({ isWanted }) => isWanted);
-    const ages = found.flatMap(({ lines, age }) => (age === undefined ? [] : lines.map(() => age)));
-    const lines = found.flatMap(({ lines }) => lines);
-    return { ...query, lines, ages: ages.length === lines.length ? ages : undefined, found, matched };
+    return true;
   });
+}
+
+/** Returns the records of a log that match (`matched`), and those of them that are in the range (`found`). */
+function findMatches(
+  { query, records }: QueryScan,
+  { input, range, matches }: { input: LogsInput; range: TimeRange; matches(text: string): boolean },
+) {
+  const { minutes, endMinutesAgo } = input;
+  const keepsEnd = minutes === undefined && !endMinutesAgo;
+  // A record without a time was logged after the one before it. Without an end, the range includes what is new.
+  let at = records.find(({ entry }) => entry.at)?.entry.at;
+  const dated = records.map(({ entry, lines, age }, index) => {
+    at = entry.at ?? at;
+    const isInRange = at === undefined || (at >= range.from && (!endMinutesAgo || at <= range.to));
+    return { lines, age, at, isWanted: isInRange || (keepsEnd && index >= records.length - minRecords) };
+  });
+  const matched = dated.filter(({ lines }) => matches(lines.join('\n')));
+  const found = matched.filter(({ isWanted }) => isWanted);
+  const ages = found.flatMap(({ lines, age }) => (age === undefined ? [] : lines.map(() => age)));
+  const lines = found.flatMap(({ lines }) => lines);
+  return { ...query, lines, ages: ages.length === lines.length ? ages : undefined, found, matched };
+}
+
+/** Says how many records matched, and which parts of the range were not searched. */
+function describeCoverage(
+  scans: readonly QueryScan[],
+  logs: readonly ReturnType<typeof findMatches>[],
+  { input, range, now }: { input: LogsInput; range: TimeRange; now: Instant },
+): string {
   const times = logs.flatMap(({ found }) => found.map(({ at }) => at));
   const outside = logs.reduce((sum, { matched, found }) => sum + matched.length - found.length, 0);
   const gaps = scans.flatMap(({ query, ...scan }) => {
@@ -182,7 +207,7 @@ async function searchLogs(reader: ScopedReader, queries: readonly LogQuery[], in
     gaps.length > 0 &&
       `Incomplete. To read more, name one pod and container, or a shorter range.\n${joinLines(gaps, 700)}`,
   ];
-  return { logs, coverage: coverage.filter(Boolean).join('\n') };
+  return coverage.filter(Boolean).join('\n');
 }
 
 /** Gives each log an equal share for its end. The logs that are read first get the rest, in pages. */
