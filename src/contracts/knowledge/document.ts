@@ -1,7 +1,7 @@
-import { simulatedClusterId, toDataset } from '../deployment/simulation.ts';
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
+import { simulatedClusterId, toDataset } from '../deployment/simulation.ts';
 import { ProjectId } from '../tenancy/project.ts';
 
 /** What a document contains. Retrieval can filter by type and prefer some types. */

@@ -1,6 +1,6 @@
-import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { LoopStage, LoopStatus } from '../../contracts/api/reflexion.ts';
 import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { AuditEntry, EventName } from '../../contracts/incidents/audit-log.ts';
 import { statusViews } from '../../contracts/incidents/lifecycle.ts';
 import { readMetrics } from '../learning/metrics.ts';

@@ -1,7 +1,7 @@
-import { hasSimulationFlag, simulatedClusterId, toDataset } from '../../contracts/deployment/simulation.ts';
 import { isRevertAction } from '../../contracts/changes/revert.ts';
 import type { Json } from '../../contracts/common/json.ts';
 import { formatAwsLocation, isAwsResource, type Resource } from '../../contracts/common/resource.ts';
+import { hasSimulationFlag, simulatedClusterId, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { AppliedFix, Dataset, Episode, Problem } from '../../contracts/learning/episode.ts';
 import { listAllSteps, type Plan } from '../../contracts/remediation/plan.ts';
@@ -41,7 +41,12 @@ export function toProblem(
 /** Returns the problem that a proposal is meant to fix. */
 export function getProblem(proposal: Proposal): Problem {
   const { runbook, pattern, preconditions, target } = proposal.plan;
-  if (runbook === undefined) return toProblem({ ...proposal, isSimulated: hasSimulationFlag(proposal) }, pattern, preconditions[0]?.object ?? target);
+  if (runbook === undefined)
+    return toProblem(
+      { ...proposal, isSimulated: hasSimulationFlag(proposal) },
+      pattern,
+      preconditions[0]?.object ?? target,
+    );
   // Without a diagnosed cause, a runbook's history is kept under its own name.
   const { causes } = runbook.variables;
   const [cause = pattern] = Array.isArray(causes) ? causes : [];

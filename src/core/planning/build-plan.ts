@@ -1,9 +1,9 @@
-import { simulationNote } from '../../contracts/deployment/simulation.ts';
 import { hasRawParams, isRevertAction } from '../../contracts/changes/revert.ts';
 import { listParts, type Suspect } from '../../contracts/changes/suspect.ts';
 import { Json } from '../../contracts/common/json.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import type { Guardrails } from '../../contracts/config/settings.ts';
+import { simulationNote } from '../../contracts/deployment/simulation.ts';
 import type { AnalysisResult } from '../../contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import {

@@ -1,5 +1,5 @@
-import { simulationFlag, toSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import { LRUCache } from 'lru-cache';
+import { simulationFlag, toSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
 

@@ -1,6 +1,6 @@
-import { hasSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
+import { hasSimulationFlag } from '../../contracts/deployment/simulation.ts';
 import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import {

@@ -1,7 +1,7 @@
-import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import { median } from 'simple-statistics';
 import type { EpisodeQuery, StrategyView } from '../../contracts/api/analytics.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { Dataset, Episode } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';

@@ -58,7 +58,9 @@ async function findManualFixes(ports: StepPorts<typeof id>, incident: Incident, 
     const broken = await loadClusterState(ports.objects, sha256);
     const episodes = findings.flatMap(({ value: { analysis } }) => {
       const changes = findManualChanges(analysis, broken, fixed);
-      return changes.length === 0 ? [] : [toManualEpisode({ ...incident, isSimulated: reader.isSimulated }, analysis, changes, now)];
+      return changes.length === 0
+        ? []
+        : [toManualEpisode({ ...incident, isSimulated: reader.isSimulated }, analysis, changes, now)];
     });
     if (episodes.length > 0) return episodes;
   }

@@ -1,4 +1,3 @@
-import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import { readFileSync } from 'node:fs';
 import type { DemoCluster } from '../../adapters/demo/index.ts';
 import { createClusterSources } from '../../adapters/evidence/client.ts';
@@ -7,6 +6,7 @@ import { serverLimits } from '../../adapters/kubernetes/connection.ts';
 import { createAddressProber } from '../../adapters/probes/network.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { type ClusterConfig, type ClusterInfo, clusterIdentities } from '../../contracts/deployment/clusters.ts';
+import { simulatedClusterId } from '../../contracts/deployment/simulation.ts';
 import { attachSources } from '../../core/platform/access/evidence-sources/attach.ts';
 import type { Cluster, Clusters } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../core/platform/ports/evidence-sources.ts';

@@ -1,5 +1,5 @@
-import { toSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import { toSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Proposal } from '../../../contracts/remediation/remediation.ts';
@@ -22,8 +22,9 @@ export interface ProposalOptions {
 /** A proposal that is yet to be stored, or the reason that none is possible. */
 export type DraftResult = { proposal: Proposal } | { refused: string };
 
-type Content = { plan: Plan; isSimulated: boolean | undefined } &
-  Partial<Pick<Proposal, 'alternatives' | 'submission' | 'edit' | 'hasSuppliedInputs' | 'inputError'>>;
+type Content = { plan: Plan; isSimulated: boolean | undefined } & Partial<
+  Pick<Proposal, 'alternatives' | 'submission' | 'edit' | 'hasSuppliedInputs' | 'inputError'>
+>;
 
 /** Creates the proposal for a plan from any source. It has no dry run, policy decision or approval yet. */
 export function createProposal(options: ProposalOptions, content: Content): Proposal {

@@ -1,6 +1,6 @@
-import { hasSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Json } from '../../../contracts/common/json.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
+import { hasSimulationFlag } from '../../../contracts/deployment/simulation.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import type { Plan, PlanRunbook, SourcedCall } from '../../../contracts/remediation/plan.ts';
 import type { PlanEdit, Proposal } from '../../../contracts/remediation/remediation.ts';
@@ -136,7 +136,13 @@ async function rebuildAction(
   const guardrails = (await ports.settings.read(tenant, 'guardrails')).value;
   const findings = incident.diagnosis?.findings;
   const context = { findings, cluster, guardrails };
-  const built = buildPlan({ ...context, analysis, action, isSimulated: hasSimulationFlag(proposal), chosenBy: 'editor' });
+  const built = buildPlan({
+    ...context,
+    analysis,
+    action,
+    isSimulated: hasSimulationFlag(proposal),
+    chosenBy: 'editor',
+  });
   // Other values still reverse the same change.
   return 'refused' in built ? built : checkPlan({ ...built.plan, reverses: plan.reverses }, context);
 }

@@ -1,4 +1,3 @@
-import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import pMap from 'p-map';
 import type {
   PolicyOutcome,
@@ -11,6 +10,7 @@ import type {
 import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
+import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import { Risk } from '../../../contracts/remediation/plan.ts';
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';

@@ -109,7 +109,15 @@ async function planAction(
   const cluster = await reader.readLive([{ id: runbook.name, rank: 1, analysis, actions: [action] }]);
   const guardrails = (await ports.settings.read(incident.tenant, 'guardrails')).value;
   const findings = incident.diagnosis?.findings;
-  const result = buildPlan({ analysis, action, findings, cluster, guardrails, isSimulated: reader.isSimulated, chosenBy: 'runbook' });
+  const result = buildPlan({
+    analysis,
+    action,
+    findings,
+    cluster,
+    guardrails,
+    isSimulated: reader.isSimulated,
+    chosenBy: 'runbook',
+  });
   if ('refused' in result) throw createRunbookError(result.refused);
   return result.plan;
 }

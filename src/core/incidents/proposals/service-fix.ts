@@ -30,7 +30,9 @@ export async function draftFixProposal(ports: FixPorts, options: FixDraftOptions
   const result = await (fix.action === 'runbook.run'
     ? planRunbook(ports, options)
     : planContainer(ports, options, fix.action));
-  return 'refused' in result ? result : { proposal: createProposal(options, { plan: result.plan, isSimulated: false }) };
+  return 'refused' in result
+    ? result
+    : { proposal: createProposal(options, { plan: result.plan, isSimulated: false }) };
 }
 
 /** Builds the plans for a finding about a probed service. Returns undefined for any other finding. */

@@ -1,4 +1,3 @@
-import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -9,7 +8,8 @@ import { writePrivateFile } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { DemoScenario } from '../../../contracts/api/demo.ts';
 import { parseTrustedJson } from '../../../contracts/common/json.ts';
-import { sampleMetadata, isSampleDocument } from '../../../contracts/knowledge/document.ts';
+import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
+import { isSampleDocument, sampleMetadata } from '../../../contracts/knowledge/document.ts';
 import { recordCluster } from '../../../core/evidence/history/record-cluster.ts';
 import { hasOwnDocuments, requestRemoval, scanDocuments } from '../../../core/knowledge/documents.ts';
 import { isSimulatedIncident } from '../../../core/learning/fixes.ts';

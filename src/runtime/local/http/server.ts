@@ -1,8 +1,7 @@
-import type { DemoMonitor } from '../../../adapters/demo/monitor.ts';
-import { createDemoHandlers } from '../demo/routes.ts';
 import type { Server } from 'node:http';
 import { type HttpBindings, serve as listen } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
+import type { DemoMonitor } from '../../../adapters/demo/monitor.ts';
 import type { SocketRegistry } from '../../../adapters/websocket/local.ts';
 import { type Route, routes } from '../../../contracts/api/routes/registry.ts';
 import { toUnmatchedError } from '../../../contracts/api/routes/unmatched.ts';
@@ -12,6 +11,7 @@ import type { ApiResponse as Answer, ApiRequest as Asked } from '../../../core/r
 import { routeGroups } from '../../../core/routes/registry.ts';
 import { tagError, toLogContext } from '../../telemetry/logger.ts';
 import { recordRequest, startTimer } from '../../telemetry/telemetry.ts';
+import { createDemoHandlers } from '../demo/routes.ts';
 import { type AuthMiddleware, createAuthMiddleware } from './authentication.ts';
 import { createBodyBudget, type RequestBody } from './bodies.ts';
 import { handleClientError } from './client-errors.ts';
@@ -179,7 +179,10 @@ async function handleRequest(
   }
 }
 
-function findHandler(groups: ReturnType<typeof listRouteGroups>, route: Route): (ports: Ports, request: Asked) => Promise<Answer> {
+function findHandler(
+  groups: ReturnType<typeof listRouteGroups>,
+  route: Route,
+): (ports: Ports, request: Asked) => Promise<Answer> {
   for (const group of groups) {
     const handler = group.handle[route.id as keyof typeof group.handle];
     // All ports are passed at runtime. The types restrict each group to the ports it declares.

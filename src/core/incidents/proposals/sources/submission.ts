@@ -61,7 +61,10 @@ export async function draftSubmittedProposal(
 
   const plan = attributePlan(result.plan, submission, await checkReason(ports, incident.tenant, submission, cluster));
   return {
-    proposal: await attachPullRequests(ports, createProposal(options, { plan, isSimulated: reader.isSimulated, submission })),
+    proposal: await attachPullRequests(
+      ports,
+      createProposal(options, { plan, isSimulated: reader.isSimulated, submission }),
+    ),
   };
 }
 

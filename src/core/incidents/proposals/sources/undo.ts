@@ -1,4 +1,3 @@
-import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
 import { createPatch, FILE_HEADERS_ONLY } from 'diff';
 import { applyPatch } from 'rfc6902';
 import { stringify } from 'yaml';
@@ -6,6 +5,7 @@ import { invertChange, listChangedValues } from '../../../../contracts/aws/chang
 import { undoActionId } from '../../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import { formatUtcMinute } from '../../../../contracts/common/time.ts';
+import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
@@ -66,7 +66,10 @@ export async function draftUndoProposal(
   const checked = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
   if ('refused' in checked) return { refused: checked.refused };
   const { plan } = checked;
-  const proposal = createProposal({ ...options, incident: { ...incident, cluster } }, { plan, isSimulated: hasSimulationFlag(fix) });
+  const proposal = createProposal(
+    { ...options, incident: { ...incident, cluster } },
+    { plan, isSimulated: hasSimulationFlag(fix) },
+  );
   return { proposal: await attachPullRequests(ports, proposal, 'request') };
 }
 
