@@ -10,6 +10,9 @@ interface LocalQueueFixture {
   now(): Instant;
 }
 
+const listDeadLetters = (db: Database) =>
+  db.all<{ body: string; reason: string }>('SELECT * FROM dead_letters ORDER BY id');
+
 /** Tests the local queue, including the consumer side that SQS provides on AWS. */
 export function localQueueContract(name: string, open: () => { db: Database; close(): void }): void {
   describe(name, () => {
@@ -79,7 +82,7 @@ export function localQueueContract(name: string, open: () => { db: Database; clo
       }));
 
     test('dead-letters a message after five receives', () =>
-      withFixture(async ({ queue, advance, now }) => {
+      withFixture(async ({ queue, db, advance, now }) => {
         const sentAt = now();
         await queue.send('poison');
         await queue.send('valid');
@@ -87,19 +90,19 @@ export function localQueueContract(name: string, open: () => { db: Database; clo
           const [poison, valid] = receive(queue);
           expect(poison?.receives).toBe(receives);
           if (valid !== undefined) queue.acknowledge(valid.id);
-          expect(queue.deadLetters(10)).toEqual([]);
+          expect(listDeadLetters(db)).toEqual([]);
           advance(30);
         }
         expect(receive(queue)).toEqual([]);
-        const [dead, ...rest] = queue.deadLetters(10);
+        const [dead, ...rest] = listDeadLetters(db);
         expect(rest).toEqual([]);
-        expect(dead).toMatchObject({ body: 'poison', receives: 5, sentAt, deadAt: now() });
+        expect(dead).toMatchObject({ body: 'poison', receive_count: 5, sent_at: sentAt, failed_at: now() });
         expect(dead?.reason).toContain('5 attempts');
         expect(queue.nextVisible()).toBeUndefined();
       }));
 
     test('does not let exhausted messages block later ones', () =>
-      withFixture(async ({ queue, advance }) => {
+      withFixture(async ({ queue, db, advance }) => {
         for (const body of ['a', 'b', 'c']) await queue.send(body);
         for (let receives = 1; receives <= 5; receives += 1) {
           expect(receive(queue).map(({ body }) => body)).toEqual(['a', 'b', 'c']);
@@ -108,29 +111,7 @@ export function localQueueContract(name: string, open: () => { db: Database; clo
         await queue.send('valid');
         // There are more exhausted messages than the receive limit.
         expect(receive(queue, 2).map(({ body }) => body)).toEqual(['valid']);
-        expect(queue.deadLetters(10).map(({ body }) => body)).toEqual(['a', 'b', 'c']);
-      }));
-
-    test('lists, edits and replays dead letters', () =>
-      withFixture(async ({ queue }) => {
-        for (const body of ['a', 'b', 'c']) await queue.send(body);
-        for (const { id, body } of receive(queue)) queue.deadLetter(id, `no ${body}`);
-        const first = queue.deadLetters(2);
-        expect(first.map(({ body, reason }) => [body, reason])).toEqual([
-          ['a', 'no a'],
-          ['b', 'no b'],
-        ]);
-        expect(queue.deadLetters(2, first[1]?.id).map(({ body }) => body)).toEqual(['c']);
-        expect(queue.replay(first[0]?.id ?? '')).toBe(true);
-        expect(queue.replay(first[0]?.id ?? ''), 'already replayed').toBe(false);
-        expect(queue.replay(first[1]?.id ?? '', 'B')).toBe(true);
-        expect(receive(queue).map(({ body, receives }) => [body, receives])).toEqual([
-          ['a', 1],
-          ['B', 1],
-        ]);
-        expect(queue.deadLetters(10).map(({ body }) => body)).toEqual(['c']);
-        queue.deadLetter('missing', 'is not there');
-        expect(queue.deadLetters(10)).toHaveLength(1);
+        expect(listDeadLetters(db).map(({ body }) => body)).toEqual(['a', 'b', 'c']);
       }));
 
     test('isolates queues that share a database', () =>
@@ -142,11 +123,9 @@ export function localQueueContract(name: string, open: () => { db: Database; clo
         otherQueue.deadLetter(id, 'not mine');
         expect(otherQueue.hasVisibleMessages(now())).toBe(false);
         expect(receive(otherQueue)).toEqual([]);
-        expect(queue.deadLetters(10)).toEqual([]);
+        expect(listDeadLetters(db)).toEqual([]);
         queue.deadLetter(id, 'mine');
-        expect(otherQueue.deadLetters(10)).toEqual([]);
-        expect(otherQueue.replay(id)).toBe(false);
-        expect(queue.deadLetters(10)).toHaveLength(1);
+        expect(listDeadLetters(db)).toMatchObject([{ body: 'alert', reason: 'mine' }]);
       }));
 
     test('commits concurrent sends in one transaction before resolving', () =>

@@ -2,7 +2,6 @@ import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { Clock } from '../../../core/platform/ports/time.ts';
 import type { Queue } from '../../../core/platform/ports/workflows.ts';
 import type { Database } from './database.ts';
-import { createDeadLetterQueue, type DeadLetterQueue } from './dead-letters.ts';
 
 interface PendingInsert<T> {
   value: T;
@@ -52,7 +51,7 @@ export interface QueueMessage {
 }
 
 /** The queue in local mode. Consumer methods are synchronous and commit before they return. */
-export interface LocalQueue extends Queue, DeadLetterQueue {
+export interface LocalQueue extends Queue {
   /**
    * Returns the oldest visible messages and hides them for the visibility timeout. Messages that have reached the
    * receive limit become dead letters instead. `except` has the IDs of messages to leave alone.
@@ -63,6 +62,8 @@ export interface LocalQueue extends Queue, DeadLetterQueue {
   nextVisible(except?: Iterable<string>): Instant | undefined;
   acknowledge(id: string): void;
   retryLater(id: string, seconds: number): void;
+  /** Moves a message to the table of dead letters, if it still exists. */
+  deadLetter(id: string, reason: string): void;
 }
 
 interface Row {
@@ -85,7 +86,17 @@ export function createSqliteQueue(
     scheduleFlush,
   }: { name?: string; maxReceives?: number; scheduleFlush?: (flush: () => void) => void } = {},
 ): LocalQueue {
-  const { moveToDeadLetters, ...deadLetterQueue } = createDeadLetterQueue(db, clock, name);
+  const moveToDeadLetters = (id: string, reason: string): void => {
+    const moved = db.run(
+      `INSERT INTO dead_letters (id, queue, body, receive_count, sent_at, failed_at, reason)
+       SELECT id, queue, body, receive_count, sent_at, ?, ? FROM messages WHERE queue = ? AND id = ?`,
+      clock.now(),
+      reason,
+      name,
+      id,
+    );
+    if (moved > 0) db.run('DELETE FROM messages WHERE id = ?', id);
+  };
   const insert = createGroupCommit(
     db,
     ({ body, delaySeconds }: { body: string; delaySeconds: number }) => {
@@ -110,7 +121,6 @@ export function createSqliteQueue(
   const filterExhausted = (rows: readonly Row[]): Row[] => rows.filter((row) => row.receive_count >= maxReceives);
 
   return {
-    ...deadLetterQueue,
     send: (body, options) => insert({ body, delaySeconds: options?.delaySeconds ?? 0 }),
     nextVisible: getNextVisibleAt,
     hasVisibleMessages(now) {
@@ -148,6 +158,7 @@ export function createSqliteQueue(
     acknowledge(id) {
       db.run('DELETE FROM messages WHERE queue = ? AND id = ?', name, id);
     },
+    deadLetter: (id, reason) => db.transaction(() => moveToDeadLetters(id, reason)),
     retryLater(id, seconds) {
       const due = addSeconds(clock.now(), seconds);
       db.run('UPDATE messages SET visible_at = ? WHERE queue = ? AND id = ?', due, name, id);
