@@ -1,7 +1,7 @@
 import type { MetricsReport, StrategyResult } from '../api/analytics.ts';
 import { formatDuration } from '../common/time.ts';
 import { type RecommendedActionId, recommendedActions } from '../diagnosis/recommended-actions.ts';
-import type { Dataset, Reflection } from './episode.ts';
+import type { Dataset } from './episode.ts';
 import type { StrategyCounts } from './strategy.ts';
 
 const missing = '–';
@@ -24,12 +24,6 @@ export function formatFix(name: string): string {
   if (Object.hasOwn(recommendedActions, name)) return recommendedActions[name as RecommendedActionId].title;
   return name.replace(/^runbook:(.+)@(\d+)$/, 'Runbook $1, version $2');
 }
-
-/** Lists what was concluded from an attempt, as sentences. */
-export const listLessons = ({ insights, suggestions }: Reflection): string[] => [
-  ...insights,
-  ...suggestions.map(({ kind, strategy, reason }) => `Next time, ${kind} "${formatFix(strategy)}". ${reason}`),
-];
 
 /** Formats a p-value, such as `p = 0.031`. */
 export const formatPValue = (p: number): string => (p < 0.001 ? 'p < 0.001' : `p = ${p.toFixed(3)}`);

@@ -159,6 +159,6 @@ function toStoredForm(keys: readonly string[], value: Json): Json {
   }
   if (Array.isArray(value)) return value.map((item) => toStoredForm([...keys, '[-]'], item));
   const quantity = parent === 'limits' || parent === 'requests' ? parseQuantity(value) : undefined;
-  if (quantity !== undefined) return /^(?:cpu|memory)$/.test(key) ? formatAmount(key, quantity, 'up') : String(value);
+  if (quantity !== undefined) return /^(?:cpu|memory)$/.test(key) ? formatAmount(key, quantity) : String(value);
   return textField.test(keys.join('.')) ? String(value) : value;
 }

@@ -23,10 +23,10 @@ export function formatMemoryLimit(quantity: Quantity, round: 'up' | 'down'): str
   return amount === 0n ? '0' : `${amount}${units[unitIndex]}`;
 }
 
-/** Formats an amount of CPU, memory or storage in the API server's canonical form. */
-export function formatAmount(resource: string, quantity: Quantity, round: 'up' | 'down'): string {
-  if (resource !== 'cpu') return formatMemoryLimit(quantity, round);
+/** Formats an amount of CPU, memory or storage in the API server's canonical form, rounded up. */
+export function formatAmount(resource: string, quantity: Quantity): string {
+  if (resource !== 'cpu') return formatMemoryLimit(quantity, 'up');
   const milli = unitQuantity / 1000n;
-  const millicores = round === 'up' ? ceilDiv(quantity, milli) : quantity / milli;
+  const millicores = ceilDiv(quantity, milli);
   return millicores % 1000n === 0n ? String(millicores / 1000n) : `${millicores}m`;
 }

@@ -69,8 +69,6 @@ export interface WorkloadChange {
   containers: ContainerChange[];
   /** The pods of every revision. */
   pods: Pod[];
-  /** Whether the controller starts or continues a rollout. */
-  rollsOut: boolean;
   /** The pods that the rollout replaces. Those that already run the new template stay. */
   replaced: Pod[];
   current: Revision | undefined;
@@ -189,7 +187,6 @@ function toWorkloadChange(
         return [{ before: previous, after: container, settings: old.settings, changedSettings }];
       }),
       pods,
-      rollsOut,
       replaced: rollsOut && !isJob ? pods.filter((pod) => !isKept(pod)) : [],
       current,
       earlier,

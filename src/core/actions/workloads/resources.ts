@@ -104,7 +104,7 @@ export function applyResources(template: PodTemplate, values: ContainerResources
 
 /** The API server stores `0.5` as `500m` and `1024Mi` as `1Gi`, but keeps decimal suffixes for memory. */
 function toCanonical(resource: string, value: string): string {
-  const formatted = formatAmount(resource, parseQuantity(value) ?? 0n, 'up');
+  const formatted = formatAmount(resource, parseQuantity(value) ?? 0n);
   const isRewritten = resource === 'cpu' || value.endsWith('i');
   return isRewritten && parseQuantity(formatted) === parseQuantity(value) ? formatted : value;
 }

@@ -4,7 +4,6 @@ import type { AwsEvent, AwsEvidence, TimeRange } from '../../../contracts/aws/ev
 import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { normalizeLine } from '../../../contracts/common/text.ts';
 import { addSeconds, type Instant, toMillis } from '../../../contracts/common/time.ts';
-import type { EvidenceRef } from '../../../contracts/diagnosis/evidence.ts';
 import { maskText } from '../../platform/common/masking.ts';
 import type { AwsReader } from '../../platform/ports/aws.ts';
 
@@ -29,13 +28,12 @@ export async function attempt<T>(
   { gaps }: Pick<AwsEvidence, 'gaps'>,
   source: string,
   read: Promise<T>,
-  ref?: EvidenceRef,
 ): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {
     const { message, hint } = toMendgateError(error);
-    gaps.push({ source, ...(ref && { ref }), reason: sanitize(`${message}. ${hint}`) });
+    gaps.push({ source, reason: sanitize(`${message}. ${hint}`) });
     return undefined;
   }
 }

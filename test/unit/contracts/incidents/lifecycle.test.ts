@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 import { getPlanLabel } from '../../../../src/contracts/incidents/lifecycle.ts';
-import { listLessons } from '../../../../src/contracts/learning/format.ts';
+import { formatFix } from '../../../../src/contracts/learning/format.ts';
 import { schemas } from '../../../../src/core/platform/store/schemas.ts';
 import { watchTransitions } from '../../../support/server/transitions.ts';
 
@@ -16,12 +16,11 @@ test.each([
 });
 
 test.each([
-  ['workload.scale', /^Next time, prefer "[A-Z][a-z ]+"\. It helped\.$/],
-  ['llm:workload.set-resources', /"[A-Z][\w ]+ \(proposed by the LLM\)"/],
-  ['runbook:restart-unit@3', /"Runbook restart-unit, version 3"/],
-])('a lesson names the strategy %s in words', (strategy, text) => {
-  const suggestions = [{ kind: 'prefer' as const, strategy, reason: 'It helped.' }];
-  expect(listLessons({ origin: 'rules', insights: [], suggestions, quality: 1, cycles: [] })[0]).toMatch(text);
+  ['workload.scale', /^[A-Z][a-z ]+$/],
+  ['llm:workload.set-resources', /^[A-Z][\w ]+ \(proposed by the LLM\)$/],
+  ['runbook:restart-unit@3', /^Runbook restart-unit, version 3$/],
+])('the strategy %s is named in words', (strategy, text) => {
+  expect(formatFix(strategy)).toMatch(text);
 });
 
 test('the check of test servers and simulations reports a change of status that the table lacks', async () => {

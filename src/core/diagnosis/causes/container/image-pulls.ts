@@ -65,8 +65,6 @@ export interface FailedPull extends PodContainer {
   image: string;
   errorKind: Exclude<PullErrorKind, 'ambiguous'>;
   evidence: Evidence[];
-  /** The reason came from the container status and not only from an event. */
-  fromStatus: boolean;
   /** The registry's error was ambiguous, so the reason was inferred from the image name and revision history. */
   inferred: boolean;
   /** The events that would give the reason, if they could not be read. */
@@ -107,9 +105,9 @@ function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view:
   const known = Object.hasOwn(errorByWaitingReason, reason) ? errorByWaitingReason[reason] : undefined;
   if (known === undefined) return undefined;
   const image = podContainer.spec.image ?? '';
-  const toFailedPull = (errorKind: PullErrorKind, evidence: Evidence[], fromStatus: boolean): FailedPull => {
+  const toFailedPull = (errorKind: PullErrorKind, evidence: Evidence[]): FailedPull => {
     const resolved = errorKind === 'ambiguous' ? resolveAmbiguousError(view, podContainer.spec.name, image) : errorKind;
-    return { ...podContainer, image, errorKind: resolved, evidence, fromStatus, inferred: errorKind === 'ambiguous' };
+    return { ...podContainer, image, errorKind: resolved, evidence, inferred: errorKind === 'ambiguous' };
   };
   const evidence = [
     {
@@ -118,10 +116,10 @@ function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view:
     },
   ];
   const statusError = known === 'from-message' ? classifyPullError(message) : known;
-  if (statusError !== undefined) return toFailedPull(statusError, evidence, true);
+  if (statusError !== undefined) return toFailedPull(statusError, evidence);
   // "Back-off pulling image" omits the reason, so search earlier events.
   const events = getObjectEvents(cluster, podContainer.pod);
-  if (events.is === 'unknown') return { ...toFailedPull('unknown', evidence, true), gap: events };
+  if (events.is === 'unknown') return { ...toFailedPull('unknown', evidence), gap: events };
   const pullEvents = events.events.filter(
     (event) =>
       (event.container === podContainer.spec.name ||
@@ -132,9 +130,9 @@ function findFailedPull(podContainer: PodContainer, cluster: ClusterState, view:
     const errorKind = classifyPullError(event.message);
     if (errorKind === undefined) continue;
     const line = toEventEvidence(event);
-    return toFailedPull(errorKind, [...evidence, line], false);
+    return toFailedPull(errorKind, [...evidence, line]);
   }
-  return toFailedPull('unknown', evidence, true);
+  return toFailedPull('unknown', evidence);
 }
 
 /**

@@ -178,7 +178,7 @@ function fitRequests(
     if ((isInUse || wasInUse) && getPeakUsage(context, name, field.resource) === 0n) return undefined;
     const estimate = estimates.find(({ amount }) => amount !== request);
     if (estimate === undefined || estimate.amount * minFactor > request) return undefined;
-    applyResources(resized, { container: name, [field.param]: formatAmount(field.resource, estimate.amount, 'up') });
+    applyResources(resized, { container: name, [field.param]: formatAmount(field.resource, estimate.amount) });
     return estimate;
   });
   return canSchedule(context, resized) === false ? undefined : fix;

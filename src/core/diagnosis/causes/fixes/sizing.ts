@@ -122,7 +122,7 @@ export function resizeContainers(
 /** Keeps a configured value such as `100Mi` or `500M` exact, because rounding could cross a bound. */
 function formatExactAmount(resource: string, amount: Quantity): string {
   const bytes = amount / unitQuantity;
-  const rounded = formatAmount(resource, amount, 'up');
+  const rounded = formatAmount(resource, amount);
   if (resource === 'cpu') return rounded;
   const spellings = [rounded, `${bytes / 2n ** 20n}Mi`, `${bytes / 10n ** 9n}G`, `${bytes / 10n ** 6n}M`];
   return spellings.find((text) => parseQuantity(text) === amount) ?? rounded;

@@ -98,10 +98,10 @@ export const cpuThrottled = defineCause({
         if (limit === 0n || amount <= limit) return undefined;
         // A missing request defaults to the limit, and the pod may then no longer fit on a node.
         const request = context.container.resources?.requests?.cpu === undefined && {
-          cpuRequest: formatAmount('cpu', limit, 'up'),
+          cpuRequest: formatAmount('cpu', limit),
         };
         return {
-          params: { container: context.container.name, cpuLimit: formatAmount('cpu', amount, 'up'), ...request },
+          params: { container: context.container.name, cpuLimit: formatAmount('cpu', amount), ...request },
           source: amount === before ? 'history' : 'estimate',
           reason:
             amount === before

@@ -92,7 +92,6 @@ export function isWaitingForFirstConsumer(cluster: ClusterState, pvc: Persistent
 }
 
 interface VolumeClaimTemplate {
-  statefulSet: KubeObject;
   name: string;
   className: string | undefined;
 }
@@ -114,7 +113,7 @@ function indexVolumeClaimTemplates(
       const parsed = PersistentVolumeClaimSpec.safeParse(spec);
       if (typeof metadata?.name !== 'string') continue;
       const className = parsed.success ? parsed.data.storageClassName : undefined;
-      index.set(`${metadata.name}-${statefulSet.metadata.name}`, { statefulSet, name: metadata.name, className });
+      index.set(`${metadata.name}-${statefulSet.metadata.name}`, { name: metadata.name, className });
     }
   }
   templateIndexCache.set(listed.objects, index);
