@@ -2,6 +2,7 @@
 // Plans an image, memory, replica and probe change for workloads in each repository, as Mendgate does, and judges every edit
 // by rendering it independently.
 // Each REPOSITORY is a disposable copy. CHARTS has a directory for each remote chart.
+import { formatFieldPath } from '../../src/contracts/changes/change.ts';
 import { existsSync, globSync, lstatSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { openPrograms } from '../../src/adapters/renderer/programs.ts';
@@ -15,7 +16,7 @@ import { openProver } from '../../src/core/planning/gitops/proof/prove.ts';
 import { toBytes } from '../../src/core/planning/gitops/proof/tree.ts';
 import { createCheckout, type FileEdit } from '../../src/core/planning/gitops/sources/checkout.ts';
 import { listCandidates } from '../../src/core/planning/gitops/sources/edit.ts';
-import { diffSource, formatFieldPath, readField, withField } from '../../src/core/planning/source-changes.ts';
+import { diffSource, readField, withField } from '../../src/core/planning/source-changes.ts';
 import type { ChartRef, FileTree } from '../../src/core/platform/ports/git.ts';
 import { hashJson } from '../../src/core/platform/store/hash.ts';
 import { type Loose, listUnits, type Unit, url } from './corpus.ts';

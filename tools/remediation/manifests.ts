@@ -1,5 +1,4 @@
-import { getApiVersion } from '../../src/adapters/kubernetes/api-paths.ts';
-import { Kind } from '../../src/contracts/kubernetes/core.ts';
+import { Kind, getApiVersion } from '../../src/contracts/kubernetes/core.ts';
 
 /** A Kubernetes object to create. */
 export interface Manifest {

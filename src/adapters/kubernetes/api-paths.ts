@@ -29,12 +29,6 @@ export function getCollectionPath(type: ResourceType, namespace: string | undefi
   return `${base}${scope}/${plural}`;
 }
 
-/** Returns the `apiVersion` of a kind, such as `apps/v1`. */
-export const getApiVersion = (kind: Kind): string => {
-  const { group, version } = kinds[kind];
-  return group === '' ? version : `${group}/${version}`;
-};
-
 /** Returns a name that is safe in an API path, to prevent traversal to a different object. */
 export function validateSegment(name: string): string {
   if (/^[a-zA-Z0-9][a-zA-Z0-9._:-]{0,252}$/.test(name)) return name;

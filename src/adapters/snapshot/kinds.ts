@@ -1,14 +1,12 @@
-import { type Kind, kinds } from '../../contracts/kubernetes/core.ts';
+import { type Kind, kinds, getApiVersion } from '../../contracts/kubernetes/core.ts';
 import { alternateVersions } from './api-versions.ts';
 
 const allKinds = Object.keys(kinds) as Kind[];
-const formatApiVersion = (kind: Kind): string =>
-  kinds[kind].group === '' ? kinds[kind].version : `${kinds[kind].group}/${kinds[kind].version}`;
 
 /** Keyed by `<apiVersion> <kind>`. */
 const versions = new Map<string, Kind>(
   allKinds.flatMap((kind) =>
-    [formatApiVersion(kind), ...(alternateVersions[kind] ?? [])].map((version) => [`${version} ${kind}`, kind]),
+    [getApiVersion(kind), ...(alternateVersions[kind] ?? [])].map((version) => [`${version} ${kind}`, kind]),
   ),
 );
 
@@ -21,12 +19,10 @@ export const findKind = (apiVersion: unknown, kind: unknown): Kind | undefined =
 export const findKindWithUnsupportedVersion = (apiVersion: unknown, kind: unknown): Kind | undefined =>
   findKind(apiVersion, kind) === undefined && typeof apiVersion === 'string'
     ? allKinds.find(
-        (candidate) => candidate === kind && getApiGroup(formatApiVersion(candidate)) === getApiGroup(apiVersion),
+        (candidate) => candidate === kind && getApiGroup(getApiVersion(candidate)) === getApiGroup(apiVersion),
       )
     : undefined;
 const getApiGroup = (apiVersion: string): string => (apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '');
-/** Returns the `apiVersion` that objects of a kind are converted to. */
-export const getApiVersion = formatApiVersion;
 
 /** The metrics API also uses `pods` and `nodes`, so its kinds need different file names. */
 const getPlural = (kind: Kind): string =>

@@ -1,11 +1,11 @@
 import { formatIssues } from '../../contracts/common/errors.ts';
 import { isRecord } from '../../contracts/common/json.ts';
-import { type Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
+import { type Kind, KubeObject, getApiVersion } from '../../contracts/kubernetes/core.ts';
 import { isCustomResourceType, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
 import { convertToCurrentVersion } from './api-versions.ts';
 import { parseDocuments } from './documents.ts';
 import { decodeText } from './files.ts';
-import { findKind, findKindByFileName, findKindWithUnsupportedVersion, getApiVersion } from './kinds.ts';
+import { findKind, findKindByFileName, findKindWithUnsupportedVersion } from './kinds.ts';
 import { createTimestampTracker, findNewestTimestamp, type TimestampTracker } from './timestamps.ts';
 
 const maxProblems = 10;

@@ -1,3 +1,4 @@
+import { removeCopies } from '../../contracts/common/json.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { type HistoryGap, summarizeGaps } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -8,11 +9,6 @@ import type { Session } from '../session.ts';
 
 /** The period that a diagnosis looks at, which is also the server's default. */
 const recentSeconds = 24 * 3600;
-
-/** Cluster-scoped changes and gaps are listed with every namespace. */
-const deduplicate = <T>(items: readonly T[]): T[] => [
-  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
-];
 
 /**
  * Reads the past day's changes from the server, or from the data directory if no local server is running.
@@ -48,8 +44,9 @@ export async function readRecentChanges(
     stored?.[Symbol.dispose]();
   }
   return {
-    items: deduplicate(lists.flatMap(({ changes }) => changes)),
-    incomplete: summarizeGaps(deduplicate(lists.flatMap(({ gaps }) => gaps))),
+    // Cluster-scoped changes and gaps are listed with every namespace.
+    items: removeCopies(lists.flatMap(({ changes }) => changes)),
+    incomplete: summarizeGaps(removeCopies(lists.flatMap(({ gaps }) => gaps))),
   };
 }
 

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import type { StreamEvent } from '../../contracts/incidents/event-stream.ts';
 import type { ApiClient } from './api-client.ts';
@@ -85,15 +86,4 @@ async function runSyncLoop({ client, signal, sync }: WatchOptions, onSynced: () 
 
 /** Resolves to true after `ms`, or to false if aborted first. */
 const sleep = (ms: number, signal: AbortSignal): Promise<boolean> =>
-  new Promise((resolve) => {
-    if (signal.aborted) return resolve(false);
-    const onAbort = (): void => {
-      clearTimeout(timer);
-      resolve(false);
-    };
-    const timer = setTimeout(() => {
-      signal.removeEventListener('abort', onAbort);
-      resolve(true);
-    }, ms);
-    signal.addEventListener('abort', onAbort, { once: true });
-  });
+  setTimeout(ms, true, { signal }).catch(() => false);

@@ -1,3 +1,4 @@
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { readFileSync, statSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
@@ -19,7 +20,6 @@ import {
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorizeDiff, printLine, printTable } from '../output/terminal.ts';
-import { formatTimestamp } from '../output/time.ts';
 import { listYamlFiles, runbookRunCommands } from './runbook-runs.ts';
 
 type Version = string | undefined;
@@ -52,7 +52,7 @@ export const runbooksCommand = defineCommand({
             describeRunbookStatus(runbook),
             describeRunbookAudience(runbook),
             runbook.origin?.method ?? '-',
-            formatTimestamp(runbook.updatedAt),
+            formatUtcMinute(runbook.updatedAt),
             runbook.title,
           ]),
         );
@@ -79,7 +79,7 @@ export const runbooksCommand = defineCommand({
           history.map((entry) => [
             String(entry.version),
             entry.author,
-            formatTimestamp(entry.createdAt),
+            formatUtcMinute(entry.createdAt),
             entry.comment ?? '',
           ]),
         );

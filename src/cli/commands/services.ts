@@ -1,3 +1,4 @@
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { setTimeout } from 'node:timers/promises';
 import { InvalidArgumentError, Option } from 'commander';
 import { explainMissingReport, formatSchedule } from '../../contracts/api/services.ts';
@@ -9,7 +10,6 @@ import { defineCommand } from '../define-command.ts';
 import { readInputText } from '../options.ts';
 import { printReport } from '../output/probes.ts';
 import { printLine, printTable } from '../output/terminal.ts';
-import { formatTimestamp } from '../output/time.ts';
 
 const pollIntervalMs = 500;
 
@@ -32,7 +32,7 @@ export const servicesCommand = defineCommand({
           list.items.map(({ name, intervalMinutes, latest }) => [
             name,
             formatSchedule(intervalMinutes),
-            latest ? formatTimestamp(latest.at) : '-',
+            latest ? formatUtcMinute(latest.at) : '-',
             latest ? formatResult(latest) : '-',
           ]),
         );

@@ -1,3 +1,4 @@
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { Option } from 'commander';
 import { formatSelection, formatWeekly, parseMatcher, parseWeekly } from '../../contracts/alerts/suppression.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
@@ -5,7 +6,6 @@ import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, parseDuration } from '../options.ts';
 import { printLine, printTable } from '../output/terminal.ts';
-import { formatTimestamp } from '../output/time.ts';
 
 interface AddOptions {
   comment: string;
@@ -33,8 +33,8 @@ export const silencesCommand = defineCommand({
           page.items.map((item) => [
             item.id,
             formatSelection(item),
-            item.endsAt ? formatTimestamp(item.startsAt) : '-',
-            item.endsAt ? formatTimestamp(item.endsAt) : '-',
+            item.endsAt ? formatUtcMinute(item.startsAt) : '-',
+            item.endsAt ? formatUtcMinute(item.endsAt) : '-',
             item.weekly ? formatWeekly(item.weekly) : '-',
             item.createdBy,
             item.comment,
@@ -73,7 +73,7 @@ export const silencesCommand = defineCommand({
         };
         return client.call('create-silence', { body });
       },
-      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${endsAt && formatTimestamp(endsAt)}.`),
+      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${endsAt && formatUtcMinute(endsAt)}.`),
     }),
     defineCommand({
       usage: 'expire <id>',
@@ -100,7 +100,7 @@ export const silencesCommand = defineCommand({
             alert.title,
             alert.status,
             String(count),
-            formatTimestamp(lastSeenAt),
+            formatUtcMinute(lastSeenAt),
             kind,
             reason,
           ]),

@@ -1,3 +1,4 @@
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
@@ -7,7 +8,6 @@ import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { type FormatOptions, formatFinding, formatTarget } from './finding.ts';
 import { formatInvestigation } from './investigation.ts';
 import { colorize, printStderr, wrap } from './terminal.ts';
-import { formatTimestamp } from './time.ts';
 
 /**
  * Formats a diagnosis as a summary line, ranked findings, observations and evidence gaps.
@@ -53,7 +53,7 @@ function formatSummary(
   { healthy, findings, evidenceGaps, source, omittedKinds = [], starting = [] }: OfflineDiagnosis,
   { at, width }: FormatOptions,
 ): string[] {
-  const snapshotNote = source === 'snapshot' ? ` Ages are relative to the snapshot, ${formatTimestamp(at)}.` : '';
+  const snapshotNote = source === 'snapshot' ? ` Ages are relative to the snapshot, ${formatUtcMinute(at)}.` : '';
   if (healthy && starting.length > 0) return [];
   if (healthy && omittedKinds.length === 0) return [`${colorize('green', 'Healthy')}: no problems found.`];
   if (healthy) {

@@ -1,3 +1,4 @@
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { explainGuess } from '../../contracts/alerts/mappings.ts';
 import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
@@ -21,7 +22,6 @@ import { formatChoices, listOperationBlocks, listPlanBlocks } from './plan.ts';
 import { formatReasoning } from './reasoning.ts';
 import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
 import { colorize, colorizeStatus } from './terminal.ts';
-import { formatTimestamp } from './time.ts';
 
 /** What is shown if there is room, most important first. */
 const optionalSections = [
@@ -54,7 +54,7 @@ function listOverviewBlocks(
 ): Block[] {
   const { id, triage, openedAt, assignee, acknowledged } = incident;
   const title = `${colorize('bold', sanitizeLine(overview.title))}  ${colorizeStatus(incidentLabels[getStatusName(incident)], formatStatus(incident, overview))}`;
-  const identity = [shortenIncidentId(id), triage?.severity, `opened ${formatTimestamp(openedAt)}`];
+  const identity = [shortenIncidentId(id), triage?.severity, `opened ${formatUtcMinute(openedAt)}`];
   const guess = alerts.find(({ alert }) => alert.guess)?.alert.guess;
   // A wrapped command or URL cannot be copied.
   const unwrapped = { ...options, width: Number.MAX_SAFE_INTEGER };
@@ -145,10 +145,10 @@ export function formatWholeIncident(details: IncidentDetails, commandPrefix: str
   const { diagnosis } = incident;
   const options = getFormatOptions(true);
   const section = (label: string, ...texts: string[]) => toBlocks(label, texts, options);
-  const nextCheck = checks?.nextAt ? `next at about ${formatTimestamp(checks.nextAt)}` : 'no further checks';
+  const nextCheck = checks?.nextAt ? `next at about ${formatUtcMinute(checks.nextAt)}` : 'no further checks';
   const context = [
     ...section('Alerts', summarizeAlerts(alerts, incident.alerts)),
-    ...(checks ? section('Checked', `${formatTimestamp(checks.lastAt)}, ${nextCheck}`) : []),
+    ...(checks ? section('Checked', `${formatUtcMinute(checks.lastAt)}, ${nextCheck}`) : []),
     ...(changes && incident.status !== 'escalated' ? section('Changes', ...summarizeChanges(changes)) : []),
     ...section('Commits', ...(changes?.commits ?? []).flatMap(formatCommitRange)),
     ...(details.scanUsage ? section('Read cost', describeScanUsage(details.scanUsage)) : []),

@@ -17,9 +17,6 @@ export const humanizeTimes = (text: string, now: Instant): string =>
       (_, preposition: string, seconds: string) => `${preposition} ${formatDuration(Number(seconds))}`,
     );
 
-/** Formats an instant to the minute, for example `2026-03-09 08:12 UTC`. */
-export const formatTimestamp = (at: Instant): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`;
-
 /** Formats the time elapsed between `instant` and `now` (epoch milliseconds). */
 export const formatAge = (instant: string, now: number): string => formatDuration((now - Date.parse(instant)) / 1000);
 

@@ -150,6 +150,11 @@ export const parseTrustedJson: JSON['parse'] = JSON.parse;
 /** Copies a value as it would be stored: without undefined fields, and with dates as text. */
 export const copyAsJson = (value: unknown): Parsed => JSON.parse(JSON.stringify(value));
 
+/** Keeps one of the items that have the same JSON text. */
+export const removeCopies = <T>(items: readonly T[]): T[] => [
+  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
+];
+
 /** A JSON Patch operation (RFC 6902). Mendgate changes Kubernetes objects only through these. */
 export const PatchOp = z.discriminatedUnion('op', [
   z.strictObject({ op: z.literal('test'), path: z.string(), value: Json }),

@@ -301,3 +301,9 @@ export const LabelSelector = z.looseObject({
   matchExpressions: z.array(SelectorRequirement).nullish(),
 });
 export type LabelSelector = z.infer<typeof LabelSelector>;
+
+/** Returns the `apiVersion` of a kind, such as `apps/v1`. */
+export function getApiVersion(kind: Kind): string {
+  const { group, version } = kinds[kind];
+  return group === '' ? version : `${group}/${version}`;
+}

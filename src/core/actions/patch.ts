@@ -153,7 +153,7 @@ function buildGuards(
   const addGuard = (keys: readonly string[]): void => {
     const current = getValueAt(document, keys);
     const path = formatPointer(keys);
-    if (current.found && !guards.has(path)) guards.set(path, { op: 'test', path, value: clone(current.value as Json) });
+    if (current.found && !guards.has(path)) guards.set(path, { op: 'test', path, value: structuredClone(current.value as Json) });
   };
   for (const change of changes) {
     const keys = parsePointer(change.path) ?? [];
@@ -203,4 +203,3 @@ function assertNoOverlap(changes: readonly FieldChange[]): void {
 
 const unsafeKeys = new Set(['__proto__', 'constructor', 'prototype', '-']);
 const unwrap = (current: ReturnType<typeof getValueAt>): unknown => (current.found ? current.value : undefined);
-const clone = <T>(value: T): T => structuredClone(value);

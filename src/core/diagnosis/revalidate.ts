@@ -1,7 +1,7 @@
 import canonicalize from 'canonicalize';
 import { type EvidenceQuery, formatQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { describeGap, isSourceFailure } from '../../contracts/diagnosis/gaps.ts';
-import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
+import type { KubeObject } from '../../contracts/kubernetes/core.ts';
 import { getOrigin, type Precondition, type Target } from '../../contracts/remediation/plan.ts';
 import { indexCustomResources } from '../evidence/cluster/controllers/custom-resources.ts';
 import { listCustomWorkloads } from '../evidence/cluster/workloads/custom-workloads.ts';
@@ -120,7 +120,7 @@ export function listPreconditionQueries(precondition: Precondition, cluster: Clu
 export function findSubject(cluster: ClusterState, target: Target, cause?: Cause): ReturnType<ClusterState['get']> {
   const { kind, namespace, name } = target;
   const getCustom = cause?.kinds.length === 0 ? getCustomResource : getCustomWorkload;
-  const lookup = isKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, target);
+  const lookup = isBuiltInKind(kind) ? cluster.get({ kind, namespace, name }) : getCustom(cluster, target);
   if (lookup.is !== 'absent') return lookup;
   const missing =
     kind === 'ReplicaSet' ? findOrphanedWorkloads(cluster, namespace, []) : listMissingServices(cluster, namespace);
@@ -217,7 +217,6 @@ function getReplicaCounts(kind: string, replicas: number | undefined, status: Re
   };
 }
 
-const isKind = (kind: string): kind is Kind => isBuiltInKind(kind);
 const toCanonicalJson = (value: unknown): string => canonicalize(value) ?? '';
 const isSameJson = (a: unknown, b: unknown): boolean => toCanonicalJson(a) === toCanonicalJson(b);
 

@@ -1,3 +1,4 @@
+import { removeCopies } from '../../contracts/common/json.ts';
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
@@ -69,10 +70,6 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
   const commits = record.commits?.filter(({ workload }) => project === undefined || isOwned(workload.namespace));
   return { ...buildChangeReport({ until: record.at, changes: views, gaps }, limits), ...(commits && { commits }) };
 }
-
-const removeCopies = (changes: readonly Change[]): Change[] => [
-  ...new Map(changes.map((change) => [JSON.stringify(change), change])).values(),
-];
 
 function findClusterChanges(reads: readonly RecordedQuery[]): Found {
   const results = reads.flatMap(({ query, result }) =>

@@ -1,5 +1,6 @@
+import { formatFieldPath } from '../../contracts/changes/change.ts';
 import type { FieldPath, SourceChange } from '../../contracts/gitops/source.ts';
-import { formatFieldPath, setsSecret } from './source-changes.ts';
+import { setsSecret } from './source-changes.ts';
 
 /** The values section for each kind other than workloads. Source: `helm create` and the Bitnami chart template. */
 const sections = new Map([

@@ -143,10 +143,3 @@ export function setsSecret({ path, after }: SourceChange): boolean {
   const fields = withField({}, path, after);
   return !isJsonEqual(fields, redactJson(fields));
 }
-
-/** Formats a path, such as `spec.containers[app].image`. */
-export const formatFieldPath = (path: FieldPath): string =>
-  path
-    .map((segment) => (typeof segment === 'string' ? `.${segment}` : `[${segment.value}]`))
-    .join('')
-    .slice(1);

@@ -7,7 +7,7 @@ import type {
   DatabaseRead,
   DatabaseSession,
 } from '../../../contracts/diagnosis/databases.ts';
-import type { Kind, KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
+import type { KubeObject, Pod } from '../../../contracts/kubernetes/core.ts';
 import { getPodOwner } from '../cluster/nodes/node-pods.ts';
 import { getTopLevelOwner } from '../cluster/scheduling/pending-demand.ts';
 import { isBuiltInKind } from '../cluster/workloads/kinds.ts';
@@ -33,7 +33,7 @@ export const findClientWorkload = memoizeByLists((cluster, address: string | und
   // Suspending a CronJob does not end a run.
   const direct = getPodOwner(pod);
   const { kind, ...owner } = direct.kind === 'Job' ? direct : getTopLevelOwner(cluster, pod);
-  const result = isBuiltInKind(kind) ? cluster.get({ kind: kind as Kind, ...owner }) : undefined;
+  const result = isBuiltInKind(kind) ? cluster.get({ kind, ...owner }) : undefined;
   return result?.is === 'found' ? result.object : undefined;
 });
 

@@ -1,3 +1,4 @@
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Repository } from '../../../contracts/gitops/repository.ts';
 import type { SourceChange, SourceEdit } from '../../../contracts/gitops/source.ts';
@@ -5,7 +6,7 @@ import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
 import { parseImage } from '../../../contracts/kubernetes/image.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
-import { formatFieldPath, readField } from '../source-changes.ts';
+import { readField } from '../source-changes.ts';
 import {
   ApplicationSpec,
   type ArgoSource,

@@ -1,3 +1,4 @@
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import * as z from 'zod';
 import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Assignment, SourceChange } from '../../../contracts/gitops/source.ts';
@@ -6,7 +7,7 @@ import type { GitStep } from '../../../contracts/remediation/step.ts';
 import { maskJson } from '../../platform/common/masking.ts';
 import { redactText } from '../../platform/common/redaction.ts';
 import type { FileTree } from '../../platform/ports/git.ts';
-import { formatFieldPath, readField, withField } from '../source-changes.ts';
+import { readField, withField } from '../source-changes.ts';
 import { attempt } from './proof/render.ts';
 import { readText } from './proof/tree.ts';
 import { type Checkout, cannotEdit, type FileEdit } from './sources/checkout.ts';

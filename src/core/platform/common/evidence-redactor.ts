@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type ChildMapper, mapChildren, omitField } from '../../../contracts/common/json.ts';
-import { compileTrustedPattern, sanitizeText } from '../../../contracts/common/text.ts';
+import { compileTrustedPattern, sanitizeText, escapeRegExp } from '../../../contracts/common/text.ts';
 import { redactionSecretName } from '../../../contracts/deployment/clusters.ts';
 import type { Cluster, Clusters } from '../ports/cluster.ts';
 import type { Secrets } from '../ports/configuration.ts';
@@ -82,7 +82,7 @@ export function createEvidenceRedactor(key?: string): EvidenceRedactor {
     knownPattern ??= compileTrustedPattern(
       [...known]
         .sort((a, b) => b.length - a.length)
-        .map((secret) => secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+        .map(escapeRegExp)
         .join('|'),
       'g',
     );

@@ -40,16 +40,11 @@ function findInvalidBackend(
     if (backend.namespace !== route.metadata.namespace && !isKnownNamespace(cluster, backend.namespace)) continue;
     const resolved = services.get(backend.service);
     const isInvalid =
-      missing === 'service' ? resolved === undefined : resolved !== undefined && !hasPort(resolved, backend.port);
+      missing === 'service' ? resolved === undefined : resolved !== undefined && !exposesPort(resolved, backend.port);
     if (isInvalid) return { ...backend, resolved, services };
   }
   return undefined;
 }
-
-const hasPort = ({ spec }: Service, port: RouteBackend['port']): boolean =>
-  port === undefined ||
-  spec.ports === undefined ||
-  spec.ports.some((candidate) => candidate.port === port || candidate.name === port);
 
 /** Detects an Ingress or HTTPRoute whose backend Service does not exist. */
 export const ingressBackendMissing = defineCause({

@@ -1,8 +1,9 @@
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseQuantity } from '../../../../contracts/kubernetes/quantity.ts';
-import { diffOrder, diffSource, formatFieldPath, readField, withField } from '../../source-changes.ts';
+import { diffOrder, diffSource, readField, withField } from '../../source-changes.ts';
 import { hasGeneratedName, parseObjects } from './documents.ts';
 import { isRandomChange } from './random.ts';
 import { cannotRender } from './tree.ts';

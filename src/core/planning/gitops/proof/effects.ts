@@ -1,9 +1,10 @@
 // What an edit changes besides the planned fields, in the form that approvers see.
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { diffArrays } from 'diff';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import { maskJson } from '../../../platform/common/masking.ts';
-import { formatFieldPath, readField } from '../../source-changes.ts';
+import { readField } from '../../source-changes.ts';
 import type { Difference } from './compare.ts';
 
 /** Messages and pull requests truncate long lines, so an added value with more characters is listed by its fields. */

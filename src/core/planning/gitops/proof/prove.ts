@@ -1,3 +1,5 @@
+import { removeCopies } from '../../../../contracts/common/json.ts';
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { FieldPath, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
@@ -8,7 +10,7 @@ import { isJsonEqual } from '../../../platform/common/json.ts';
 import type { Cluster } from '../../../platform/ports/cluster.ts';
 import type { FileTree } from '../../../platform/ports/git.ts';
 import { isChecksum, isVersionLabel } from '../../generated-fields.ts';
-import { formatFieldPath, isSourceOf, readField, withField } from '../../source-changes.ts';
+import { isSourceOf, readField, withField } from '../../source-changes.ts';
 import { isOwner, listReferenced } from '../objects.ts';
 import type { FileEdit } from '../sources/checkout.ts';
 import { type Difference, describeDifference, listDeviations, listDifferences, type Renderings } from './compare.ts';
@@ -200,9 +202,6 @@ type Outcome = Findings | Disproof;
 
 const disprove = (effect: string): Disproof => ({ verdict: 'disproved', reason: `it ${effect}` });
 const isDisproof = (result: object): result is Disproof => 'verdict' in result;
-const listDistinct = <T>(items: readonly T[]): T[] => [
-  ...new Map(items.map((item) => [JSON.stringify(item), item])).values(),
-];
 const collectFindings = (...parts: Partial<Findings>[]): Findings => ({
   differences: parts.flatMap(({ differences = [] }) => differences),
   effects: parts.flatMap(({ effects = [] }) => effects),
@@ -247,7 +246,7 @@ async function proveEdit(setup: Setup, files: readonly FileEdit[]): Promise<Proo
     own = collectFindings(own, { ...outcome, effects });
   }
 
-  const sources = listDistinct(levels.map(({ source }) => source));
+  const sources = removeCopies(levels.map(({ source }) => source));
   // The readers of a new file are found only in a tree that has it.
   const created = files.filter(({ operation }) => operation === 'create');
   const others = await listOtherSources({ ...setup, tree: withFiles(tree, created) }, sources, paths);

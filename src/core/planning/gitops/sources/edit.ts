@@ -1,3 +1,4 @@
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { CommitFiles, SourceEdit } from '../../../../contracts/gitops/source.ts';
@@ -5,7 +6,7 @@ import { createMasker } from '../../../platform/common/masking.ts';
 import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
 import { redactText } from '../../../platform/common/redaction.ts';
 import { hashJson } from '../../../platform/store/hash.ts';
-import { diffSource, formatFieldPath, readField } from '../../source-changes.ts';
+import { diffSource, readField } from '../../source-changes.ts';
 import { type Attempt, type Checkout, cannotEdit, type FileEdit } from './checkout.ts';
 import { findDefinition } from './definitions.ts';
 import { editManifests } from './manifests.ts';

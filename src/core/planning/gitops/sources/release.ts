@@ -1,9 +1,10 @@
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import type { Release, ReleaseContainer, SourceChange, SourceEdit } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { parseImage } from '../../../../contracts/kubernetes/image.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { findContainer } from '../../helm-conventions.ts';
-import { formatFieldPath, readField } from '../../source-changes.ts';
+import { readField } from '../../source-changes.ts';
 import { isImage } from './images.ts';
 
 const maxContainers = 60;

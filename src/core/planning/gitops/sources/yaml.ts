@@ -1,4 +1,5 @@
 // The `yaml` package reformats a document when it prints it. This module uses its node ranges to replace text instead.
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import {
   isAlias,
   isCollection,
@@ -17,7 +18,7 @@ import { copyAsJson, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../../contracts/gitops/source.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';
 import { parseYamlDocuments } from '../../../platform/common/parse-yaml.ts';
-import { findElement, formatFieldPath, readField, withField } from '../../source-changes.ts';
+import { findElement, readField, withField } from '../../source-changes.ts';
 import { cannotEdit } from './checkout.ts';
 
 type Collection = YAMLMap | YAMLSeq;

@@ -1,7 +1,8 @@
+import { formatFieldPath } from '../../../../../contracts/changes/change.ts';
 import * as z from 'zod';
 import { isRecord, type Json } from '../../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange, SourceEdit } from '../../../../../contracts/gitops/source.ts';
-import { formatFieldPath, readField, withField } from '../../../source-changes.ts';
+import { readField, withField } from '../../../source-changes.ts';
 import { type Attempt, type Checkout, cannotEdit, resolvePath } from '../checkout.ts';
 import { type Definition, findDefinition } from '../definitions.ts';
 import { editManifests, mergeValues, readDefinedValue } from '../manifests.ts';

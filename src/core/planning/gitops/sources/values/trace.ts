@@ -1,7 +1,8 @@
+import { formatFieldPath } from '../../../../../contracts/changes/change.ts';
 import type { Json } from '../../../../../contracts/common/json.ts';
 import type { SourceChange, SourceEdit } from '../../../../../contracts/gitops/source.ts';
 import { findContainer } from '../../../helm-conventions.ts';
-import { formatFieldPath, isSourceOf, readField } from '../../../source-changes.ts';
+import { isSourceOf, readField } from '../../../source-changes.ts';
 import { isImage } from '../images.ts';
 import { getInnerPath } from '../release.ts';
 import { listNodes } from './nodes.ts';
