@@ -25,7 +25,7 @@ import type { PendingWrites } from '../../adapters/store/sqlite/pending-writes.t
 import { createSqliteQueue } from '../../adapters/store/sqlite/queue.ts';
 import { withLockRetries } from '../../adapters/store/sqlite/retry.ts';
 import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
-import { createEngine } from '../../asl/index.ts';
+import { createEngine, type Execution } from '../../asl/index.ts';
 import type { DefaultConfig } from '../../contracts/config/settings.ts';
 import { createConnectionLookup, createEncryptedValues } from '../../core/platform/access/connections/lookup.ts';
 import { createEvidenceLookup } from '../../core/platform/access/evidence-sources/stored.ts';
@@ -127,7 +127,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
   );
   const jobs = createJobQueues(database, clock);
   const uploads = dependencies.uploads ?? createMemoryUploadStore();
-  const executions = createSqliteExecutionStore(database);
+  const executions = createSqliteExecutionStore<Execution>(database);
   const reportFiles = createSqliteFileStore(database);
   const objects = createSqliteObjectStore(database);
   const workflows: Ports['workflows'] = {

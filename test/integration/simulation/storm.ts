@@ -1,9 +1,11 @@
 // An alert storm on the real steps and state machines, with a simulated clock, clusters, model and AWS quotas.
+
 import { isDeepStrictEqual } from 'node:util';
 import { onTestFinished } from 'vitest';
 import { openDemoCluster, type Scenario, scenarios } from '../../../src/adapters/demo/index.ts';
 import { createSqliteExecutionStore } from '../../../src/adapters/store/sqlite/executions.ts';
 import { createSqliteStore } from '../../../src/adapters/store/sqlite/store.ts';
+import type { Execution } from '../../../src/asl/index.ts';
 import { clusterIdentities } from '../../../src/contracts/deployment/clusters.ts';
 import type { Incident } from '../../../src/contracts/incidents/incident.ts';
 import { withRedactionKey } from '../../../src/core/platform/common/evidence-redactor.ts';
@@ -139,7 +141,7 @@ async function startServer(storm: Storm, meter: Meter) {
 
 /** Returns a function that runs the due jobs, and counts their state transitions and function invocations. */
 function createJobRunner({ worker, database }: Awaited<ReturnType<typeof startServer>>['server'], meter: Meter) {
-  const executions = createSqliteExecutionStore(database);
+  const executions = createSqliteExecutionStore<Execution>(database);
   const attempts = new Map<string, string>();
   const count = (job: string) => {
     const execution = executions.get(job.replace('execution ', ''));

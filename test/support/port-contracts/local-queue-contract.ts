@@ -30,14 +30,13 @@ export function localQueueContract(name: string, open: () => { db: Database; clo
 
     test('redelivers a message after the visibility timeout', () =>
       withFixture(async ({ queue, advance, now }) => {
-        const sentAt = now();
         expect(queue.hasVisibleMessages(now())).toBe(false);
         expect(queue.nextVisible()).toBeUndefined();
         await queue.send('hello ☃ \u0000');
         expect(queue.hasVisibleMessages(now())).toBe(true);
         const [first, ...rest] = receive(queue);
         expect(rest).toEqual([]);
-        expect(first).toEqual({ id: first?.id, body: 'hello ☃ \u0000', receives: 1, sentAt });
+        expect(first).toEqual({ id: first?.id, body: 'hello ☃ \u0000', receives: 1 });
         expect(receive(queue)).toEqual([]);
         expect(queue.nextVisible()).toBe('2026-01-01T00:00:30.000Z');
         advance(29.999);

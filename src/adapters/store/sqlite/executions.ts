@@ -14,23 +14,6 @@ interface IndexedFields {
   token?: string;
 }
 
-/** An execution of the States Language interpreter. Declared here because adapters do not import the interpreter. */
-export interface ExecutionRow extends IndexedFields {
-  machine: string;
-  name: string;
-  status: 'running' | 'succeeded' | 'failed' | 'timed-out' | 'aborted';
-  state: string;
-  enteredAt: Instant;
-  input: string;
-  executionInput: string;
-  phase: 'ready' | 'calling' | 'waiting' | 'sleeping' | 'ended';
-  retries: number[];
-  output?: string;
-  error?: string;
-  cause?: string;
-  endedAt?: Instant;
-}
-
 /** Persists workflow executions in local mode. */
 export interface ExecutionStore<Row> {
   /** Deletes up to `limit` of a tenant's executions that ended by `before`, oldest first. Returns their number. */
@@ -47,9 +30,7 @@ export interface ExecutionStore<Row> {
 }
 
 /** Creates an execution store backed by SQLite. Each method runs in its own transaction. */
-export function createSqliteExecutionStore<Row extends IndexedFields = ExecutionRow>(
-  db: Database,
-): ExecutionStore<Row> {
+export function createSqliteExecutionStore<Row extends IndexedFields>(db: Database): ExecutionStore<Row> {
   type StoredRow = { row: string };
   const parseRow = (stored: StoredRow | undefined): Row | undefined =>
     stored === undefined ? undefined : (parseTrustedJson(stored.row) as Row);

@@ -47,7 +47,6 @@ export interface QueueMessage {
   body: string;
   /** Number of deliveries, including this one. */
   receives: number;
-  sentAt: Instant;
 }
 
 /** The queue in local mode. Consumer methods are synchronous and commit before they return. */
@@ -70,7 +69,6 @@ interface Row {
   id: number;
   body: string;
   receive_count: number;
-  sent_at: Instant;
 }
 
 const isNotListed = 'id NOT IN (SELECT value FROM json_each(?))';
@@ -133,7 +131,7 @@ export function createSqliteQueue(
         const due = (): Row[] =>
           db.all<Row>(
             // Matches the index order, so the cost does not depend on queue length.
-            `SELECT id, body, receive_count, sent_at FROM messages
+            `SELECT id, body, receive_count FROM messages
              WHERE queue = ? AND visible_at <= ? AND ${isNotListed} ORDER BY visible_at, id LIMIT CAST(? AS INTEGER)`,
             name,
             now,
@@ -151,7 +149,7 @@ export function createSqliteQueue(
             addSeconds(now, visibilityTimeoutSeconds),
             row.id,
           );
-          return { id: String(row.id), body: row.body, receives: row.receive_count + 1, sentAt: row.sent_at };
+          return { id: String(row.id), body: row.body, receives: row.receive_count + 1 };
         });
       });
     },

@@ -1,5 +1,5 @@
 import { formatCount } from '../../../contracts/common/text.ts';
-import { addSeconds, formatDuration, type Instant } from '../../../contracts/common/time.ts';
+import { formatDuration } from '../../../contracts/common/time.ts';
 import {
   type ConnectionLimit,
   type DatabaseActivity,
@@ -23,8 +23,6 @@ export interface Contention {
   holder?: KubeObject;
   /** The server does not name the holder, and this client is the only one that fits. */
   isHolderInferred?: true;
-  /** When the holder's transaction or sessions began. */
-  since?: Instant;
   /** The first line is complete by itself. */
   evidence: Evidence[];
 }
@@ -39,7 +37,7 @@ interface Context {
 }
 interface Observation {
   type: Contention['type'];
-  holder?: { address?: string | undefined; seconds: number } | undefined;
+  holder?: { address?: string | undefined } | undefined;
   isHolderInferred?: boolean;
   lines: string[];
 }
@@ -72,7 +70,6 @@ export function findContention(cluster: ClusterState, workloads: readonly KubeOb
         database: { name, ...(workload && { workload }) },
         ...(client && client !== workload && !isUsedAsDatabase(cluster, client) && { holder: client }),
         ...(isHolderInferred && { isHolderInferred }),
-        ...(session && { since: addSeconds(cluster.at, -session.seconds) }),
         evidence: lines.map((message) => ({ from, message })),
       };
     });

@@ -28,7 +28,6 @@ export interface ContainerLog {
   text: string;
   /** The entries of that text, oldest first. */
   lines: readonly LogLine[];
-  startsAt: Instant | undefined;
   /** The lines of each template at the end of the log, oldest first. */
   templates: ReadonlyMap<string, readonly LogLine[]>;
   /** Samples of each template before the end, including its first and last line, if the log was read by time. */
@@ -74,7 +73,6 @@ function readLog(cluster: ClusterState, container: PodContainer): ContainerLog |
     from: citeQuery({ verb: 'logs', ...query }),
     text: log.text,
     lines,
-    startsAt: lines.find(({ at }) => at !== undefined)?.at,
     templates: Map.groupBy(lines, toLogTemplate),
     hasExited,
   };

@@ -9,6 +9,7 @@ import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { type Database, openDatabase } from '../../../adapters/store/sqlite/database.ts';
 import { createSqliteExecutionStore } from '../../../adapters/store/sqlite/executions.ts';
 import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
+import type { Execution } from '../../../asl/index.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import { interruptStartedPlans, recordRestore } from '../../../core/incidents/restore.ts';
@@ -88,7 +89,7 @@ async function preventRepeats(database: Database, backupAt: Instant): Promise<Re
   const store = createSqliteStore(database, { stream: ['OUTBOX#', 'LOG#'] });
   const defaults = join(findPackageRoot(), 'layers', 'default-config');
   const settings = createSettingsReader(store, readLayerConfig(defaults));
-  const executions = createSqliteExecutionStore(database);
+  const executions = createSqliteExecutionStore<Execution>(database);
   const now = systemClock.now();
   const interrupted: Restored['interrupted'] = [];
   for (const tenant of await listTenants(store, defaultTenant)) {

@@ -45,7 +45,6 @@ test('names the head of a lock queue, its waiters and when it began', () => {
     type: 'lock',
     database: { name: 'shop/db', workload: { metadata: { name: 'db' } } },
     holder: { kind: 'Job' },
-    since: '2026-03-03T09:56:00.000Z',
   });
   expect(contention?.evidence.slice(0, 2).map(({ message }) => message)).toEqual([
     '2 sessions wait for a lock held by session 1 of job/shop/report, active for 4 min: LOCK orders',

@@ -23,7 +23,6 @@ const clockSkewSeconds = 120;
 
 interface OomKill {
   podContainer: PodContainer;
-  termination: Termination;
   evidence: Evidence[];
   confidence: Grade;
 }
@@ -83,13 +82,11 @@ function findOomKill(cluster: ClusterState, podContainer: PodContainer): OomKill
   };
   // A container without a limit can only be OOM-killed when the node runs out.
   if (termination.reason === 'OOMKilled')
-    return limit === undefined
-      ? [{ podContainer, termination, evidence: [exitEvidence], confidence: 'confirmed' }]
-      : [];
+    return limit === undefined ? [{ podContainer, evidence: [exitEvidence], confidence: 'confirmed' }] : [];
   const nodeEvidence = findNodeOomEvent(cluster, podContainer.pod, termination);
   return nodeEvidence === undefined
     ? []
-    : [{ podContainer, termination, evidence: [exitEvidence, nodeEvidence], confidence: 'likely' }];
+    : [{ podContainer, evidence: [exitEvidence, nodeEvidence], confidence: 'likely' }];
 }
 
 /** Any SIGKILL produces exit code 137, so require a node OOM event at about the same time. */

@@ -1,5 +1,4 @@
 import { escapeRegExp } from '../../../../contracts/common/text.ts';
-import { parseQuantity, type Quantity } from '../../../../contracts/kubernetes/quantity.ts';
 
 /** A resource that exceeded a quota, with the amounts reported by the API server. */
 export interface QuotaShortage {
@@ -7,8 +6,6 @@ export interface QuotaShortage {
   requested: string;
   used: string;
   hard: string;
-  /** The hard limit required to admit one more pod. */
-  needed: Quantity | undefined;
 }
 
 /** Parses `requested: pods=1, used: pods=10, limited: pods=10` into one entry per resource. */
@@ -23,11 +20,12 @@ export function parseQuotaShortages(detail: string): QuotaShortage[] {
     );
   };
   const [requested, used, hard] = [parseSection('requested'), parseSection('used'), parseSection('limited')];
-  return [...requested].map(([resource, amount]) => {
-    const [additional, inUse] = [parseQuantity(amount), parseQuantity(used.get(resource))];
-    const needed = additional === undefined || inUse === undefined ? undefined : additional + inUse;
-    return { resource, requested: amount, used: used.get(resource) ?? '?', hard: hard.get(resource) ?? '?', needed };
-  });
+  return [...requested].map(([resource, amount]) => ({
+    resource,
+    requested: amount,
+    used: used.get(resource) ?? '?',
+    hard: hard.get(resource) ?? '?',
+  }));
 }
 
 /** Formats a shortage as `pods (10 of 10 used, 1 more requested)`. */

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openDatabase } from '../../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteExecutionStore } from '../../../../../src/adapters/store/sqlite/executions.ts';
-import type { ExecutionStore } from '../../../../../src/asl/index.ts';
+import type { Execution, ExecutionStore } from '../../../../../src/asl/index.ts';
 import { executionStoreContract } from '../../../../support/port-contracts/execution-store-contract.ts';
 
 executionStoreContract('SQLite in memory', () => {
   const db = openDatabase(':memory:');
   // Checks at compile time that the adapter matches the interpreter's interface.
-  const store: ExecutionStore = createSqliteExecutionStore(db);
+  const store: ExecutionStore = createSqliteExecutionStore<Execution>(db);
   return { store, close: () => db.close() };
 });
 
@@ -19,11 +19,11 @@ executionStoreContract('SQLite in a file', () => {
   const path = join(dir, 'test.db');
   let db = openDatabase(path);
   return {
-    store: createSqliteExecutionStore(db),
+    store: createSqliteExecutionStore<Execution>(db),
     reopen: () => {
       db.close();
       db = openDatabase(path);
-      return createSqliteExecutionStore(db);
+      return createSqliteExecutionStore<Execution>(db);
     },
     close: () => {
       db.close();
@@ -52,7 +52,7 @@ test('frequent queries use an index', () => {
 
 test('trim deletes ended executions, oldest first, and keeps running ones', () => {
   const db = openDatabase(':memory:');
-  const store = createSqliteExecutionStore(db);
+  const store = createSqliteExecutionStore<Execution>(db);
   const at = (hour: number) => `2026-03-01T${String(hour).padStart(2, '0')}:00:00.000Z`;
   const createExecution = (id: string, hour: number, endedAt?: string) =>
     store.create({
