@@ -2,11 +2,12 @@
 // Plans an image, memory, replica and probe change for workloads in each repository, as Mendgate does, and judges every edit
 // by rendering it independently.
 // Each REPOSITORY is a disposable copy. CHARTS has a directory for each remote chart.
-import { formatFieldPath } from '../../src/contracts/changes/change.ts';
+
 import { existsSync, globSync, lstatSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { openPrograms } from '../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../src/adapters/renderer/renderer.ts';
+import { formatFieldPath } from '../../src/contracts/changes/change.ts';
 import type { Json } from '../../src/contracts/common/json.ts';
 import type { FieldPath, RenderedEffect } from '../../src/contracts/gitops/source.ts';
 import { locateSource } from '../../src/core/planning/gitops/locate.ts';

@@ -1,4 +1,4 @@
-import { Kind, getApiVersion } from '../../src/contracts/kubernetes/core.ts';
+import { getApiVersion, Kind } from '../../src/contracts/kubernetes/core.ts';
 
 /** A Kubernetes object to create. */
 export interface Manifest {

@@ -3,7 +3,7 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import { formatObjectRef, Kind, KubeObject, type ObjectRef, getApiVersion } from '../../contracts/kubernetes/core.ts';
+import { formatObjectRef, getApiVersion, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
 import { getApiPath, getCollectionPath } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { JsonMeter, parseJson } from '../../contracts/common/json.ts';
-import { type Kind, type KubeObject, Metadata, getApiVersion } from '../../contracts/kubernetes/core.ts';
+import { getApiVersion, type Kind, type KubeObject, Metadata } from '../../contracts/kubernetes/core.ts';
 import type { ListOptions } from '../../core/platform/ports/cluster.ts';
 import { getApiPath, getLegacyApiPath } from './api-paths.ts';
 import type { CallerInfo, RequestLimits } from './connection.ts';

@@ -1,4 +1,4 @@
-import { type Kind, kinds, getApiVersion } from '../../contracts/kubernetes/core.ts';
+import { getApiVersion, type Kind, kinds } from '../../contracts/kubernetes/core.ts';
 import { alternateVersions } from './api-versions.ts';
 
 const allKinds = Object.keys(kinds) as Kind[];

@@ -1,6 +1,6 @@
 import { formatIssues } from '../../contracts/common/errors.ts';
 import { isRecord } from '../../contracts/common/json.ts';
-import { type Kind, KubeObject, getApiVersion } from '../../contracts/kubernetes/core.ts';
+import { getApiVersion, type Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import { isCustomResourceType, summarizeCustomResource } from '../../contracts/kubernetes/custom-resources.ts';
 import { convertToCurrentVersion } from './api-versions.ts';
 import { parseDocuments } from './documents.ts';

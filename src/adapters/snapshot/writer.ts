@@ -8,7 +8,7 @@ import type { DatabaseRead } from '../../contracts/diagnosis/databases.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { citeQuery, toEvidenceGap } from '../../contracts/diagnosis/provenance.ts';
 import { SignalType } from '../../contracts/diagnosis/signals.ts';
-import { highVolumeKinds, Kind, type KubeObject, kinds, Pod, getApiVersion } from '../../contracts/kubernetes/core.ts';
+import { getApiVersion, highVolumeKinds, Kind, type KubeObject, kinds, Pod } from '../../contracts/kubernetes/core.ts';
 import { splitKubeletTimestamps } from '../../contracts/kubernetes/log-timestamps.ts';
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import type { EvidenceRedactor } from '../../core/platform/ports/evidence-sources.ts';

@@ -1,7 +1,7 @@
-import { removeCopies } from '../../contracts/common/json.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { type HistoryGap, summarizeGaps } from '../../contracts/changes/history.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { removeCopies } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { MaskingSettings } from '../../contracts/config/settings.ts';
 import { isServerRunning } from '../../runtime/local/server-discovery.ts';

@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { toChangeReport } from '../../contracts/api/changes.ts';
 import type { ChangeReport } from '../../contracts/changes/report.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, type Instant, PlatformTime, formatUtcMinute } from '../../contracts/common/time.ts';
+import { addSeconds, formatUtcMinute, type Instant, PlatformTime } from '../../contracts/common/time.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { parseDuration } from '../options.ts';

@@ -1,6 +1,6 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { pendingSwitchNotes } from '../../contracts/api/settings.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorize, printLine } from '../output/terminal.ts';
 

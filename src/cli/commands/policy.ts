@@ -1,8 +1,8 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { InvalidArgumentError, Option } from 'commander';
 import { type PolicyOutcome, type SimulationRequest, verdictLabels } from '../../contracts/api/policy.ts';
 import { describeReplay, runReplay } from '../../contracts/api/policy-replay.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { AutonomySettings } from '../../contracts/learning/settings.ts';
 import { formatScope } from '../../contracts/learning/strategy.ts';
 import { Policy } from '../../contracts/remediation/policy.ts';

@@ -1,9 +1,9 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { readFileSync, statSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
 import type { RunbookDetails, SavedRunbook } from '../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import {
   describeRunbookStep,

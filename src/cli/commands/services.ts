@@ -1,8 +1,8 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { setTimeout } from 'node:timers/promises';
 import { InvalidArgumentError, Option } from 'commander';
 import { explainMissingReport, formatSchedule } from '../../contracts/api/services.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { formatSummary, type ProbeReport } from '../../contracts/probes/report.ts';
 import type { ProbeRunRecord } from '../../contracts/probes/schedule.ts';
 import type { ApiClient } from '../client/api-client.ts';

@@ -1,7 +1,7 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { Option } from 'commander';
 import { formatSelection, formatWeekly, parseMatcher, parseWeekly } from '../../contracts/alerts/suppression.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, parseDuration } from '../options.ts';

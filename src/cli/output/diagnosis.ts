@@ -1,5 +1,5 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { isUnexplained } from '../../contracts/diagnosis/gaps.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';

@@ -1,10 +1,10 @@
-import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { explainGuess } from '../../contracts/alerts/mappings.ts';
 import { toApprovalDetails } from '../../contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { formatCommitRange } from '../../contracts/changes/commits.ts';
 import { summarizeChanges } from '../../contracts/changes/sentence.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getStatusName, incidentLabels } from '../../contracts/incidents/lifecycle.ts';
 import {

@@ -153,7 +153,8 @@ function buildGuards(
   const addGuard = (keys: readonly string[]): void => {
     const current = getValueAt(document, keys);
     const path = formatPointer(keys);
-    if (current.found && !guards.has(path)) guards.set(path, { op: 'test', path, value: structuredClone(current.value as Json) });
+    if (current.found && !guards.has(path))
+      guards.set(path, { op: 'test', path, value: structuredClone(current.value as Json) });
   };
   for (const change of changes) {
     const keys = parsePointer(change.path) ?? [];

@@ -1,7 +1,7 @@
-import { removeCopies } from '../../contracts/common/json.ts';
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
+import { removeCopies } from '../../contracts/common/json.ts';
 import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';

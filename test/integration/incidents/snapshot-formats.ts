@@ -1,6 +1,6 @@
 import * as yaml from 'yaml';
 import { findKind } from '../../../src/adapters/snapshot/kinds.ts';
-import { Kind, type KubeObject, kinds, Pod, getApiVersion } from '../../../src/contracts/kubernetes/core.ts';
+import { getApiVersion, Kind, type KubeObject, kinds, Pod } from '../../../src/contracts/kubernetes/core.ts';
 import type { Cluster } from '../../../src/core/platform/ports/cluster.ts';
 
 /** All objects and logs of a cluster. */

@@ -1,5 +1,5 @@
-import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import * as z from 'zod';
+import { formatFieldPath } from '../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../contracts/common/json.ts';
 import type { Assignment, SourceChange } from '../../../contracts/gitops/source.ts';
 import type { EditQuestion } from '../../../contracts/gitops/suggestion.ts';

@@ -13,7 +13,8 @@ export const workloadKinds = [
   'Pod',
 ] as const satisfies readonly Kind[];
 /** Whether this is one of the Kubernetes kinds that Mendgate analyzes directly. An Argo Rollout is analyzed from its pods. */
-export const isBuiltInKind = (kind: string): kind is Exclude<Kind, 'Rollout'> => kind !== 'Rollout' && Object.hasOwn(kinds, kind);
+export const isBuiltInKind = (kind: string): kind is Exclude<Kind, 'Rollout'> =>
+  kind !== 'Rollout' && Object.hasOwn(kinds, kind);
 /** Whether a candidate of this kind runs pods. Custom kinds become candidates only if they do. */
 export const isWorkloadKind = (kind: string): boolean => workloadKindSet.has(kind) || !isBuiltInKind(kind);
 const workloadKindSet: ReadonlySet<string> = new Set(workloadKinds);

@@ -1,6 +1,7 @@
 // What an edit changes besides the planned fields, in the form that approvers see.
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
+
 import { diffArrays } from 'diff';
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../contracts/common/json.ts';
 import type { RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import { maskJson } from '../../../platform/common/masking.ts';

@@ -1,6 +1,6 @@
-import { removeCopies } from '../../../../contracts/common/json.ts';
 import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { toMendgateError } from '../../../../contracts/common/errors.ts';
+import { removeCopies } from '../../../../contracts/common/json.ts';
 import type { Repository } from '../../../../contracts/gitops/repository.ts';
 import type { FieldPath, RenderedEffect, SourceChange } from '../../../../contracts/gitops/source.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';

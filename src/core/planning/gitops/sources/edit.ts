@@ -1,5 +1,5 @@
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { createTwoFilesPatch, diffLines, FILE_HEADERS_ONLY } from 'diff';
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { MendgateError } from '../../../../contracts/common/errors.ts';
 import type { CommitFiles, SourceEdit } from '../../../../contracts/gitops/source.ts';
 import { createMasker } from '../../../platform/common/masking.ts';

@@ -1,5 +1,5 @@
 // The `yaml` package reformats a document when it prints it. This module uses its node ranges to replace text instead.
-import { formatFieldPath } from '../../../../contracts/changes/change.ts';
+
 import {
   isAlias,
   isCollection,
@@ -14,6 +14,7 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
+import { formatFieldPath } from '../../../../contracts/changes/change.ts';
 import { copyAsJson, type Json } from '../../../../contracts/common/json.ts';
 import type { FieldPath } from '../../../../contracts/gitops/source.ts';
 import { isJsonEqual } from '../../../platform/common/json.ts';

@@ -1,5 +1,5 @@
-import { formatFieldPath } from '../../../../../contracts/changes/change.ts';
 import * as z from 'zod';
+import { formatFieldPath } from '../../../../../contracts/changes/change.ts';
 import { isRecord, type Json } from '../../../../../contracts/common/json.ts';
 import type { FieldPath, SourceChange, SourceEdit } from '../../../../../contracts/gitops/source.ts';
 import { readField, withField } from '../../../source-changes.ts';
