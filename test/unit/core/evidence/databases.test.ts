@@ -39,7 +39,7 @@ const chain = activity([
   waiter(3, 'web', 8, 2),
 ]);
 
-test('names the head of a lock queue, its waiters and when it began', () => {
+test('names the head of a lock queue and its waiters', () => {
   const [contention] = find(chain);
   expect(contention).toMatchObject({
     type: 'lock',
