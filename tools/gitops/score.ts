@@ -2,10 +2,12 @@
 // Plans an image, memory, replica and probe change for workloads in each repository, as Mendgate does, and judges every edit
 // by rendering it independently.
 // Each REPOSITORY is a disposable copy. CHARTS has a directory for each remote chart.
+
 import { existsSync, globSync, lstatSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { openPrograms } from '../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../src/adapters/renderer/renderer.ts';
+import { formatFieldPath } from '../../src/contracts/changes/change.ts';
 import type { Json } from '../../src/contracts/common/json.ts';
 import type { FieldPath, RenderedEffect } from '../../src/contracts/gitops/source.ts';
 import { locateSource } from '../../src/core/planning/gitops/locate.ts';
@@ -15,7 +17,7 @@ import { openProver } from '../../src/core/planning/gitops/proof/prove.ts';
 import { toBytes } from '../../src/core/planning/gitops/proof/tree.ts';
 import { createCheckout, type FileEdit } from '../../src/core/planning/gitops/sources/checkout.ts';
 import { listCandidates } from '../../src/core/planning/gitops/sources/edit.ts';
-import { diffSource, formatFieldPath, readField, withField } from '../../src/core/planning/source-changes.ts';
+import { diffSource, readField, withField } from '../../src/core/planning/source-changes.ts';
 import type { ChartRef, FileTree } from '../../src/core/platform/ports/git.ts';
 import { hashJson } from '../../src/core/platform/store/hash.ts';
 import { type Loose, listUnits, type Unit, url } from './corpus.ts';

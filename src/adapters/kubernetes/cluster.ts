@@ -3,9 +3,9 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import type { PatchOp } from '../../contracts/common/json.ts';
 import { addSeconds } from '../../contracts/common/time.ts';
 import { gitOpsKinds } from '../../contracts/gitops/source.ts';
-import { formatObjectRef, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
+import { formatObjectRef, getApiVersion, Kind, KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { Cluster, WriteOptions } from '../../core/platform/ports/cluster.ts';
-import { getApiPath, getApiVersion, getCollectionPath } from './api-paths.ts';
+import { getApiPath, getCollectionPath } from './api-paths.ts';
 import type { CallerInfo, Connection, RequestLimits } from './connection.ts';
 import { findResourceTypes, listCustomResources, listResourceTypes } from './custom-resources.ts';
 import { createConflictError, encodePatch, explainPatchFailure, isPatchFailure, pinToVersion } from './json-patch.ts';
@@ -45,7 +45,6 @@ export function createKubernetesCluster(
     });
 
   return {
-    demo: false,
     toClusterTime(at) {
       const skewSeconds = transport.getClockSkewMs() / 1000;
       return Math.abs(skewSeconds) < clockSkewToleranceSeconds ? at : addSeconds(at, Math.round(skewSeconds));

@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import { Option } from 'commander';
 import type { RunbookDetails, SavedRunbook } from '../../contracts/api/runbooks.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { formatUtcMinute } from '../../contracts/common/time.ts';
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import {
   describeRunbookStep,
@@ -19,7 +20,6 @@ import {
 import type { ApiClient } from '../client/api-client.ts';
 import { defineCommand } from '../define-command.ts';
 import { colorizeDiff, printLine, printTable } from '../output/terminal.ts';
-import { formatTimestamp } from '../output/time.ts';
 import { listYamlFiles, runbookRunCommands } from './runbook-runs.ts';
 
 type Version = string | undefined;
@@ -52,7 +52,7 @@ export const runbooksCommand = defineCommand({
             describeRunbookStatus(runbook),
             describeRunbookAudience(runbook),
             runbook.origin?.method ?? '-',
-            formatTimestamp(runbook.updatedAt),
+            formatUtcMinute(runbook.updatedAt),
             runbook.title,
           ]),
         );
@@ -79,7 +79,7 @@ export const runbooksCommand = defineCommand({
           history.map((entry) => [
             String(entry.version),
             entry.author,
-            formatTimestamp(entry.createdAt),
+            formatUtcMinute(entry.createdAt),
             entry.comment ?? '',
           ]),
         );

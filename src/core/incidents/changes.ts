@@ -1,6 +1,7 @@
 import type { AwsEvidence } from '../../contracts/aws/evidence.ts';
 import type { Change } from '../../contracts/changes/change.ts';
 import { buildChangeReport, type ChangeReport, toChangeView } from '../../contracts/changes/report.ts';
+import { removeCopies } from '../../contracts/common/json.ts';
 import { type ClusterStateRecord, hasCluster, type RecordedQuery } from '../../contracts/diagnosis/cluster-state.ts';
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -69,10 +70,6 @@ function reportChanges(incident: Incident, record: ClusterStateRecord, projects:
   const commits = record.commits?.filter(({ workload }) => project === undefined || isOwned(workload.namespace));
   return { ...buildChangeReport({ until: record.at, changes: views, gaps }, limits), ...(commits && { commits }) };
 }
-
-const removeCopies = (changes: readonly Change[]): Change[] => [
-  ...new Map(changes.map((change) => [JSON.stringify(change), change])).values(),
-];
 
 function findClusterChanges(reads: readonly RecordedQuery[]): Found {
   const results = reads.flatMap(({ query, result }) =>

@@ -1,6 +1,7 @@
 import { median } from 'simple-statistics';
 import type { EpisodeQuery, StrategyView } from '../../contracts/api/analytics.ts';
 import type { Instant } from '../../contracts/common/time.ts';
+import { hasSimulationFlag, toDataset } from '../../contracts/deployment/simulation.ts';
 import type { Dataset, Episode } from '../../contracts/learning/episode.ts';
 import type { LearningSettings } from '../../contracts/learning/settings.ts';
 import type { Strategy } from '../../contracts/learning/strategy.ts';
@@ -63,7 +64,7 @@ export const analyticsHandlers = defineHandlers('analytics', {
   },
 });
 
-const getDefaultDataset = (site: Ports['site']): Dataset => (site.getConfig().demo ? 'demo' : 'live');
+const getDefaultDataset = (site: Ports['site']): Dataset => toDataset(hasSimulationFlag(site.getConfig()));
 
 const matchesFilter = (value: string | undefined, filter: string | undefined): boolean =>
   filter === undefined || value === filter;

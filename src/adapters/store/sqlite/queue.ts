@@ -2,7 +2,6 @@ import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { Clock } from '../../../core/platform/ports/time.ts';
 import type { Queue } from '../../../core/platform/ports/workflows.ts';
 import type { Database } from './database.ts';
-import { createDeadLetterQueue, type DeadLetterQueue } from './dead-letters.ts';
 
 interface PendingInsert<T> {
   value: T;
@@ -48,11 +47,10 @@ export interface QueueMessage {
   body: string;
   /** Number of deliveries, including this one. */
   receives: number;
-  sentAt: Instant;
 }
 
 /** The queue in local mode. Consumer methods are synchronous and commit before they return. */
-export interface LocalQueue extends Queue, DeadLetterQueue {
+export interface LocalQueue extends Queue {
   /**
    * Returns the oldest visible messages and hides them for the visibility timeout. Messages that have reached the
    * receive limit become dead letters instead. `except` has the IDs of messages to leave alone.
@@ -63,13 +61,14 @@ export interface LocalQueue extends Queue, DeadLetterQueue {
   nextVisible(except?: Iterable<string>): Instant | undefined;
   acknowledge(id: string): void;
   retryLater(id: string, seconds: number): void;
+  /** Moves a message to the table of dead letters, if it still exists. */
+  deadLetter(id: string, reason: string): void;
 }
 
 interface Row {
   id: number;
   body: string;
   receive_count: number;
-  sent_at: Instant;
 }
 
 const isNotListed = 'id NOT IN (SELECT value FROM json_each(?))';
@@ -85,7 +84,17 @@ export function createSqliteQueue(
     scheduleFlush,
   }: { name?: string; maxReceives?: number; scheduleFlush?: (flush: () => void) => void } = {},
 ): LocalQueue {
-  const { moveToDeadLetters, ...deadLetterQueue } = createDeadLetterQueue(db, clock, name);
+  const moveToDeadLetters = (id: string, reason: string): void => {
+    const moved = db.run(
+      `INSERT INTO dead_letters (id, queue, body, receive_count, sent_at, failed_at, reason)
+       SELECT id, queue, body, receive_count, sent_at, ?, ? FROM messages WHERE queue = ? AND id = ?`,
+      clock.now(),
+      reason,
+      name,
+      id,
+    );
+    if (moved > 0) db.run('DELETE FROM messages WHERE id = ?', id);
+  };
   const insert = createGroupCommit(
     db,
     ({ body, delaySeconds }: { body: string; delaySeconds: number }) => {
@@ -110,7 +119,6 @@ export function createSqliteQueue(
   const filterExhausted = (rows: readonly Row[]): Row[] => rows.filter((row) => row.receive_count >= maxReceives);
 
   return {
-    ...deadLetterQueue,
     send: (body, options) => insert({ body, delaySeconds: options?.delaySeconds ?? 0 }),
     nextVisible: getNextVisibleAt,
     hasVisibleMessages(now) {
@@ -123,7 +131,7 @@ export function createSqliteQueue(
         const due = (): Row[] =>
           db.all<Row>(
             // Matches the index order, so the cost does not depend on queue length.
-            `SELECT id, body, receive_count, sent_at FROM messages
+            `SELECT id, body, receive_count FROM messages
              WHERE queue = ? AND visible_at <= ? AND ${isNotListed} ORDER BY visible_at, id LIMIT CAST(? AS INTEGER)`,
             name,
             now,
@@ -141,13 +149,14 @@ export function createSqliteQueue(
             addSeconds(now, visibilityTimeoutSeconds),
             row.id,
           );
-          return { id: String(row.id), body: row.body, receives: row.receive_count + 1, sentAt: row.sent_at };
+          return { id: String(row.id), body: row.body, receives: row.receive_count + 1 };
         });
       });
     },
     acknowledge(id) {
       db.run('DELETE FROM messages WHERE queue = ? AND id = ?', name, id);
     },
+    deadLetter: (id, reason) => db.transaction(() => moveToDeadLetters(id, reason)),
     retryLater(id, seconds) {
       const due = addSeconds(clock.now(), seconds);
       db.run('UPDATE messages SET visible_at = ? WHERE queue = ? AND id = ?', due, name, id);

@@ -10,6 +10,7 @@ import type {
 import { isRevertAction, undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
 import { type Instant, toInstant, toMillis } from '../../../contracts/common/time.ts';
+import { simulatedClusterId } from '../../../contracts/deployment/simulation.ts';
 import { Risk } from '../../../contracts/remediation/plan.ts';
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';
@@ -50,7 +51,7 @@ export async function simulatePolicy(
   const alert = redactAlert({ ...request.alert, source: 'generic', senderId: '', status: 'firing', labels: {} });
   const triage = triageAlerts([alert], (await settings.read(tenant, 'triage')).value);
   const { cluster, namespace } = alert;
-  const target = { cluster, demo: cluster === 'demo', ...(namespace && { namespace }) };
+  const target = { cluster, isSimulated: cluster === simulatedClusterId, ...(namespace && { namespace }) };
   const resource = { kind: '', name: '', ...(namespace && { namespace }) };
   const record = { cluster: cluster ?? '', failing: resource, target: resource, changed: [], successes: 0 };
   const outcomes = listAssumedPlans(request.plan).map((plan) => {

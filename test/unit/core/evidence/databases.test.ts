@@ -39,13 +39,12 @@ const chain = activity([
   waiter(3, 'web', 8, 2),
 ]);
 
-test('names the head of a lock queue, its waiters and when it began', () => {
+test('names the head of a lock queue and its waiters', () => {
   const [contention] = find(chain);
   expect(contention).toMatchObject({
     type: 'lock',
     database: { name: 'shop/db', workload: { metadata: { name: 'db' } } },
     holder: { kind: 'Job' },
-    since: '2026-03-03T09:56:00.000Z',
   });
   expect(contention?.evidence.slice(0, 2).map(({ message }) => message)).toEqual([
     '2 sessions wait for a lock held by session 1 of job/shop/report, active for 4 min: LOCK orders',

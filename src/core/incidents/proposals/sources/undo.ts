@@ -5,6 +5,7 @@ import { invertChange, listChangedValues } from '../../../../contracts/aws/chang
 import { undoActionId } from '../../../../contracts/changes/revert.ts';
 import { formatResource } from '../../../../contracts/common/resource.ts';
 import { formatUtcMinute } from '../../../../contracts/common/time.ts';
+import { hasSimulationFlag } from '../../../../contracts/deployment/simulation.ts';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import type { PlanSource, Proposal } from '../../../../contracts/remediation/remediation.ts';
@@ -61,11 +62,14 @@ export async function draftUndoProposal(
   );
   const built = buildUndoPlan(request, fix, applied, await fetchStepState(ports, fix, incident, now));
   if ('refused' in built) return built;
-  const { cluster, demo } = fix;
+  const { cluster } = fix;
   const checked = await checkLivePlan(ports, { plan: built, cluster }, incident, now);
   if ('refused' in checked) return { refused: checked.refused };
   const { plan } = checked;
-  const proposal = createProposal({ ...options, incident: { ...incident, cluster } }, { plan, demo });
+  const proposal = createProposal(
+    { ...options, incident: { ...incident, cluster } },
+    { plan, isSimulated: hasSimulationFlag(fix) },
+  );
   return { proposal: await attachPullRequests(ports, proposal, 'request') };
 }
 
