@@ -115,7 +115,7 @@ describe('what a workload runs on', () => {
       risk: 'low',
     } as const;
     const context = { cluster: createClusterState(record), guardrails: { ...guardrails, protectedNamespaces: [] } };
-    expect(buildPlan({ ...context, analysis, action, demo: false })).toMatchObject({
+    expect(buildPlan({ ...context, analysis, action })).toMatchObject({
       plan: { toConfirm: [expect.stringContaining('no error shows that its fault causes their failure')] },
     });
   });
