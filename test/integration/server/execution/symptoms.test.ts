@@ -8,6 +8,7 @@ import { addSeconds, secondsBetween, toMillis } from '../../../../src/contracts/
 import type { MetricSeries, SignalItem, SignalType } from '../../../../src/contracts/diagnosis/signals.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import type { EvidenceClient } from '../../../../src/core/platform/ports/evidence-sources.ts';
+import { startRunbookServer } from '../../../support/server/executions.ts';
 import { buildAlertmanagerPayload, startTestServer } from '../../../support/server/http.ts';
 import { findEndedIncident, findPendingApproval } from '../../../support/server/test-server.ts';
 
@@ -407,5 +408,31 @@ describe('applied, not verified', () => {
     server.advance(600);
     await server.drain();
     expect(await server.incident()).toMatchObject({ status: 'closed' });
+  });
+});
+
+describe('a runbook without checks', () => {
+  async function start(name: string, step: object, match?: object) {
+    const server = await startRunbookServer();
+    const steps = [{ name: 'Fix', target: { kind: 'Deployment', namespace: 'shop', name }, ...step }];
+    await server.activate(JSON.stringify({ name: 'fix', title: 'Fix', match, steps }));
+    return server;
+  }
+  const restart = { uses: 'workload.restart' };
+  const grow = { uses: 'workload.set-resources', with: { container: 'app', memoryLimit: '256Mi' } };
+
+  test.each([
+    ['unverified', 'was healthy before', 'search', restart],
+    ['recovered', 'was failing before', 'cart', grow],
+  ])('that a user starts is %s if its workload %s', async (outcome, _, name, step) => {
+    const server = await start(name, step);
+    await server.call('POST', 'executions', { runbook: 'fix', cluster: 'demo' });
+    await server.finish(outcome);
+  });
+
+  test('is not verified by an alert that still fires, even if nothing waits for alerts', async () => {
+    const server = await start('search', restart, { alerts: ['Stalled'] });
+    await server.alert('Stalled', { namespace: 'shop', deployment: 'search' });
+    await server.finish('unverified');
   });
 });

@@ -77,27 +77,37 @@ export async function checkSymptoms(
   scope: SymptomScope,
 ): Promise<SymptomCheck> {
   const { incident } = scope;
+  const { plan } = context.proposal;
+  const needsSymptom = checksOnlyHealth(context.proposal);
   // An alert that has been resolved since before the problem returned does not show it, nor does one without data.
-  const current = scope.monitors.filter(({ resolvedAt, noData }) =>
-    resolvedAt ? resolvedAt > (incident.recurredAt ?? '') : !noData,
-  );
-  // If nothing waits for a firing alert, it cannot confirm an LLM's fix.
+  const current = scope.monitors
+    .filter(({ resolvedAt, noData }) => (resolvedAt ? resolvedAt > (incident.recurredAt ?? '') : !noData))
+    .filter(({ resolvedAt }) => !needsSymptom || resolvedAt === undefined || resolvedAt >= verification.startedAt);
+  // If nothing waits for a firing alert, it cannot confirm a fix that has no other proof.
   const isIgnored = scope.settings.alertResolveSeconds === 0 && current.some(({ resolvedAt }) => !resolvedAt);
-  const monitors = isIgnored && context.proposal.plan.origin === 'llm' ? [] : current;
+  const monitors = isIgnored && (needsSymptom || plan.origin === 'llm') ? [] : current;
   const check = await checkRecorded(context, verification, { ...scope, monitors });
   if (check.isPending) return check;
   const stopped = scope.monitors.filter(({ noData }) => noData);
   const statuses = [...check.statuses, ...assessFlapping(incident, [...monitors, ...stopped], context.now)];
-  if (statuses.length > 0 || monitors.length > 0) return { ...check, statuses };
-  const { submission, plan } = context.proposal;
+  // A `delayed_failure` is only a period to wait for. Healthy pods have one too.
+  const hadSymptom = check.record?.symptoms.some(({ type }) => type !== 'delayed_failure');
+  if (monitors.length > 0 || statuses.some(({ is }) => is !== 'ended' || hadSymptom || !needsSymptom))
+    return { ...check, statuses };
   if (check.record === undefined && plan.verification.type === 'aws' && plan.origin === 'llm')
     return {
       ...check,
       statuses: [{ is: 'unobservable', message: 'the resource is steady, but no alert reports when it resolves' }],
     };
-  if (submission === undefined || plan.preconditions.length > 0) return check;
+  if (!needsSymptom) return check;
   const message = 'the changed objects are healthy, but the plan names no cause and no symptom was seen before it ran';
   return { ...check, statuses: [{ is: 'unobservable', message }] };
+}
+
+/** Whether a plan's own checks can pass before it runs, because they require only that its targets are healthy. */
+function checksOnlyHealth({ submission, plan: { preconditions, verification } }: Proposal): boolean {
+  if (preconditions.length > 0) return false;
+  return submission !== undefined || (verification.type === 'runbook' && verification.checks.length === 0);
 }
 
 /** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
