@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import { hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
+import { getStatusName, hasEnded } from '../../src/contracts/incidents/lifecycle.ts';
 import { getProjectLimit } from '../../src/contracts/tenancy/project.ts';
 import { api } from '../api/client.ts';
 import { maxPolledApprovals, useApprovalRequests } from '../api/queries.ts';
@@ -17,7 +17,7 @@ const periodDays = 30;
 export function OverviewCards({ rows }: { rows: LoadedIncidents['rows'] | undefined }): ReactNode {
   const isTenantWide = !getProjectLimit(useCurrentUser());
   const active = [...(rows?.values() ?? [])].filter(({ status }) => !hasEnded(status));
-  const escalated = active.filter(({ status }) => status === 'escalated').length;
+  const escalated = active.filter((row) => getStatusName(row) === 'escalated').length;
   const critical = active.filter(({ severity }) => severity === 'critical').length;
   const format = (count: number) => rows && formatCount(count);
   return (

@@ -17,6 +17,7 @@ export interface IncidentRow {
   title: string;
   status: IncidentStatus;
   isMitigated?: Incident['isMitigated'];
+  awaitsOtherIncident?: Incident['awaitsOtherIncident'];
   severity: Severity | undefined;
   location: string;
   cluster: string;
@@ -48,6 +49,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     title: toDisplayLine(formatIncidentTitle(incident), 200),
     status: incident.status,
     isMitigated: incident.isMitigated,
+    awaitsOtherIncident: incident.awaitsOtherIncident,
     severity: incident.triage?.severity,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),

@@ -1,6 +1,6 @@
 import type { IncidentQuery } from '../api/lifecycle.ts';
 import type { Incident } from './incident.ts';
-import { getStatusName, hasEnded } from './lifecycle.ts';
+import { getStatusName, hasEnded, type StatusFields } from './lifecycle.ts';
 
 /** Whether the text contains every word of the query, in any case. */
 export function containsWords(text: string, query = ''): boolean {
@@ -31,7 +31,7 @@ export function getSearchText(incident: Incident): string {
 }
 
 /** Whether an incident has the status that a user filters by. */
-export const matchesStatus = (incident: Pick<Incident, 'status' | 'isMitigated'>, status: IncidentQuery['status']) =>
+export const matchesStatus = (incident: StatusFields, status: IncidentQuery['status']) =>
   status === 'active' ? !hasEnded(incident.status) : status === getStatusName(incident);
 
 /** Whether an incident passes every filter of the query. */

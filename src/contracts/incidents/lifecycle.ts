@@ -55,7 +55,11 @@ export type StatusName = z.infer<typeof StatusName>;
 /** The label of each status of an incident. */
 export const incidentLabels = {
   open: label('open', 'in-progress', 'Mendgate is investigating or preparing a fix'),
-  waiting: label('waiting', 'pending', 'A decision is needed, or an approved fix has not started'),
+  waiting: label(
+    'waiting',
+    'pending',
+    'A decision is needed, an approved fix has not started, or another incident must end first',
+  ),
   running: label('running', 'in-progress', 'A fix is being applied or verified'),
   recovered: label('recovered', 'success', 'The symptoms ended after a fix, and stayed away'),
   mitigated: label('mitigated', 'info', 'The symptoms ended, but their cause remains'),
@@ -63,12 +67,26 @@ export const incidentLabels = {
   closed: label('closed', 'stopped', 'The incident ended without a verified fix'),
 } satisfies Record<StatusName, StatusLabel>;
 
+/** The fields of an incident that decide which status users see. */
+export interface StatusFields {
+  status: IncidentStatus;
+  isMitigated?: true | undefined;
+  awaitsOtherIncident?: true | undefined;
+}
+
 /** Returns the status of an incident that users see. */
-export const getStatusName = (incident: { status: IncidentStatus; isMitigated?: true | undefined }): StatusName =>
-  incident.status === 'recovered' && incident.isMitigated ? 'mitigated' : incident.status;
+export function getStatusName({ status, isMitigated, awaitsOtherIncident }: StatusFields): StatusName {
+  if (status === 'recovered' && isMitigated) return 'mitigated';
+  return status === 'escalated' && awaitsOtherIncident ? 'waiting' : status;
+}
 
 /** The progress or outcome of a remediation, or the status of its approval request. */
-type PlanStatus = Exclude<Remediation['status'], 'ended'> | Remediation['outcome'] | ApprovalStatus | 'mitigated';
+type PlanStatus =
+  | Exclude<Remediation['status'], 'ended'>
+  | Remediation['outcome']
+  | ApprovalStatus
+  | 'mitigated'
+  | 'symptoms_ended';
 
 /** The label of each status of a plan. */
 export const planLabels = {
@@ -81,6 +99,7 @@ export const planLabels = {
   verifying: label('verifying', 'in-progress', 'The fix was applied, and Mendgate is verifying recovery'),
   recovered: incidentLabels.recovered,
   mitigated: incidentLabels.mitigated,
+  symptoms_ended: label('symptoms ended', 'info', 'The fix worked, and another fault delays the recovery'),
   unverified: label('applied, not verified', 'warning', 'The fix is in effect, and nothing shows whether it helped'),
   kept: label('not enough', 'warning', 'The fix did not end the incident, but stays in effect'),
   recurred: label('recurred', 'warning', 'The problem returned while the fix was in effect'),
@@ -97,6 +116,7 @@ export const planLabels = {
 /** Returns the label of a remediation's outcome or, until it has one, of its progress. */
 export function getPlanLabel({ status, outcome, recovery }: Pick<Remediation, 'status' | 'outcome' | 'recovery'>) {
   if (outcome === 'pending' && status !== 'ended') return planLabels[status];
+  if (outcome === 'kept' && recovery !== undefined) return planLabels.symptoms_ended;
   return planLabels[outcome === 'recovered' && recovery === 'mitigated' ? recovery : outcome];
 }
 

@@ -18,6 +18,8 @@ export interface Escalation {
   note?: string | undefined;
   /** Notifies nobody, because another incident has reported the same problem. */
   isSilent?: boolean;
+  /** Set if only another incident delays the recovery. Users then see the status `waiting`, and no escalation. */
+  awaitsOtherIncident?: boolean;
 }
 
 type NewIncident = Omit<Incident, 'status' | 'reason'>;
@@ -29,7 +31,7 @@ type Notified = NonNullable<Incident['notified']>;
  */
 export function buildEscalation(
   target: Stored<Incident> | NewIncident,
-  { reason, outcome, severity = 'medium', note, isSilent }: Escalation,
+  { reason, outcome, severity = 'medium', note, isSilent, awaitsOtherIncident }: Escalation,
   { at, actor }: Pick<AuditEntryDraft, 'at' | 'actor'>,
 ): { writes: Write[]; log: AuditEntryDraft[] } {
   const [stored, incident] = 'value' in target ? [target, target.value] : [undefined, target];
@@ -45,6 +47,7 @@ export function buildEscalation(
     updatedAt: at,
     closedAt: undefined,
     closedAs: undefined,
+    awaitsOtherIncident: awaitsOtherIncident || undefined,
     ...(!isSilent && { notified }),
     // An earlier acknowledgement would also acknowledge a page that nobody has seen.
     ...(isNew && !isSilent && { acknowledged: undefined }),
@@ -63,7 +66,9 @@ export function buildEscalation(
       upsertItem(schemas.incident, keys.incident(tenant, id), stored, next),
       ...(isSilent ? [] : [announcement]),
     ],
-    log: [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
+    log: awaitsOtherIncident
+      ? []
+      : [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
   };
 }
 

@@ -92,7 +92,8 @@ export async function buildOutcome(
   const isOnlyWaiting = awaitsOtherFault(ended) && remediations.every(({ recovery }) => recovery !== undefined);
   // If the other fault has an incident, that one notifies users.
   const isSilent = isOnlyWaiting && (await findOtherOutage(store, incident)) !== undefined;
-  const ending = { ...end, outcome, verifiedRevision, isSilent, isMitigated: hasMitigation(remediations) };
+  const wait = { isSilent, awaitsOtherIncident: isSilent };
+  const ending = { ...end, ...wait, outcome, verifiedRevision, isMitigated: hasMitigation(remediations) };
   return combine({ writes }, await buildEnding(store, stored, ending, origin));
 }
 

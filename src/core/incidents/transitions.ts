@@ -173,7 +173,8 @@ export async function buildEnding(
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
   const active = await loadItem(store, schemas.active, keys.active(tenant, id));
-  const writes = [...(active ? [deleteItem(active)] : []), ...(await queueFinalSteps(store, stored, status, at))];
+  const finalSteps = ending.awaitsOtherIncident ? [] : await queueFinalSteps(store, stored, status, at);
+  const writes = [...(active ? [deleteItem(active)] : []), ...finalSteps];
   if (status === 'escalated') {
     // A workflow can fail before the triage, and channels are selected by severity.
     const severity = triage ? undefined : await loadAlertSeverity(store, stored.value);

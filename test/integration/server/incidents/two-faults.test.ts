@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { buildAppTemplate, type Scenario, scenarios } from '../../../../src/adapters/demo/scenarios.ts';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import { getPlanLabel, getStatusName } from '../../../../src/contracts/incidents/lifecycle.ts';
 import type { Cluster } from '../../../../src/core/platform/ports/cluster.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { listPendingApprovals } from '../../../support/server/pending-approvals.ts';
@@ -103,6 +104,24 @@ test('with an incident for each fault, the first fix is a success and no inciden
   expect(learned).toMatchObject([{ detail: { outcome: 'success' } }]);
   await server.fix('search', search);
   await server.expectRecovery(2);
+});
+
+test('an incident that only waits for another is not escalated until its checks end', async () => {
+  const server = await start();
+  // A user's report never resolves, so nothing else ends the wait.
+  const body = { title: 'The cart is down', cluster: 'demo', namespace: 'shop', workload: 'cart' };
+  await server.send('POST', '/api/v1/incidents', { as: 'bob', body });
+  await server.fire(search);
+  await server.pass(60);
+  const { incident, remediations } = await server.fix('cart');
+  const countEscalations = async () =>
+    (await server.log(incident.id)).filter(({ event }) => event === 'incident_escalated').length;
+  expect(remediations.map((item) => getPlanLabel(item).name)).toEqual(['symptoms ended']);
+  expect([getStatusName(incident), await countEscalations()]).toEqual(['waiting', 0]);
+  expect((await server.get('incidents?status=escalated')).items).toEqual([]);
+
+  server.advance(6 * 3600);
+  await server.until('the end of the checks', async () => (await countEscalations()) > 0 || undefined);
 });
 
 test('of two rollouts that one release left stuck, neither fix is called a mitigation', async () => {
