@@ -38,8 +38,17 @@ export async function queueFinalSteps(
 
 /** Returns the final step that has started and has no result, or else the next one for the incident's status. */
 export function findDueStep(records: Records): DueStep | undefined {
-  const { incident, proposals, operations } = records;
-  const steps = proposals.flatMap((proposal) => {
+  const steps = listFinalSteps(records);
+  const due = selectPlans(records);
+  return (
+    steps.find(({ record }) => record !== undefined && record.completedAt === undefined) ??
+    steps.find(({ record, after, proposal }) => !record && after === records.incident.status && due.includes(proposal))
+  );
+}
+
+/** Lists the final steps of all plans of an incident, for either ending. */
+export function listFinalSteps({ proposals, operations }: Records) {
+  return proposals.flatMap((proposal) => {
     const { steps, finalSteps = [] } = proposal.plan;
     const own = finalSteps.map(({ after }, position) => {
       const index = steps.length + position;
@@ -51,11 +60,6 @@ export function findDueStep(records: Records): DueStep | undefined {
       earlier: own.flatMap(({ after, index, record }) => (after === step.after && index < step.index && record) || []),
     }));
   });
-  const due = selectPlans(records);
-  return (
-    steps.find(({ record }) => record !== undefined && record.completedAt === undefined) ??
-    steps.find(({ record, after, proposal }) => !record && after === incident.status && due.includes(proposal))
-  );
 }
 
 /**

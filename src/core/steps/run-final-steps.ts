@@ -1,10 +1,13 @@
+import type { OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { findApprovalLapse, findRunbookLapse } from '../execution/authorization.ts';
 import { cancelOperation, executeOperation, hasSucceeded, type Operation } from '../execution/operations.ts';
 import { type Continuation, continueAfter } from '../execution/run-steps.ts';
-import { type DueStep, findDueStep } from '../incidents/final-steps.ts';
+import { type DueStep, findDueStep, listFinalSteps } from '../incidents/final-steps.ts';
 import { loadRemediations, requireIncident } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
+import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { defineStep, type StepPorts } from './step.ts';
@@ -13,7 +16,8 @@ const id = 'run-final-steps';
 
 /**
  * Runs one of the steps that a plan has for after a recovery or an escalation. The workflow repeats this until none is
- * left. Their results do not change the incident's status, and nobody is asked about them.
+ * left. Their results do not change the incident's status, and nobody is asked about them. Approvers are told of one
+ * that did not succeed.
  */
 export const runFinalSteps = defineStep({
   id,
@@ -25,13 +29,19 @@ export const runFinalSteps = defineStep({
     const incident = (await requireIncident(store, input)).value;
     const pk = incidentPartition(incident.tenant, incident.id);
     const operations = (await loadItems(store, schemas.operation, pk, prefixes.operation)).map(({ value }) => value);
-    const due = findDueStep({
+    const records = {
       incident,
       remediations: (await loadRemediations(store, incident)).map(({ value }) => value),
       proposals: (await loadItems(store, schemas.proposal, pk, prefixes.proposal)).map(({ value }) => value),
       operations,
-    });
-    if (due === undefined) return { verdict: 'done' };
+    };
+    const due = findDueStep(records);
+    if (due === undefined) {
+      // The steps after one that did not succeed are canceled, and need no notification of their own.
+      for (const { record, earlier } of listFinalSteps(records))
+        if (record && !hasSucceeded(record) && earlier.every(hasSucceeded)) await reportFailure(ports, input, record);
+      return { verdict: 'done' };
+    }
     const operation: Operation = { proposal: due.proposal, index: due.index, direction: 'forward' };
     const starts = operations.filter(({ proposal }) => proposal === due.proposal.id).map(({ startedAt }) => startedAt);
     const obstacle = await findObstacle(ports, due, starts);
@@ -41,6 +51,16 @@ export const runFinalSteps = defineStep({
     return continueAfter(isOver ? await cancelOperation(store, operation, now, obstacle) : record, now);
   },
 });
+
+/** The receipt keeps a later ending of the incident from reporting the same step again. */
+function reportFailure({ store }: StepPorts<typeof id>, { tenant, incident, now }: StepInput, record: OperationRecord) {
+  const message = `The step "${record.title}" did not succeed, and is not repeated. Check it and any steps after it.`;
+  const content = { at: now, event: 'action_required', audience: 'approvers', message } as const;
+  return commit(store, { tenant, incident, receipt: `${id}#${record.id}` }, async () => ({
+    output: null,
+    writes: [queueAnnouncement({ tenant, id: incident }, record.id, content)],
+  }));
+}
 
 /** As for a rollback, the policy is not evaluated again. */
 async function findObstacle(

@@ -149,6 +149,7 @@ test.each([
 ])('the final steps of a runbook that %s', async (event, status, sent, done) => {
   const { api, server, fire } = await setUp({
     runbook: withTicket,
+    usersWithEmail: ['ada'],
     respond(request, response) {
       if (request === 'PUT /close' && event.startsWith('loses')) response.destroy();
       return request === 'PUT /close' && event.startsWith('gets')
@@ -174,6 +175,9 @@ test.each([
   expect(api.requests.filter(isFinal)).toEqual(sent);
   expect(api.requests.slice(api.requests.length - sent.length)).toEqual(sent);
   expect((await read()).incident.status).toBe(status);
+  const notices = server.mailbox.filter(({ text }) => text.startsWith('Action required')).map(({ text }) => text);
+  const hasFailed = /^(gets|loses|is replaced)/.test(event);
+  expect(notices).toEqual(hasFailed ? [expect.stringContaining('Close the ticket" did not succeed')] : []);
 });
 
 type Server = Awaited<ReturnType<typeof setUp>>['server'];
