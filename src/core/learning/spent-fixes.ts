@@ -26,8 +26,8 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
     loadItems(store, schemas.remediation, incidentPartition(tenant, id), prefixes.remediation),
     loadEpisodes(store, tenant, id),
   ]);
-  return proposals
-    .map(({ value }) => value)
+  const all = proposals.map(({ value }) => value);
+  return all
     .filter(({ createdAt }) => createdAt >= restartedAt)
     .sort((a, b) => compareByTime({ at: a.createdAt }, { at: b.createdAt }))
     .flatMap((proposal): SpentFix[] => {
@@ -37,10 +37,22 @@ export async function listSpentFixes(store: Store, { tenant, id, restartedAt = '
       if (kept) return [{ plan, result: 'kept', reason: kept.value.reason }];
       if (episode && hasFailed(episode))
         return [{ plan, result: 'failed', reason: episode.observation.message, reflection: episode.reflection }];
-      if (episode?.decision === 'rejected') return [{ plan, result: 'rejected', reason: episode.comment }];
+      // The approver did not want the plan as it was before their edit either.
+      if (episode?.decision === 'rejected')
+        return listVersions(proposal, all).map((version) => ({
+          plan: version,
+          result: 'rejected',
+          reason: episode.comment,
+        }));
       const reason = getDryRunRefusal(proposal);
       return reason === undefined ? [] : [{ plan, result: 'refused', reason }];
     });
+}
+
+/** Lists a proposal's plan and the plans that it was edited from, oldest first. */
+function listVersions({ plan, edit }: Proposal, proposals: readonly Proposal[]): Plan[] {
+  const original = proposals.find(({ id }) => id === edit?.proposal);
+  return [...(original ? listVersions(original, proposals) : []), plan];
 }
 
 const outcomes: Record<SpentFix['result'], string> = {

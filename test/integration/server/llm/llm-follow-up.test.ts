@@ -456,6 +456,20 @@ test('after a fix has failed, the conversation continues with the result, and a 
   expect(await server.finish()).toMatchObject({ status: 'recovered' });
 });
 
+test('the rejection of an edited plan also rejects the plans that it was made from', async () => {
+  const server = await start({ answers: [setMemory('128Mi')] });
+  for (const memoryLimit of ['160Mi', '192Mi']) {
+    const { name, planHash } = await server.waitForRequest();
+    expect((await server.post(`approvals/${name}/edit`, { planHash, params: { memoryLimit } })).status).toBe(200);
+    server.advance(1);
+  }
+  await server.decideNext('rejected');
+  const next = await server.until('a request or the end', async () => {
+    return (await findPendingApproval(server)) ?? findEndedIncident(server);
+  });
+  expect(next.status).toBe('escalated');
+});
+
 test('a model that insists on a rejected fix gets no further request, and the escalation says what happened', async () => {
   const server = await start({ answers: [setMemory('128Mi')] });
   await server.decideNext('rejected');
