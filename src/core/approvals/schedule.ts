@@ -1,10 +1,15 @@
 import type { DecisionRequest } from '../../contracts/api/approvals.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { addSeconds, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
-import type { ApprovalRequest } from '../../contracts/remediation/remediation.ts';
+import { addSeconds, formatUtcMinute, type Instant, toInstant, toMillis } from '../../contracts/common/time.ts';
+import type { ApprovalRequest, Proposal } from '../../contracts/remediation/remediation.ts';
 import { formatSchedule, type Schedule } from '../../contracts/remediation/timing.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import type { Ports } from '../platform/ports/ports.ts';
+import { keys } from '../platform/store/keys.ts';
+import { requireItem } from '../platform/store/read.ts';
+import { type Stored, schemas } from '../platform/store/schemas.ts';
+import { getProposalFacts } from '../policy/facts.ts';
+import { findBlockingFreeze } from '../policy/freezes.ts';
 
 const defaultPeriodSeconds = 3600;
 const minPeriodSeconds = 60;
@@ -64,14 +69,19 @@ function assertSchedulable({ kind }: ApprovalRequest, { runAt, runBefore }: Sche
     );
 }
 
-/** @throws MendgateError `InvalidInput` if no maintenance window is open during the period that a decision names. */
-export async function assertWithinWindows(
-  { settings }: Pick<Ports, 'settings'>,
-  tenant: string,
+/**
+ * Checks that a plan can start in the period that a decision names.
+ *
+ * @throws MendgateError `InvalidInput` if no maintenance window is open then, or if the start is during a freeze.
+ */
+export async function assertCanStart(
+  { store, settings }: Pick<Ports, 'store' | 'settings'>,
+  proposal: Stored<Proposal>,
   decision: DecisionRequest,
 ): Promise<void> {
   const schedule = toSchedule(decision);
   if (schedule === undefined) return;
+  const { tenant, incident: id } = proposal.value;
   const { windows } = (await settings.read(tenant, 'workflow')).value;
   const opensAt = getEarliestRunTime(windows, schedule.runAt);
   if (opensAt > schedule.runAt && opensAt >= schedule.runBefore)
@@ -79,5 +89,14 @@ export async function assertWithinWindows(
       'InvalidInput',
       `no maintenance window is open ${formatSchedule(schedule)}`,
       `The next one opens at ${opensAt}.`,
+    );
+  const incident = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
+  const policy = (await settings.read(tenant, 'policy')).value;
+  const freeze = findBlockingFreeze(policy, getProposalFacts({ incident, proposal }), opensAt);
+  if (freeze !== undefined)
+    throw new MendgateError(
+      'InvalidInput',
+      `the plan cannot start at ${formatUtcMinute(opensAt)}, because ${freeze}`,
+      'Choose a time outside the freeze.',
     );
 }

@@ -34,6 +34,7 @@ import { buildNotificationUpdate, getNotificationKey } from './notification-reco
 import { queueFollowUpEmails } from './outbox.ts';
 import { isSingleApprover, waiveQuorum } from './quorum.ts';
 import { deriveCallbackId, formatApprovalName, getApprovalRequest, isOpen, requireProposal } from './requests.ts';
+import { assertCanStart } from './schedule.ts';
 import { countVotes } from './validity.ts';
 import { verifyIndependence, verifyVote } from './voters.ts';
 
@@ -113,6 +114,7 @@ export async function submitDecision(
       stopped,
     });
     await verifyIndependence(store, vote);
+    await assertCanStart({ store, settings }, proposal, request);
     const ended = decided.approvalRequest.status === 'approved' || decided.approvalRequest.status === 'rejected';
     const callback: OutboxRow = {
       kind: 'callback',

@@ -5,7 +5,6 @@ import { applyAnswer } from '../approvals/decisions.ts';
 import { readApprovalQueue } from '../approvals/queue.ts';
 import { loadRoster } from '../approvals/quorum.ts';
 import { formatApprovalName, getApprovalRequest } from '../approvals/requests.ts';
-import { assertWithinWindows } from '../approvals/schedule.ts';
 import { submitBatchDecision, submitDecision, submitReplacement } from '../approvals/submit.ts';
 import { loadApprovalDetails } from '../incidents/approval-details.ts';
 import { assertProjects } from '../platform/access/tenancy/projects.ts';
@@ -69,7 +68,6 @@ export const decisionHandlers = defineHandlers('decisions', {
       request: body,
       name: params.approvalRequest,
     };
-    await assertWithinWindows(ports, input.user.tenant, input.request);
     return ok(await submitDecision(ports, { ...input, key: headers['idempotency-key'] }));
   },
   'submit-batch-decision': async (ports, { user, params, body }) => {

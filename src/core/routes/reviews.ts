@@ -3,7 +3,6 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { assertReplaceable } from '../approvals/decisions.ts';
 import { checkEdit } from '../approvals/edits.ts';
 import { getApprovalRequest, requireProposal } from '../approvals/requests.ts';
-import { assertWithinWindows } from '../approvals/schedule.ts';
 import { submitDecision, submitReplacement } from '../approvals/submit.ts';
 import { cancelExecution } from '../incidents/cancel-execution.ts';
 import { buildCommand } from '../incidents/commands.ts';
@@ -76,6 +75,5 @@ async function answerAction(
       'List the pending actions again.',
     );
   const user = request.user;
-  await assertWithinWindows(ports, user.tenant, decision);
   return submitDecision(ports, { user, name, request: decision, key: undefined });
 }

@@ -52,6 +52,26 @@ describe('a scheduled plan', () => {
     expect((await server.reach('escalated')).reason).toContain('no longer shows');
   });
 
+  test('cannot be set to start during a freeze that applies to it', async () => {
+    const freeze = (name: string, from: string, to: string, fields = {}) => ({
+      name,
+      timeZone: 'UTC',
+      start: `2026-03-01T${from}`,
+      end: `2026-03-01T${to}`,
+      ...fields,
+    });
+    const freezes = [
+      freeze('sale', '10:00', '12:00'),
+      freeze('review', '12:00', '14:00', { allowApproved: true }),
+      freeze('other', '12:00', '14:00', { when: "plan.action == 'workload.restart'" }),
+    ];
+    const server = await startReviewServer({}, { config: (all) => ({ ...all, policy: { ...all.policy, freezes } }) });
+    const request = await server.openApprovalRequest();
+    const refusal = await server.approve(request, 'ada', { runAt: '2026-03-01T10:30:00Z' });
+    expect(expectProblem(refusal, 400, 'InvalidInput').detail).toContain('freeze "sale"');
+    expect((await server.approve(request, 'ada', { runAt: '2026-03-01T12:00:00Z' })).body.status).toBe('approved');
+  });
+
   test('needs a usable time, which a second approver cannot move', async () => {
     const server = await startReviewServer({
       approvals: { low: 2, medium: 2, high: 2, critical: 2 },
