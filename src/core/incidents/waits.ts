@@ -4,7 +4,7 @@ import type { ApprovalRequest, OperationRecord } from '../../contracts/remediati
 import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
 import { isOpen } from '../approvals/requests.ts';
 import type { Store } from '../platform/ports/storage.ts';
-import { buildSystemEntry, commit } from '../platform/store/commit.ts';
+import { buildSystemEntry, commit, readReceipt } from '../platform/store/commit.ts';
 import { incidentPartition, indexes, keys, prefixes } from '../platform/store/keys.ts';
 import { type Announcement, queueAnnouncement } from '../platform/store/outbox.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
@@ -13,6 +13,8 @@ import { type SweepShare, visitInTurn } from '../platform/store/visit-in-turn.ts
 
 /** How long a critical incident may wait for a human before the subscribers of `escalated` are told. */
 const maxUnansweredSeconds = 300;
+/** A request that opens this soon after a withdrawal replaces the withdrawn one. An investigation fits in this time. */
+const maxReplacementSeconds = 900;
 
 /** Something that an incident cannot continue without, and that only a human can do. */
 export interface Wait {
@@ -73,16 +75,39 @@ export const reportOverdueWaits = (store: Store, share: SweepShare): Promise<voi
 async function remindIfOverdue(store: Store, incident: string, { tenant, now }: SweepShare): Promise<void> {
   const stored = await loadItem(store, schemas.incident, keys.incident(tenant, incident));
   if (stored?.value.triage?.severity !== 'critical') return;
-  for (const { kind, id, since, task, about } of (await loadWaits(store, stored.value)).waits) {
+  const { requests, waits } = await loadWaits(store, stored.value);
+  for (const { kind, id, since: openedAt, task, about } of waits) {
+    const since = kind === 'plan_approval' ? await findWaitStart(store, requests, openedAt) : openedAt;
     const seconds = secondsBetween(since, now);
     if (seconds < maxUnansweredSeconds) continue;
     const message = `This critical incident has waited for a human for ${formatDuration(seconds)}: ${task}`;
     const content = { at: now, event: 'reminder', alsoFor: 'escalated', audience: 'approvers', message } as const;
-    await commit(store, { tenant, incident, receipt: `overdue#${id}` }, async () => ({
+    await commit(store, toReminderScope({ tenant, incident, id }), async () => ({
       output: null,
       // Approvers already have an email about it.
       writes: [queueAnnouncement(stored.value, `overdue ${id}`, { ...content, ...about, users: [] })],
       log: [buildSystemEntry('sweep', now, 'approval_reminded', id, { kind, message })],
     }));
   }
+}
+
+const toReminderScope = ({ tenant, incident, id }: Pick<ApprovalRequest, 'tenant' | 'incident' | 'id'>) => ({
+  tenant,
+  incident,
+  receipt: `overdue#${id}`,
+});
+
+/** A request continues the wait of those that it replaced. After a reminder, users have the full time again. */
+async function findWaitStart(store: Store, requests: readonly ApprovalRequest[], openedAt: Instant): Promise<Instant> {
+  let since = openedAt;
+  const earlier = requests.filter((request) => !isOpen(request) && request.openedAt < openedAt);
+  for (const request of earlier.sort((a, b) => secondsBetween(a.openedAt, b.openedAt))) {
+    const { tenant, incident, remediation, status } = request;
+    if (status !== 'superseded' && status !== 'withdrawn') break;
+    if ((await readReceipt(store, toReminderScope(request))) !== undefined) break;
+    const stored = await loadItem(store, schemas.remediation, keys.remediation(tenant, incident, remediation));
+    if (secondsBetween(stored?.value.endedAt ?? since, since) > maxReplacementSeconds) break;
+    since = request.openedAt;
+  }
+  return since;
 }

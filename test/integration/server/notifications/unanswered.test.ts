@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { addChannel, startReceiver } from '../../../support/server/channels.ts';
 import { cart, startLifecycleServer, unexplained } from '../../../support/server/lifecycle.ts';
+import { startReviewServer } from '../../../support/server/reviews.ts';
 import { findPendingApproval } from '../../../support/server/test-server.ts';
 
 const hour = 3600;
@@ -29,6 +30,30 @@ test('an escalation is sent when the mail server and a channel return after 30 h
   expect(server.announced()).toEqual(['Escalated, needs a human']);
   expect(receiver.bodies('/')).toMatchObject([{ event_action: 'trigger' }]);
 });
+
+test.each(['an edit', 'another investigation'])(
+  'a critical incident pages five minutes after its first request, although %s has replaced that',
+  async (cause) => {
+    const server = await startReviewServer();
+    const first = await server.openApprovalRequest();
+    const countPages = async () =>
+      (await server.log(first.incident)).filter(({ event }) => event === 'approval_reminded').length;
+    async function replace(memoryLimit: string) {
+      if (cause === 'an edit') await server.edit(await server.approvalRequest(), { memoryLimit });
+      else expect((await server.command(first.incident, 'investigate')).status).toBeLessThan(300);
+      await server.nextRequest();
+    }
+    await server.pass(200);
+    await replace('600Mi');
+    expect(await countPages()).toBe(0);
+    await server.pass(130);
+    expect(await countPages()).toBe(1);
+    // The next request must not page the user who has just responded.
+    await replace('700Mi');
+    await server.pass(130);
+    expect(await countPages()).toBe(1);
+  },
+);
 
 describe('a plan that nobody answers', () => {
   async function start() {
