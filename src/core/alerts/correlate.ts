@@ -188,9 +188,10 @@ function isReplayed({ source, status, changedAt }: Alert, known: Fingerprint): b
 export async function buildAlertWrites(context: IngestContext, change: AlertChange): Promise<Write[]> {
   const { tenant, receivedAt, contentType } = context.delivery;
   const { id, incident, alert, hash, result, record } = change;
-  if (result === 'repeated' || result === 'ignored') return [];
+  if (result === 'repeated' || (result === 'ignored' && !isAlarmEnd(alert))) return [];
   const key = keys.fingerprint(tenant, hash);
   const writes = [upsertItem(schemas.fingerprint, key, change.fingerprint, buildFingerprint(context, change))];
+  if (result === 'ignored') return writes;
   if (record === undefined) {
     const created = { id, alert, fingerprint: hash, receivedAt, contentType, raw: await context.storePayload() };
     writes.push(createItem(schemas.alert, keys.alert(tenant, incident, id), created));
@@ -204,6 +205,12 @@ export async function buildAlertWrites(context: IngestContext, change: AlertChan
   }
   return writes;
 }
+
+/**
+ * The end of an alarm is stored even without an incident, because its firing may be delivered later and CloudWatch
+ * never repeats a state. Retention does not delete such a fingerprint, so other sources, which have many, are left out.
+ */
+const isAlarmEnd = ({ source, condition }: Alert): boolean => source === 'cloudwatch' && condition === undefined;
 
 const getLatest = (...times: (string | undefined)[]) => times.filter(Boolean).sort().at(-1);
 

@@ -71,3 +71,13 @@ test.for([
   expect((await server.incident()).status).toBe(status);
   expect(server.announced().filter((subject) => subject?.startsWith('Escalated'))).toHaveLength(emails);
 });
+
+test.for([
+  { name: 'its end', events: ['OK 3', 'ALARM 2'], incidents: 0 },
+  { name: 'an earlier end', events: ['OK 1', 'ALARM 2'], incidents: 1 },
+  { name: 'its loss of data', events: [`${noData} 3`, 'ALARM 2'], incidents: 1 },
+])('the first firing of an alarm that is delivered after $name', async ({ events, incidents }) => {
+  const { server, send } = await start('payments');
+  for (const event of events) await send(event);
+  expect(await server.incidents()).toHaveLength(incidents);
+});
