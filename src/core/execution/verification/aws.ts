@@ -75,6 +75,7 @@ export const awsVerifier: Verifier<AwsVerification> = {
   minIntervalSeconds: 60,
   async check(_, { proposal: { plan }, startedAt, readAwsState }) {
     const record = await readAwsState();
+    if (plan.runbook) return checkRunbookActions(plan, record, startedAt);
     const view = findAwsView(record, plan.target, startedAt);
     const [precondition] = plan.preconditions;
     const gap = describeGap(record);
@@ -105,6 +106,24 @@ export function listPlanResources({ target, steps, preconditions }: Plan): Resou
   ]);
   const all = [target, ...steps.map(({ ref }) => ref), ...failing].filter((item) => AwsRef.safeParse(item).success);
   return [...new Map(all.map((resource) => [formatAwsRef(resource), resource])).values()];
+}
+
+/** Requires that the resources of a runbook have settled. No rule says what it must achieve, so the alerts do. */
+function checkRunbookActions(plan: Plan, record: ClusterStateRecord, fixedAt: Instant): RecoveryCheck {
+  const checks = listPlanResources(plan).map((resource): RecoveryCheck => {
+    const [view, name] = [findAwsView(record, resource, fixedAt), formatAwsRef(resource)];
+    if (view === undefined) return { is: 'unknown', message: describeGap(record) ?? `${name} was not read` };
+    const failure = findFailure(view);
+    if (failure !== undefined) return { is: 'failed', message: failure };
+    if (isSettled(view)) return { is: 'passed' };
+    return {
+      is: 'waiting',
+      message: `${name} has not settled yet`,
+      progress: measureProgress(view),
+      progressDeadlineSeconds,
+    };
+  });
+  return checks.find(({ is }) => is === 'failed') ?? checks.find(({ is }) => is !== 'passed') ?? { is: 'passed' };
 }
 
 /** Requires that the restored resources have settled, and that they and the failing ones work again. */

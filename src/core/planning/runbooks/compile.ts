@@ -115,9 +115,11 @@ export async function compileRunbook(options: CompileOptions): Promise<Plan> {
         parts.push({ steps: [], preview });
       }
     }
+  const actions = parts.flatMap(({ action }) => action ?? []);
+  const isAws = actions.length > 0 && actions.every(({ verification }) => verification.type === 'aws');
   return {
     ...assemblePlan(context, params, parts),
-    verification: { type: 'runbook', checks },
+    verification: isAws && checks.length === 0 ? { type: 'aws' } : { type: 'runbook', checks },
     ...(finalSteps.length > 0 && { finalSteps }),
   };
 }

@@ -128,6 +128,34 @@ test('an RDS storage alarm reaches a verified fix with one write, although its r
   expect((await expectExportToMatch(server)).plans).toMatchObject([{ plan: { pattern: 'rds.storage-low' } }]);
 });
 
+test.each([
+  ['recovered', 'its alarm resolves', true],
+  ['unverified', 'no alarm shows the problem', false],
+])('a runbook with an AWS action and no checks is %s if %s', async (outcome, _, hasAlarm) => {
+  const server = await start(createDatabase(), { hasAlarm: false });
+  const post = async (path: string, body: object) => {
+    const { status, bytes } = await server.send('POST', `/api/v1/${path}`, { as: 'owner', body });
+    expect(status, bytes.toString()).toBeLessThan(300);
+  };
+  const steps = [{ name: 'Grow', uses: 'rds.grow-storage', with: { storageGiB: 150 } }];
+  await post('runbooks', { source: JSON.stringify({ name: 'grow', title: 'Grow', steps }) });
+  await post('runbooks/grow/active', { version: 1 });
+  await server.sendAlarm('ALARM');
+  const { incident } = await server.until('an approval request', () => findPendingApproval(server));
+  if (!hasAlarm) {
+    server.advance(1);
+    await server.sendAlarm('OK');
+    await server.finish();
+  }
+  server.advance(1);
+  await post('executions', { runbook: 'grow', incident });
+  expect((await server.approve()).runbook?.name).toBe('grow');
+  if (hasAlarm) await server.sendAlarm('OK');
+  await server.finish();
+  const { body } = await server.send('GET', '/api/v1/executions', { as: 'ada' });
+  expect(body.items).toMatchObject([{ outcome }]);
+});
+
 test('a request says that AWS has no dry run', async () => {
   const server = await start(createDatabase());
   const { code } = await server.until('an approval request', () => findPendingApproval(server));

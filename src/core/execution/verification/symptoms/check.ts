@@ -105,7 +105,8 @@ export async function checkSymptoms(
 }
 
 /** Whether a plan's own checks can pass before it runs, because they require only that its targets are healthy. */
-function checksOnlyHealth({ submission, plan: { preconditions, verification } }: Proposal): boolean {
+function checksOnlyHealth({ submission, plan: { preconditions, verification, runbook } }: Proposal): boolean {
+  if (runbook && verification.type === 'aws') return true;
   if (preconditions.length > 0) return false;
   return submission !== undefined || (verification.type === 'runbook' && verification.checks.length === 0);
 }
