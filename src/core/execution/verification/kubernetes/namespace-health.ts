@@ -1,5 +1,5 @@
 import { type Instant, parseInstant, toMillis } from '../../../../contracts/common/time.ts';
-import { EndpointSlice } from '../../../../contracts/kubernetes/core.ts';
+import { EndpointSlice, type Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findCondition, isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
 import { getController } from '../../../evidence/cluster/workloads/ownership.ts';
@@ -14,8 +14,8 @@ export interface NamespaceHealth {
   services: Record<string, number>;
   /** Ready pods of every other workload of the namespace, by `Kind/name`. */
   neighbors: Record<string, number>;
-  /** When each of those pods became ready. */
-  readyTimes: Record<string, Instant[]>;
+  /** All pods of those workloads. */
+  neighborPods: Record<string, Pod[]>;
 }
 
 /**
@@ -86,7 +86,7 @@ export function getNamespaceHealth(
     if (owner !== undefined) owners.set(replicaSet.metadata.name, `${owner.kind}/${owner.name}`);
   }
   const neighbors: Record<string, number> = {};
-  const readyTimes: NamespaceHealth['readyTimes'] = {};
+  const neighborPods: NamespaceHealth['neighborPods'] = {};
   for (const pod of parsePods(pods.objects).valid) {
     const owner = getController(pod);
     // Run-to-completion pods are expected to terminate.
@@ -94,12 +94,28 @@ export function getNamespaceHealth(
     const parent = owner === undefined ? `Pod/${pod.metadata.name}` : `${owner.kind}/${owner.name}`;
     const name = (owner?.kind === 'ReplicaSet' ? owners.get(owner.name) : undefined) ?? parent;
     if (name === `${target.kind}/${target.name}`) continue;
-    const isServing = isActivePod(pod) && isReady(pod);
-    neighbors[name] = (neighbors[name] ?? 0) + (isServing ? 1 : 0);
-    const readyAt = parseInstant(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime);
-    if (isServing && readyAt !== undefined) readyTimes[name] = [...(readyTimes[name] ?? []), readyAt];
+    neighbors[name] = (neighbors[name] ?? 0) + (isServing(pod) ? 1 : 0);
+    neighborPods[name] ??= [];
+    neighborPods[name].push(pod);
   }
-  return { is: 'found', health: { services: ready, neighbors, readyTimes } };
+  return { is: 'found', health: { services: ready, neighbors, neighborPods } };
+}
+
+const isServing = (pod: Pod): boolean => isActivePod(pod) && isReady(pod);
+
+/**
+ * Lists since when the ready pods of a workload have been ready, oldest first. Autoscalers and node drains replace pods
+ * often, so a pod that is newer than the plan counts from `ranAt`, unless it has restarted or another has failed.
+ */
+export function listReadyTimes(pods: readonly Pod[], ranAt: Instant): Instant[] {
+  const hasFailedPod = pods.some(({ status }) => status?.phase === 'Failed');
+  const getReadyTime = ({ metadata, status }: Pod) => {
+    const isNew = (parseInstant(metadata.creationTimestamp) ?? '') > ranAt;
+    const hasRestarted = status?.containerStatuses?.some(({ restartCount }) => restartCount);
+    if (isNew && !hasRestarted && !hasFailedPod) return ranAt;
+    return parseInstant(findCondition(status?.conditions, 'Ready')?.lastTransitionTime) ?? [];
+  };
+  return pods.filter(isServing).flatMap(getReadyTime).sort();
 }
 
 /** Counts distinct pods, because a dual-stack Service lists each pod once per address family. */

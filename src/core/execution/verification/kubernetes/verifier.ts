@@ -31,7 +31,7 @@ import { formatName, isSameObject } from '../../executors/kubernetes/client.ts';
 import { checkAwsAction } from '../aws.ts';
 import type { CheckContext, PreconditionChecker, RecoveryCheck, RecoveryContext, Verifier } from '../verifier.ts';
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
-import { describeDegradedNeighbors, getNamespaceHealth, wasDeployedSince } from './namespace-health.ts';
+import { describeDegradedNeighbors, getNamespaceHealth, listReadyTimes, wasDeployedSince } from './namespace-health.ts';
 import { checkObject } from './objects.ts';
 import { loadPlanScope } from './plan-scope.ts';
 import { changesSelector, createsRevision, findPlannedValue, listPlanObjects, listSubjects } from './subjects.ts';
@@ -250,7 +250,7 @@ export function checkNeighbors(
   const times = Object.entries(before).flatMap(([name, count]) =>
     wasDeployedSince(clusterState, target.namespace, name, startedAt)
       ? []
-      : (current.health.readyTimes[name] ?? []).toSorted().slice(0, count),
+      : listReadyTimes(current.health.neighborPods[name] ?? [], startedAt).slice(0, count),
   );
   return { is: 'passed', steadySince: times.sort().at(-1) };
 }

@@ -705,8 +705,22 @@ test('any sequence of checks ends by the deadline and recovers only after a full
 
 test('a neighbor that lost a ready pod between two checks restarts the window', () => {
   const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'u-web-1', controller: true };
-  const extra = [pod('web-1-9', { owner, labels: { app: 'web' }, readySince: 55 })];
+  const extra = [pod('web-1-9', { owner, labels: { app: 'web' }, created: -600, readySince: 55 })];
   const verify = (webReady: number) => runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady, extra }) }]).verdict;
   // With two other ready pods, the late one is only a scale-up.
   expect([1, 2].map(verify)).toEqual(['verifying', 'recovered']);
+});
+
+test.each([
+  ['was replaced', {}, false, 'recovered'],
+  ['was replaced and has restarted since', { restarts: 1 }, false, 'verifying'],
+  ['was replaced after an eviction', {}, true, 'verifying'],
+])('the window after the pod of a neighbor %s between two checks', (_, fields, isEvicted, verdict) => {
+  const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'u-web-1', controller: true };
+  const web = { owner, labels: { app: 'web' } };
+  const extra = [
+    pod('web-1-9', { ...web, created: 50, readySince: 55, ...fields }),
+    ...(isEvicted ? [pod('web-1-8', { ...web, ready: false, phase: 'Failed' })] : []),
+  ];
+  expect(runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady: 1, extra }) }]).verdict).toBe(verdict);
 });
