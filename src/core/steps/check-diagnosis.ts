@@ -23,7 +23,7 @@ const CheckJob = z.strictObject({ tenant: z.string(), incidents: z.array(z.strin
  * Repeats the diagnosis of a namespace's incidents that wait for a user, and starts an investigation for each whose answer
  * has changed. The sweep queues it. The checks run one after another, so that they share one read.
  *
- * @throws The first error, after the other incidents have been checked.
+ * @throws The first error, after the other incidents have been checked. A retry of the job skips those.
  */
 export const checkDiagnosis = defineStep({
   id: 'check-diagnosis',
@@ -51,7 +51,8 @@ async function checkIncident(
   const { store } = ports;
   const scope = { tenant, incident: id };
   const before = (await requireIncident(store, scope)).value;
-  if (!(await isWaitingForUser(ports, before))) return 'done';
+  const isChecked = ((await loadRediagnosis(store, before))?.value.lastAt ?? '') >= since;
+  if (isChecked || !(await isWaitingForUser(ports, before))) return 'done';
   // `lastAlertAt` rules out a shared read from before the check was due.
   const read = await readEvidence(ports, { ...before, lastAlertAt: since }, incidents.length);
   if (read instanceof NotSentError) return 'done';

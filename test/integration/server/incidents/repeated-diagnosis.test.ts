@@ -5,6 +5,7 @@ import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import { secondsBetween } from '../../../../src/contracts/common/time.ts';
 import { withRedactionKey } from '../../../../src/core/platform/common/evidence-redactor.ts';
+import { checkDiagnosis } from '../../../../src/core/steps/check-diagnosis.ts';
 import { recordChanges } from '../../../../src/core/steps/record-changes.ts';
 import { cart, startLifecycleServer } from '../../../support/server/lifecycle.ts';
 import { findPendingApproval, type TestServerOptions, tenant } from '../../../support/server/test-server.ts';
@@ -183,6 +184,17 @@ test('the checks of a waiting incident start no execution, and one that cannot b
   await server.wait(1);
   expect((await server.details()).checks?.lastAt).toBe(server.now());
   expect(server.rowCounts().executions).toBe(executions);
+});
+
+test('the retry of a job does not repeat the checks that have succeeded', async () => {
+  const server = await start('demo-memory');
+  server.advance(30);
+  const job = { tenant, incidents: ['01KMISSING', (await server.incident()).id], since: server.now() };
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await expect(checkDiagnosis.run(server.ports, job)).rejects.toThrow('01KMISSING');
+    expect((await server.details()).checks?.lastAt).toBe(job.since);
+    server.advance(60);
+  }
 });
 
 test('the incidents of a namespace share one read', async () => {
