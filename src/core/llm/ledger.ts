@@ -23,6 +23,7 @@ const maxAttempts = 100;
  */
 export async function saveCall(store: Store, draft: CallDraft, budget?: LlmSettings['budget']): Promise<SaveResult> {
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    if (attempt > 0) await store.backOff?.(attempt);
     try {
       const result = await trySaveCall(store, draft, budget);
       if (result !== undefined) return result;

@@ -1,3 +1,4 @@
+import { setTimeout as wait } from 'node:timers/promises';
 import { type DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import type { Item, Key, Store, TransactionResult } from '../../../core/platform/ports/storage.ts';
 import { validateKey, validateWrites } from '../../shared/store-limits.ts';
@@ -5,6 +6,9 @@ import { mapDynamoError } from './errors.ts';
 import { fromAttributes } from './item.ts';
 import { browseList, queryPartition } from './queries.ts';
 import { deleteItem, putItem, writeTransaction } from './writes.ts';
+
+/** The cap keeps 100 attempts at about ten seconds. */
+const backoffMillis = { base: 10, max: 200 };
 
 /** Creates a store backed by DynamoDB. All reads except `browse` are strongly consistent. */
 export function createDynamoStore({ client, table }: { client: DynamoDBDocumentClient; table: string }): Store {
@@ -29,6 +33,8 @@ export function createDynamoStore({ client, table }: { client: DynamoDBDocumentC
       }),
     query: (request) => withErrorMapping(() => queryPartition(client, table, request)),
     queryIndex: (request) => withErrorMapping(() => browseList(client, table, request)),
+    // The wait is random, so that the functions that lost a conflict do not collide again.
+    backOff: (conflicts) => wait(Math.random() * Math.min(backoffMillis.max, backoffMillis.base * 2 ** conflicts)),
     write: (writes) =>
       withErrorMapping(async (): Promise<TransactionResult> => {
         validateWrites(writes);

@@ -67,6 +67,8 @@ export interface Store {
     cursor?: string;
   }): Promise<Page>;
   write(writes: readonly Write[]): Promise<TransactionResult>;
+  /** Waits before a transaction is repeated after this many conflicts. A store that one process writes has no wait. */
+  backOff?(conflicts: number): Promise<void>;
 }
 
 /** Content-addressed storage, keyed by the hex SHA-256 of the bytes. */

@@ -44,6 +44,7 @@ export async function commit<T extends Json>(
   prepare: () => Promise<ChangeSet<T>>,
 ): Promise<T> {
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    if (attempt > 0) await store.backOff?.(attempt);
     const previousOutput = await readReceipt<T>(store, scope);
     if (previousOutput !== undefined) return previousOutput;
     const change = await prepare();
@@ -58,6 +59,7 @@ export async function commitWithDynamicScope<T extends Json>(
   prepare: () => Promise<{ scope: CommitScope; change: ChangeSet<T> }>,
 ): Promise<T> {
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    if (attempt > 0) await store.backOff?.(attempt);
     const { scope, change } = await prepare();
     if (await tryCommit(store, scope, change)) return change.output;
   }

@@ -147,6 +147,20 @@ describe('budget', () => {
     expect(await readTotal()).toMatchObject({ calls: 25, inputTokens: 2500, costUsd: 0.015 });
   });
 
+  test('backs off before it repeats a conflicting write', async () => {
+    const { ask, ports } = await setUp([valid]);
+    const { store } = ports;
+    const pauses: number[] = [];
+    let conflicts = 3;
+    ports.store = {
+      ...store,
+      write: async (writes) => (conflicts-- > 0 ? { ok: false, conflicts: [] } : store.write(writes)),
+      backOff: async (count) => void pauses.push(count),
+    };
+    expect(await ask()).toMatchObject({ ok: true });
+    expect(pauses).toEqual([1, 2, 3]);
+  });
+
   test('a call that is never settled keeps its reservation', async () => {
     const { ask, config, ports, requests } = await setUp([valid]);
     config.llm.budget.perIncident.tokens = 5000;

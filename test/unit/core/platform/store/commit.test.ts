@@ -71,6 +71,16 @@ describe('contention', () => {
     expect(verifyChain(log)).toMatchObject({ ok: true, entries: times + 2 });
   });
 
+  test('backs off before each further attempt', async () => {
+    const pauses: number[] = [];
+    const backOff = async (conflicts: number) => void pauses.push(conflicts);
+    const start = () => ({ ...withConflicts(createStore(), 2).store, backOff });
+    const change = { output: null, log: [buildEntry('mine')] };
+    await commit(start(), scope, async () => change);
+    await commitWithDynamicScope(start(), async () => ({ scope, change }));
+    expect(pauses).toEqual([1, 2, 1, 2]);
+  });
+
   test('throws Contended and writes nothing if conflicts persist', async () => {
     const baseStore = createStore();
     const { store } = withConflicts(baseStore, 1000);
