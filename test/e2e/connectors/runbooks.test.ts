@@ -281,7 +281,7 @@ describe('stand-ins', () => {
 
   testRunbook('kubernetes-restart-deployment', async (server) => {
     await server.alert('ConsumerStalled', { namespace: 'shop', deployment: 'search' });
-    await server.finish();
+    await server.finish('unverified');
     expect(server.appliedCount()).toBe(1);
   });
 });
