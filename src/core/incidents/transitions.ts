@@ -173,7 +173,8 @@ export async function buildEnding(
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
   const active = await loadItem(store, schemas.active, keys.active(tenant, id));
-  const writes = [...(active ? [deleteItem(active)] : []), ...(await queueFinalSteps(store, stored, status, at))];
+  const finalSteps = ending.awaitsOtherIncident ? [] : await queueFinalSteps(store, stored, status, at);
+  const writes = [...(active ? [deleteItem(active)] : []), ...finalSteps];
   if (status === 'escalated') {
     // A workflow can fail before the triage, and channels are selected by severity.
     const severity = triage ? undefined : await loadAlertSeverity(store, stored.value);
@@ -193,7 +194,8 @@ export async function buildEnding(
     flapping: undefined,
   };
   writes.push(updateItem(schemas.incident, stored, next));
-  if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueManualFixCheck(next, stored.rev));
+  if (status === 'closed' && notified && next.diagnosis && !next.mergedInto)
+    writes.push(queueManualFixCheck(next, stored.rev));
   writes.push(
     queueAnnouncement(next, stored.rev, {
       at,
