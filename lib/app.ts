@@ -1,9 +1,11 @@
 import { App, type AppProps, CfnParameter, Stack, Validations } from 'aws-cdk-lib';
 import { AwsSolutionsChecks } from 'cdk-nag';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 import { readContext, readOptions } from './context.ts';
 import type { FunctionCode } from './lambda/functions.ts';
 import { Mendgate } from './mendgate.ts';
 import { pickSetOptions } from './option-record.ts';
+import { portableRoot } from './paths.ts';
 
 /**
  * Creates the stack that the app's context and its configuration file describe.
@@ -40,7 +42,7 @@ export function createApp(props: AppProps = {}, code?: FunctionCode): { app: App
  */
 export function preventDeployment(stack: Stack): void {
   new CfnParameter(stack, 'SynthesizeAgainWithAFileInDeployments', {
-    description: 'This template is a preview without a configuration. See docs/guides/deploy-aws.md.',
+    description: `This template is a preview without a configuration. See ${locateDocs('docs/guides/deploy-aws.md', portableRoot)}.`,
     allowedPattern: '(?!)',
   });
   Validations.of(stack).acknowledge({

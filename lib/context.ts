@@ -8,6 +8,7 @@ import { AccountId } from '../src/contracts/deployment/clusters.ts';
 import { parseInferenceProfile, parseModelList } from '../src/contracts/llm/bedrock-model.ts';
 import { TenantId } from '../src/contracts/tenancy/tenant.ts';
 import { DeployedCluster, type DeployedEksCluster } from '../src/runtime/aws/deployed-clusters.ts';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 import { functionIds } from './lambda/function-specs.ts';
 import { defaultConfigMountPath } from './paths.ts';
 
@@ -23,7 +24,7 @@ export const localStackAccount = '000000000000';
 /** Returns a line to append to an error if the account is an emulator's, and otherwise nothing. */
 export const getEmulatorHint = (account: string | undefined): string =>
   account === localStackAccount
-    ? '\nThis account is an emulator, which lacks services that the stack needs. Deploy with `npm run emulator -- --localstack --config FILE` instead. See docs/guides/aws-emulator.md.'
+    ? `\nThis account is an emulator, which lacks services that the stack needs. Deploy with \`npm run emulator -- --localstack --config FILE\` instead. See ${locateDocs('docs/guides/aws-emulator.md')}.`
     : '';
 
 const json = <T extends z.ZodType>(schema: T) =>
@@ -434,7 +435,7 @@ export const readContext = (cdkContext: Readonly<Record<string, unknown>>): Depl
   parseOptions(
     readOptions(cdkContext),
     (problems) =>
-      `Invalid deployment options:\n${problems}\nSet values with -c ${prefix}NAME=VALUE or in ${cdkContext[`${prefix}config`] ?? 'a configuration file'}. See docs/reference/aws-deployment.md.`,
+      `Invalid deployment options:\n${problems}\nSet values with -c ${prefix}NAME=VALUE or in ${cdkContext[`${prefix}config`] ?? 'a configuration file'}. See ${locateDocs('docs/reference/aws-deployment.md')}.`,
   );
 
 /**

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 import { getEmulatorHint, InvalidContextError, importConfigFile } from './context.ts';
 
 /** The account and Region of the current credentials. */
@@ -69,7 +70,7 @@ function describeMissingFile(
     '',
     `  export default { account: '${account}', region: '${region}' } satisfies DeploymentConfig;`,
     '',
-    `Then add your clusters and other options, as in ${exampleFile}, which is never selected. See docs/guides/deploy-aws.md.`,
+    `Then add your clusters and other options, as in ${exampleFile}, which is never selected. See ${locateDocs('docs/guides/deploy-aws.md')}.`,
     'If Mendgate already runs there, get the file that it was deployed with instead.',
     ...(existing.length > 0
       ? ['To deploy an existing file instead, set AWS_PROFILE and AWS_REGION:', ...existing]

@@ -7,6 +7,7 @@ import type { IKey } from 'aws-cdk-lib/aws-kms';
 import type { ITopic } from 'aws-cdk-lib/aws-sns';
 import { Construct } from 'constructs';
 import { getSelfTestSource } from '../src/contracts/deployment/self-test.ts';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 import { getConnectionAccess } from './connections.ts';
 import { InvalidContextError, localStackAccount, stackDescription } from './context.ts';
 import { getMetricNamespace, OperatorDashboard } from './dashboard.ts';
@@ -339,7 +340,7 @@ export class Mendgate extends Construct {
     const locations = [alarm.env, stack.splitArn(alarm.alarmArn, ArnFormat.COLON_RESOURCE_NAME)];
     if (locations.some(({ account, region }) => differs(stack.account, account) || differs(stack.region, region)))
       throw new InvalidContextError(
-        `addAlarm: ${alarm.node.path} is in another account or Region. Send it to a webhook instead. See docs/guides/connect-alert-sources.md.`,
+        `addAlarm: ${alarm.node.path} is in another account or Region. Send it to a webhook instead. See ${locateDocs('docs/guides/connect-alert-sources.md')}.`,
       );
     this.alarmRule.addAlarmName(alarm.alarmName);
   }

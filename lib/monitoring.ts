@@ -11,10 +11,12 @@ import type { Queue } from 'aws-cdk-lib/aws-sqs';
 import type { StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import { Construct } from 'constructs';
 import { type MetricName, serviceName } from '../src/contracts/deployment/metrics.ts';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 import { getMetricNamespace } from './dashboard.ts';
 import type { JobQueue } from './events/queues.ts';
 import type { FunctionId } from './lambda/function-specs.ts';
 import type { Functions } from './lambda/functions.ts';
+import { portableRoot } from './paths.ts';
 import type { StateMachineName } from './workflows/definitions.ts';
 
 /**
@@ -68,7 +70,7 @@ export class OperatorAlarms extends Construct {
         const alarm = new Alarm(this, name, {
           // `CloudWatchAlarmRule` excludes alarms with this prefix.
           alarmName: `${Stack.of(this).stackName}-${name}`,
-          alarmDescription: `${spec.description} Runbook: docs/guides/aws-alarms.md, "${section}".`,
+          alarmDescription: `${spec.description} Runbook: ${locateDocs(`docs/guides/aws-alarms.md#${section}`, portableRoot)}`,
           metric,
           threshold: spec.threshold,
           evaluationPeriods: spec.evaluationPeriods ?? 1,

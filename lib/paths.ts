@@ -11,5 +11,8 @@ export const assetPaths = {
   stateMachine: (name: string): string => join(root, 'statemachines', `${name}.asl.json`),
 } as const;
 
+/** Stands for the package's directory in a template, which must be the same on every machine. */
+export const portableRoot = 'mendgate';
+
 /** Path at which Lambda mounts the default configuration layer. */
 export const defaultConfigMountPath = '/opt/default-config';

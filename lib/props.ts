@@ -2,6 +2,7 @@ import { Stack, Token, TokenComparison } from 'aws-cdk-lib';
 import { type ISecurityGroup, type IVpc, SecurityGroup, type SubnetSelection } from 'aws-cdk-lib/aws-ec2';
 import type { IKey } from 'aws-cdk-lib/aws-kms';
 import { Construct } from 'constructs';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 import { DeployContext, InvalidContextError, isStackOption, type MendgateOptions, parseOptions } from './context.ts';
 import type { FunctionCode } from './lambda/functions.ts';
 import { createRecord, pendingId } from './option-record.ts';
@@ -56,7 +57,7 @@ export function resolveProps(scope: Construct, props: MendgateProps) {
   const stack = Stack.of(scope);
   const { vpc, vpcSubnets, securityGroups, vpcChannels, key, code: _, ...options } = props;
   const formatError = (problems: string) =>
-    `Invalid props of ${scope.node.path}:\n${renameKeys(problems)}\nSee docs/guides/cdk-construct.md.`;
+    `Invalid props of ${scope.node.path}:\n${renameKeys(problems)}\nSee ${locateDocs('docs/guides/cdk-construct.md')}.`;
   const problems = [...findProblems(stack, props, isVpc(vpc) ? options : { ...options, vpc })];
   if (problems.length > 0) throw new InvalidContextError(formatError(problems.map((line) => `  ${line}`).join('\n')));
 
@@ -115,7 +116,7 @@ function* findProblems(stack: Stack, props: MendgateProps, options: object): Gen
     if (isStackOption(name))
       yield `${name}: is not a prop. Set stackName, env and terminationProtection on the stack, and pass options for the checks to \`mendgate-aws check\`.`;
     else if (!Object.hasOwn(DeployContext.shape, name))
-      yield `${name}: is unknown. Check its spelling in docs/reference/aws-deployment.md.`;
+      yield `${name}: is unknown. Check its spelling in ${locateDocs('docs/reference/aws-deployment.md')}.`;
     else if (hasToken(value))
       yield `${name}: has a value that is known only during the deployment, so it cannot be checked or recorded. Write the name or ARN as a literal.`;
   for (const name of ['vpcSubnets', 'securityGroups', 'vpcChannels'] as const)

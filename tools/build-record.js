@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const sharedSources = ['package-lock.json', 'tools/third-party.ts', 'tools/write-build.ts'];
+const sharedSources = ['package.json', 'package-lock.json', 'tools/third-party.ts', 'tools/write-build.ts'];
 
 /** What `npm run build` builds. */
 export const targets = {
   bundle: {
     folder: join(root, 'dist'),
-    sources: [...sharedSources, 'src', 'statemachines', 'package.json', 'tools/build.ts', 'tools/bundler.ts'],
+    sources: [...sharedSources, 'src', 'statemachines', 'tools/build.ts', 'tools/bundler.ts'],
   },
   console: {
     folder: join(root, 'dist', 'console'),

@@ -58,14 +58,13 @@ const pages: readonly PageLink[] = [
   { href: '/settings/dead-letters', name: 'Dead letters', parent: settings, access: 'tenant' },
   { href: '/settings/llm', name: 'LLM budget and usage', parent: settings },
   ...listSettings('Advanced', [['advanced', 'All settings (JSON)', 'Policy, guardrails, timeouts and the rest.']]),
-  {
-    href: '/docs',
-    name: 'API',
-    description: 'The HTTP API reference.',
-    group: 'Advanced',
-    parent: settings,
-    isExternal: true,
-  },
+  ...[
+    { href: '/docs', name: 'API', description: 'The HTTP API reference.' },
+    // Only a release has a documentation site.
+    { href: import.meta.env.HOMEPAGE, name: 'Documentation', description: 'Guides, concepts and reference.' },
+  ]
+    .filter(({ href }) => href)
+    .map((page): PageLink => ({ ...page, group: 'Advanced', parent: settings, isExternal: true })),
 ];
 
 /** Returns the pages that the signed-in user can open. */

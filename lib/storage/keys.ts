@@ -5,6 +5,7 @@ import { Secret } from 'aws-cdk-lib/aws-secretsmanager';
 import { Construct } from 'constructs';
 import { redactionSecretName } from '../../src/contracts/deployment/clusters.ts';
 import { linkSecretName } from '../../src/core/approvals/link.ts';
+import { locateDocs } from '../../src/runtime/local/docs.ts';
 
 /**
  * The KMS key for the tables, bucket, queues, state machines and task tokens. Roles are restricted with
@@ -47,7 +48,7 @@ export class DeploymentKey extends Construct {
     if (!statementAdded)
       Annotations.of(this).addWarningV2(
         'mendgate:importedKey',
-        'The CDK cannot change the policy of an imported key. Unless it lets EventBridge, CloudWatch, SES and log delivery use the key, alarms are lost. See docs/guides/cdk-construct.md.',
+        `The CDK cannot change the policy of an imported key. Unless it lets EventBridge, CloudWatch, SES and log delivery use the key, alarms are lost. See ${locateDocs('docs/guides/cdk-construct.md')}.`,
       );
   }
 }

@@ -4,6 +4,7 @@ import measureDistance from 'damerau-levenshtein';
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { MendgateError } from '../contracts/common/errors.ts';
+import { locateDocs } from '../runtime/local/docs.ts';
 import { collectValues, readInputText } from './options.ts';
 
 /** An effective value, with secrets masked. */
@@ -97,7 +98,11 @@ function parseYaml(file: string): Record<string, unknown> {
     return ConfigFile.parse(parse(text, { schema: 'failsafe', customTags: ['null'], logLevel: 'error' }) ?? {});
   } catch (error) {
     const reason = error instanceof z.ZodError ? 'expected keys and values' : (error as Error).message.split(':\n')[0];
-    throw new MendgateError('InvalidInput', `${file}: ${reason}`, 'See docs/guides/self-host.md for the format.');
+    throw new MendgateError(
+      'InvalidInput',
+      `${file}: ${reason}`,
+      `See ${locateDocs('docs/guides/self-host.md')} for the format.`,
+    );
   }
 }
 

@@ -1,8 +1,9 @@
 // Checks that the links, repository paths and npm scripts in Markdown files exist.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
-import { listFiles, readText, root } from '../support/source-files.ts';
+import { describe, expect, test } from 'vitest';
+import { locateDocs } from '../../src/runtime/local/docs.ts';
+import { listFiles, readText, root, visitNodes } from '../support/source-files.ts';
 
 const relativeLink = /\]\((?![a-z]+:)([^)\s]+)\)/g;
 const repositoryPath =
@@ -42,6 +43,44 @@ test('the documentation has no broken references', () => {
   const files = listFiles('*.md', '{docs,tools}/**/*.md', 'test/repository/*.md');
   expect(files).toContain('docs/quick-start.md');
   expect(files.flatMap((file) => findBrokenReferences(file, readText(file)))).toEqual([]);
+});
+
+test('the index, from which the site gets its sidebar, leads to every page', () => {
+  const indexes = listFiles('docs/**/README.md');
+  const listed = indexes.flatMap((index) =>
+    findAll(readText(index), relativeLink).map((link) => join(dirname(index), link)),
+  );
+  expect(listFiles('docs/**/*.md').filter((page) => !listed.includes(page))).toEqual(['docs/README.md']);
+});
+
+describe('pages that the code names', () => {
+  const page = /(?<![\w/.-])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g;
+  const files = listFiles('{src,lib,deploy,tools/aws}/**/*.{ts,yaml}').filter((file) => readText(file).match(page));
+
+  test('exist', () => {
+    expect(files).toContain('lib/monitoring.ts');
+    expect(files.flatMap((file) => findAll(readText(file), page)).filter((link) => !isValidLink('.', link))).toEqual(
+      [],
+    );
+  });
+
+  test('reach users only through locateDocs, because a path in the repository means nothing in an installation', () => {
+    const bare: string[] = [];
+    for (const file of files.filter((path) => path.endsWith('.ts'))) {
+      const text = readText(file);
+      visitNodes(file, text, ({ type, start, end }) => {
+        if (type !== 'Literal' && type !== 'TemplateElement') return;
+        const literal = text.slice(Number(start), Number(end));
+        if (literal.match(page) && !/locateDocs\(\s*`?$/.test(text.slice(0, Number(start))))
+          bare.push(`${file}: ${literal}`);
+      });
+    }
+    expect(bare).toEqual([]);
+  });
+
+  test('are absolute paths in a build that knows no site', () => {
+    expect(locateDocs('docs/quick-start.md')).toBe(join(root, 'docs/quick-start.md'));
+  });
 });
 
 test('the console shows no path of a document, which its users cannot open', () => {

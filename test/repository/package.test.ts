@@ -42,7 +42,8 @@ const shipped = [
   /^examples\/proposals\.yaml$/,
   /^examples\/control-plane\/rules\.json$/,
   /^examples\/runbooks\/[\w-]+\.yaml$/,
-  /^(README\.md|LICENSE|package\.json)$/,
+  /^docs\/[\w/.-]+\.(md|json|png|gif|svg)$/,
+  /^((README|CHANGELOG|SECURITY)\.md|LICENSE|package\.json)$/,
 ];
 
 describe('npm package', () => {

@@ -4,6 +4,7 @@
 import { globSync, statSync } from 'node:fs';
 import { Command } from 'commander';
 import { listAccessStacks } from '../../lib/context.ts';
+import { locateDocs } from '../../src/runtime/local/docs.ts';
 import { isSynthesized, type Synthesized } from './assembly.ts';
 import { deployStack, destroyStack, listStackSecrets } from './lifecycle.ts';
 import { addOwner } from './owner.ts';
@@ -125,7 +126,7 @@ addCommand('add-owner', 'invite an owner')
     await addOwner(target, { id, email, ...options });
     console.log(`Added ${id}. Sign in at ${url} within seven days.`);
   });
-addCommand('restore', 'restore the data to a time or from a backup; see docs/guides/back-up.md')
+addCommand('restore', `restore the data to a time or from a backup; see ${locateDocs('docs/guides/back-up.md')}`)
   .option('--time <time>', 'a time in the last 35 days, such as 2026-05-04T09:30:00Z')
   .option('--backup <arn>', 'a DynamoDB backup of the incidents table')
   .option('--table <name>', 'a table that AWS Backup has restored, or that a deleted stack has left')

@@ -3,11 +3,15 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import react from '@vitejs/plugin-react';
 import type { InlineConfig, Plugin } from 'vite';
+import manifest from '../../package.json' with { type: 'json' };
 
 /** Absolute path of the repository root. */
 export const root = join(import.meta.dirname, '..', '..');
 /** Output directory of the console build. */
 export const consoleDist = join(root, 'dist', 'console');
+
+/** The address of the documentation site. Only a release has one. */
+const { homepage = '' }: { name: string; homepage?: string } = manifest;
 
 /** Cloudscape design tokens, read from the package because its CSS variable names change between releases. */
 const tokens = new Map(
@@ -64,6 +68,7 @@ export const consoleConfig: InlineConfig = {
   base: '/',
   cacheDir: join(root, 'node_modules', '.cache', 'vite'),
   logLevel: 'warn',
+  define: { 'import.meta.env.HOMEPAGE': JSON.stringify(homepage) },
   plugins: [designTokens, fontsAsFiles, react()],
   // The browser build decodes entities with `innerHTML`, which Trusted Types forbid. The build for Node has a table.
   resolve: { alias: { 'markdown-to-jsx/entities': fileURLToPath(import.meta.resolve('markdown-to-jsx/entities')) } },

@@ -38,14 +38,17 @@ export interface LlmConfig {
 /**
  * Reads the `LLM_*` environment variables. Empty values count as unset.
  *
+ * @param guide - Where the user can read how to configure an LLM. The hint of an error names it.
  * @returns Undefined if no LLM is configured.
  * @throws MendgateError `InvalidInput` if the configuration is incomplete or invalid.
  */
-export function readLlmConfig(env: Readonly<Record<string, string | undefined>>): LlmConfig | undefined {
+export function readLlmConfig(
+  env: Readonly<Record<string, string | undefined>>,
+  guide?: string,
+): LlmConfig | undefined {
   const values = Object.fromEntries(Environment.keyof().options.map((name) => [name, env[name]?.trim() || undefined]));
   if (!values.LLM_MODEL && !values.LLM_CHEAP_MODEL && !values.LLM_BASE_URL) return undefined;
-  const hint =
-    'For example: LLM_BASE_URL=http://127.0.0.1:11434/v1 LLM_MODEL=qwen2.5:7b. See docs/guides/connect-llm.md.';
+  const hint = `For example: LLM_BASE_URL=http://127.0.0.1:11434/v1 LLM_MODEL=qwen2.5:7b.${guide ? ` See ${guide}.` : ''}`;
   const parsed = Environment.safeParse(values);
   if (!parsed.success) throw new MendgateError('InvalidInput', formatIssues(parsed.error), hint);
   // Incident data must not go to a hosted provider because the URL of a local one was forgotten.

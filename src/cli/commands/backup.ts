@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { locateDocs } from '../../runtime/local/docs.ts';
 import { defineCommand } from '../define-command.ts';
 import { printLine, printStderr } from '../output/terminal.ts';
 
@@ -57,7 +58,7 @@ function resolveOptions(file: string, command: Command) {
     throw new MendgateError(
       'InvalidInput',
       `${command.name()} works on a data directory and does not take --server`,
-      "Run it on the server's host. For AWS, see docs/guides/back-up.md.",
+      `Run it on the server's host. For AWS, see ${locateDocs('docs/guides/back-up.md')}.`,
     );
   return { file, version: command.parent?.parent?.version() ?? '' };
 }

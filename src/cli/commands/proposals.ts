@@ -2,6 +2,7 @@ import { InvalidArgumentError, Option } from 'commander';
 import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/submissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { locateDocs } from '../../runtime/local/docs.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { waitForSubmission } from '../client/submissions.ts';
 import { defineCommand } from '../define-command.ts';
@@ -70,7 +71,11 @@ async function readSubmission(file: string): Promise<SubmissionRequest> {
   const text = readInputText(file);
   const { parse } = await import('yaml');
   const invalid = (message: string) =>
-    new MendgateError('InvalidInput', `${file}: ${message}`, 'See docs/guides/submit-plans.md for the format.');
+    new MendgateError(
+      'InvalidInput',
+      `${file}: ${message}`,
+      `See ${locateDocs('docs/guides/submit-plans.md')} for the format.`,
+    );
   let value: unknown;
   try {
     value = parse(text, { maxAliasCount: 0 });

@@ -11,6 +11,7 @@ import {
   readEvidenceOptions,
 } from '../../runtime/local/cluster-file.ts';
 import { checkKubeconfigs } from '../../runtime/local/clusters.ts';
+import { locateDocs } from '../../runtime/local/docs.ts';
 import { type NetworkOptions, parseNetwork } from '../../runtime/local/http/listener.ts';
 import type { SearchModelOptions } from '../../runtime/local/knowledge.ts';
 import type { HostAccess } from '../../runtime/local/probes/ports.ts';
@@ -281,14 +282,16 @@ function printFeatures(
   options: StartOptions,
   { demo, command, clusters = [] }: ServerOptions,
 ): void {
-  printLine(`  LLM       ${server.models.join(', ') || 'none (to add one, see docs/guides/connect-llm.md)'}`);
+  printLine(
+    `  LLM       ${server.models.join(', ') || `none (to add one, see ${locateDocs('docs/guides/connect-llm.md')})`}`,
+  );
   if (demo) {
     printLine('  cluster   demo (simulated; no real resources are changed)');
     printLine(`  try next  ${command} demo start config  (find the one harmful change among five)`);
   }
   for (const cluster of clusters.filter((config) => config.kind !== 'demo'))
     printLine(
-      `  cluster   ${cluster.id}: ${cluster.executor === undefined ? 'read-only (to execute approved plans, see docs/guides/connect-clusters.md)' : `approved plans run as ${cluster.executor}`}`,
+      `  cluster   ${cluster.id}: ${cluster.executor === undefined ? `read-only (to execute approved plans, see ${locateDocs('docs/guides/connect-clusters.md')})` : `approved plans run as ${cluster.executor}`}`,
     );
   if (options.awsRegion !== undefined)
     printLine(`  AWS       ${options.awsRegion.join(', ')}: ${options.awsAction?.join(', ') ?? 'read-only'}`);

@@ -5,6 +5,7 @@ import type * as z from 'zod';
 import { Readiness, SiteConfig } from '../../contracts/api/system.ts';
 import { MendgateError, Problem, toMendgateError } from '../../contracts/common/errors.ts';
 import { getIdentityName } from '../../contracts/deployment/clusters.ts';
+import { locateDocs } from '../../runtime/local/docs.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { type CheckResult, failCheck, runCheck, skipCheck } from './report.ts';
 
@@ -116,7 +117,7 @@ async function checkConsole(client: ApiClient): Promise<string> {
 async function checkClusters(client: ApiClient): Promise<CheckResult[]> {
   const check = async ({ id }: { id: string }): Promise<CheckResult[]> => {
     const body = await client.call('test-cluster', { params: { cluster: id }, body: {} });
-    const fix = 'Check its address, credentials and RBAC. See docs/guides/connect-clusters.md.';
+    const fix = `Check its address, credentials and RBAC. See ${locateDocs('docs/guides/connect-clusters.md')}.`;
     return body.checks.map((test) => toResult(`cluster ${id} (${getIdentityName(test.identity)})`, test, fix));
   };
   const { items } = await client.call('list-clusters');

@@ -4,6 +4,7 @@ import { AwsActionId } from '../../contracts/aws/changes.ts';
 import { buildReaderPolicy, defaultLogGroups, type IamPolicy } from '../../contracts/aws/permissions.ts';
 import { AwsRegion } from '../../contracts/aws/resources.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
+import { locateDocs } from './docs.ts';
 
 /** The `--aws-*` options of `mendgate start`. */
 export interface AwsOptions {
@@ -70,6 +71,6 @@ export function buildLocalReaderPolicy(logGroups: readonly string[], evidence: r
   throw new MendgateError(
     'InvalidInput',
     `--evidence ${error.issues[0]?.message}`,
-    'See docs/guides/evidence-sources.md.',
+    `See ${locateDocs('docs/guides/evidence-sources.md')}.`,
   );
 }

@@ -7,6 +7,7 @@ import { getDataLayout } from '../../adapters/filesystem/layout.ts';
 import { writePrivateFile } from '../../adapters/filesystem/private-file.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { ClusterConfig } from '../../contracts/deployment/clusters.ts';
+import { locateDocs } from './docs.ts';
 
 const Evidence = createEvidenceSchema({ credentialFile: z.string().min(1).optional() });
 /** A cluster's evidence sources in local mode. */
@@ -41,7 +42,7 @@ function readYaml<T>(file: string, schema: z.ZodType<T>): T {
     throw new MendgateError(
       'InvalidInput',
       `${file}: ${reason}`,
-      'See docs/guides/connect-clusters.md for the format.',
+      `See ${locateDocs('docs/guides/connect-clusters.md')} for the format.`,
     );
   }
 }

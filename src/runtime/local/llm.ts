@@ -10,6 +10,7 @@ import type { LlmPorts } from '../../core/llm/client.ts';
 import type { Secrets } from '../../core/platform/ports/configuration.ts';
 import type { Llm } from '../../core/platform/ports/llm.ts';
 import { createSettingsReader } from '../../core/platform/store/settings.ts';
+import { locateDocs } from './docs.ts';
 
 /**
  * Creates the `Llm` port from the `LLM_*` environment variables. It is disabled if they are not set.
@@ -17,7 +18,7 @@ import { createSettingsReader } from '../../core/platform/store/settings.ts';
  * @throws MendgateError `InvalidInput` if they are incomplete or invalid.
  */
 export const createLocalLlm = (env: NodeJS.ProcessEnv, secrets?: Secrets): Llm =>
-  createLlm(readLlmConfig(env), { secrets });
+  createLlm(readLlmConfig(env, locateDocs('docs/guides/connect-llm.md')), { secrets });
 
 /**
  * Provides the ports of `callLlm` to a command that runs without a server. Calls are recorded in memory, so the budget

@@ -478,7 +478,7 @@ test('every alarm has a runbook section and notifies the operator', () => {
   const alarms = findResources(template, 'AWS::CloudWatch::Alarm').map(([, item]) => item.Properties);
   expect(alarms.length).toBeGreaterThan(10);
   for (const { AlarmDescription, AlarmActions } of alarms) {
-    const section = /docs\/guides\/aws-alarms\.md, "([\w-]+)"/.exec(AlarmDescription)?.[1];
+    const section = / Runbook: mendgate\/docs\/guides\/aws-alarms\.md#([\w-]+)$/.exec(AlarmDescription)?.[1];
     expect(guide.split('\n')).toContain(`### ${section}`);
     expect(getLogicalId(AlarmActions[0])).toMatch(/^OperatorTopic/);
   }

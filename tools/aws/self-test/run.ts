@@ -5,6 +5,7 @@ import { formatIssues, MendgateError } from '../../../src/contracts/common/error
 import { type ClusterIdentity, clusterIdentities } from '../../../src/contracts/deployment/clusters.ts';
 import { NamespaceName } from '../../../src/contracts/tenancy/project.ts';
 import type { DeployedCluster } from '../../../src/runtime/aws/deployed-clusters.ts';
+import { locateDocs } from '../../../src/runtime/local/docs.ts';
 import { findStack, type Target } from '../target.ts';
 import { createAlarmHops, Outputs } from './alarm.ts';
 import { checkFunction } from './functions.ts';
@@ -133,7 +134,7 @@ async function runHop(hop: Hop, test: () => Promise<string>): Promise<HopResult>
     const hint =
       error instanceof MendgateError
         ? error.hint
-        : 'A request with your own credentials failed. See docs/guides/monitoring.md for the permissions.';
+        : `A request with your own credentials failed. See ${locateDocs('docs/guides/monitoring.md')} for the permissions.`;
     return { hop, status: 'failed', message, hint };
   }
 }
