@@ -20,6 +20,18 @@ updates:
       - dependency-name: "@types/node"
         update-types: ["version-update:semver-major"]
 
+  - package-ecosystem: npm
+    directory: /tools/site
+    schedule:
+      interval: monthly
+    cooldown:
+      default-days: 7
+    commit-message:
+      prefix: build
+    groups:
+      site:
+        patterns: ["*"]
+
   - package-ecosystem: github-actions
     directory: /
     schedule:

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { readText } from '../support/source-files.ts';
 
 interface LockedPackage {
   os?: string[];
@@ -10,26 +10,28 @@ interface LockedPackage {
   optionalDependencies?: Record<string, string>;
 }
 
-const lockfile = readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8');
-const { packages } = JSON.parse(lockfile) as { packages: Record<string, LockedPackage> };
+describe.each([
+  ['package-lock.json', 'esbuild'],
+  ['tools/site/package-lock.json', '@rspack/binding'],
+])('%s', (lockfile, nativePackage) => {
+  const { packages } = JSON.parse(readText(lockfile)) as { packages: Record<string, LockedPackage> };
 
-/** Returns the paths of the locked packages that match, leaving out the project's own. */
-function findPackages(matches: (entry: LockedPackage, path: string) => boolean): string[] {
-  return Object.entries(packages).flatMap(([path, entry]) =>
-    path.startsWith('node_modules/') && matches(entry, path) ? [path] : [],
-  );
-}
+  /** Returns the paths of the locked packages that match, leaving out the project's own. */
+  function findPackages(matches: (entry: LockedPackage, path: string) => boolean): string[] {
+    return Object.entries(packages).flatMap(([path, entry]) =>
+      path.startsWith('node_modules/') && matches(entry, path) ? [path] : [],
+    );
+  }
 
-/** Whether one of a package's optional dependencies is a locked binary for the platform. */
-function hasBinary(path: string, os: string, cpu: string): boolean {
-  return Object.keys(packages[path]?.optionalDependencies ?? {}).some((name) => {
-    const parent = path.slice(0, path.lastIndexOf('node_modules/'));
-    const binary = [`${path}/`, parent, ''].map((base) => packages[`${base}node_modules/${name}`]).find(Boolean);
-    return binary?.os?.includes(os) && binary.cpu?.includes(cpu);
-  });
-}
+  /** Whether one of a package's optional dependencies is a locked binary for the platform. */
+  function hasBinary(path: string, os: string, cpu: string): boolean {
+    return Object.keys(packages[path]?.optionalDependencies ?? {}).some((name) => {
+      const parent = path.slice(0, path.lastIndexOf('node_modules/'));
+      const binary = [`${path}/`, parent, ''].map((base) => packages[`${base}node_modules/${name}`]).find(Boolean);
+      return binary?.os?.includes(os) && binary.cpu?.includes(cpu);
+    });
+  }
 
-describe('package-lock.json', () => {
   test('marks every platform-specific package as optional, so npm ci works on any platform', () => {
     const isPortable = ({ os, cpu }: LockedPackage) =>
       cpu === undefined && ['darwin', 'linux'].every((name) => os?.includes(name) ?? true);
@@ -45,7 +47,7 @@ describe('package-lock.json', () => {
     const native = findPackages(({ optionalDependencies = {} }) =>
       Object.keys(optionalDependencies).some((name) => name.includes('linux-x64')),
     );
-    expect(native).toContain('node_modules/esbuild');
+    expect(native).toContain(`node_modules/${nativePackage}`);
     expect(native.filter((path) => !hasBinary(path, os, cpu))).toEqual([]);
   });
 

@@ -7,7 +7,10 @@ export const root = join(import.meta.dirname, '..', '..');
 
 /** Lists the files that match the patterns, relative to the repository root, without dependencies and build output. */
 export function listFiles(...patterns: string[]): string[] {
-  return globSync(patterns, { cwd: root, exclude: ['node_modules', 'dist', 'coverage', 'cdk.out', '*.tgz'] })
+  return globSync(patterns, {
+    cwd: root,
+    exclude: ['**/node_modules', 'dist', 'tools/site/dist', 'coverage', 'cdk.out', '*.tgz'],
+  })
     .filter((path) => statSync(join(root, path)).isFile())
     .sort();
 }

@@ -12,7 +12,7 @@ test.each([
   ],
   ['a marker for unfinished work', /\b(?:T[O]DO|F[I]XME|X[X]X|HAC[K])\b/],
 ])('no file contains %s', (description, pattern) => {
-  const files = listFiles('**', '.ci/*').filter((path) => !/\.(png|ico|gz|zip|db|bin)$/.test(path));
+  const files = listFiles('**', '.ci/*').filter((path) => !/\.(png|gif|ico|gz|zip|db|bin)$/.test(path));
   expect(files).toEqual(expect.arrayContaining(['README.md', '.ci/run']));
   // These run in containers, each of which has a temporary folder of its own.
   const isExempt = (path: string) =>
