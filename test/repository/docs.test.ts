@@ -50,7 +50,7 @@ test('the index, from which the site gets its sidebar, leads to every page', () 
   const listed = indexes.flatMap((index) =>
     findAll(readText(index), relativeLink).map((link) => join(dirname(index), link)),
   );
-  expect(listFiles('docs/**/*.md').filter((page) => !listed.includes(page))).toEqual(['docs/README.md']);
+  expect(listFiles('docs/**/*.md').filter((page) => !['docs/README.md', ...listed].includes(page))).toEqual([]);
 });
 
 describe('pages that the code names', () => {
