@@ -26,7 +26,7 @@ const frontPage: RspressPlugin = {
 export default defineConfig({
   root,
   outDir,
-  base: homepage === undefined ? '/' : new URL(homepage).pathname,
+  ...(homepage && { base: new URL(homepage).pathname, siteOrigin: new URL(homepage).origin }),
   title: 'Mendgate',
   description,
   icon: pathToFileURL(icon),

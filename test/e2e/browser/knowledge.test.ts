@@ -49,7 +49,7 @@ test('dropped files of every format are stored, and duplicates and bad files are
   await dropFiles(page, {
     ...files,
     'copy.md': files['notes.md'],
-    'binary.md': readFileSync(new URL('../../../docs/images/console.png', import.meta.url)),
+    'binary.md': readFileSync(new URL('../../../docs/images/incidents.png', import.meta.url)),
     'empty.md': '',
   });
   for (const name of Object.keys(files))

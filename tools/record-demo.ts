@@ -1,0 +1,114 @@
+// Usage: npm run images
+// Runs the demo, and writes the recording and the screenshot in docs/images/. It needs Chromium and ffmpeg.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Locator, Page } from 'playwright-core';
+import type { IncidentOverview } from '../src/contracts/incidents/overview.ts';
+import { launchBrowser } from '../test/support/browser/launch.ts';
+import { startServerProcess } from '../test/support/process/server-process.ts';
+
+const images = join(import.meta.dirname, '../docs/images');
+const viewport = { width: 1280, height: 800 };
+
+/**
+ * Collects screenshots, each with the time for which it is shown. The recording therefore leaves out the waiting, and
+ * is equally long on a slow machine.
+ */
+function createRecorder(page: Page, folder: string) {
+  const frames: { file: string; seconds: number }[] = [];
+
+  async function show(seconds: number): Promise<void> {
+    const file = `${frames.length}.png`;
+    await page.screenshot({ path: join(folder, file), animations: 'disabled' });
+    frames.push({ file, seconds });
+  }
+
+  /** A screenshot has no pointer, so an outline shows where to look. */
+  async function pointAt(target: Locator, seconds: number): Promise<void> {
+    await target.evaluate((element) => {
+      element.style.setProperty('outline', '4px solid #f59e0b');
+      element.style.setProperty('outline-offset', '3px');
+    });
+    await show(seconds);
+    await target.evaluate((element) => {
+      for (const name of ['outline', 'outline-offset']) element.style.removeProperty(name);
+    });
+  }
+
+  async function click(target: Locator): Promise<void> {
+    await pointAt(target, 1.2);
+    await target.click();
+    await page.mouse.move(0, 0);
+  }
+
+  function saveGif(path: string): void {
+    writeFileSync(
+      join(folder, 'frames.txt'),
+      frames.map(({ file, seconds }) => `file ${file}\nduration ${seconds}\n`).join(''),
+    );
+    const input = ['-f', 'concat', '-i', join(folder, 'frames.txt')];
+    const palette = ['-vf', 'split[a][b];[a]palettegen[palette];[b][palette]paletteuse=dither=none'];
+    // ffmpeg ignores the duration of the last file, and takes it from this option, in hundredths of a second.
+    const timing = ['-fps_mode', 'vfr', '-final_delay', String((frames.at(-1)?.seconds ?? 0) * 100)];
+    execFileSync('ffmpeg', ['-y', '-loglevel', 'error', ...input, ...palette, ...timing, path], { stdio: 'inherit' });
+  }
+
+  return { show, pointAt, click, saveGif };
+}
+
+/** Follows the demo's incident from the list to its recovery. */
+async function recordIncident(page: Page, folder: string): Promise<void> {
+  const { show, pointAt, click, saveGif } = createRecorder(page, folder);
+  const waitForState = (state: IncidentOverview['state']) =>
+    page.locator(`.mg-incident[data-state="${state}"]`).waitFor();
+
+  await page.getByRole('row', { name: 'waiting' }).waitFor();
+  await show(2);
+  await click(page.getByRole('link', { name: /^cart: / }));
+
+  const request = page.getByRole('region', { name: 'Pending approval' });
+  const diff = request.getByRole('region', { name: 'Change to approve' });
+  await diff.waitFor();
+  await show(4);
+  await pointAt(diff, 3);
+  await click(request.getByRole('button', { name: 'Approve' }));
+
+  const confirm = page.getByRole('dialog').getByRole('button', { name: 'Approve' });
+  await confirm.waitFor();
+  await show(2);
+  await click(confirm);
+
+  await waitForState('verifying');
+  await show(3.5);
+  await waitForState('recovered');
+  await show(6);
+  saveGif(join(images, 'demo.gif'));
+}
+
+/** Starts another outage, so that the list has an incident that needs approval beside the recovered one. */
+async function captureIncidentList(page: Page): Promise<void> {
+  await page.getByRole('button', { name: 'Simulate outage' }).click();
+  await page.getByRole('menuitem', { name: 'ImagePullBackOff' }).click();
+  await page.getByText('Outage started').waitFor();
+  await page.goto(new URL('/incidents', page.url()).href);
+  await page.getByRole('row', { name: 'waiting' }).waitFor();
+  await page.screenshot({ path: join(images, 'incidents.png'), clip: { x: 0, y: 0, ...viewport, height: 480 } });
+}
+
+// This fails at once if ffmpeg is missing.
+execFileSync('ffmpeg', ['-version']);
+await using cleanup = new AsyncDisposableStack();
+const folder = mkdtempSync(join(tmpdir(), 'mendgate-images-'));
+cleanup.defer(() => rmSync(folder, { recursive: true }));
+const browser = cleanup.use(await launchBrowser());
+const server = await startServerProcess(join(folder, 'data'), ['--demo']);
+cleanup.defer(async () => void (await server.kill('SIGTERM')));
+
+const page = await browser.newPage({ viewport, colorScheme: 'light', reducedMotion: 'reduce', timezoneId: 'UTC' });
+page.setDefaultTimeout(15 * 60_000);
+const { body } = await server.send('POST', '/api/v1/users/owner/sign-in-link', '');
+await page.goto((body as { link: string }).link);
+await recordIncident(page, folder);
+await captureIncidentList(page);
