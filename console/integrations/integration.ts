@@ -6,7 +6,7 @@ import type { FlashMessage } from '../app/notifications.tsx';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import type { Dialogs, Test } from '../components/resource-table.tsx';
 import type { NewSecret } from '../components/secret-alert.tsx';
-import type { SetupStep } from '../view-models/setup-steps.ts';
+import type { KnownSite, SetupStep } from '../view-models/setup-steps.ts';
 
 /** A kind of system that Mendgate connects to. It is one section of the Integrations page. */
 export interface Integration {
@@ -23,7 +23,7 @@ export interface Integration {
 
 export interface Context {
   me: CurrentUser;
-  site: SiteConfig;
+  site: SiteConfig & KnownSite;
   showSecret(secret: NewSecret): void;
   notify(message: FlashMessage): void;
 }

@@ -53,14 +53,16 @@ export function IntegrationsPage(): ReactNode {
 function IntegrationSection({ title, noun, description, testsOnSave, load }: Integration): ReactNode {
   const [secret, showSecret] = useState<NewSecret>();
   const [showsBuiltIn, setShowsBuiltIn] = useState(false);
-  const context = { me: useCurrentUser(), site: useSiteConfig(), notify: useNotifications().notify, showSecret };
+  const me = useCurrentUser();
+  const site = { ...useSiteConfig(), ...me.installation };
+  const context = { me, site, notify: useNotifications().notify, showSecret };
   const { data, error } = useQuery({ queryKey: ['integrations', title], queryFn: () => load(context) });
   const client = useQueryClient();
   // One section's form can offer the items of another, such as credentials.
   const refetch = () => client.invalidateQueries({ queryKey: ['integrations'] });
   const { items = [], add, actions, test = false } = data ?? {};
   const shown = items.filter(({ isBuiltIn }) => showsBuiltIn || !isBuiltIn);
-  const canEdit = isOwner(context.me);
+  const canEdit = isOwner(me);
   const addLabel = `${Array.isArray(add) ? 'Set up' : 'Add'} ${noun}`;
   const addDialog = Array.isArray(add)
     ? explainSetup(addLabel, add)

@@ -14,7 +14,6 @@ import { api } from '../api/client.ts';
 import { Copyable } from '../components/command.tsx';
 import { DemoLabel } from '../components/labels.tsx';
 import { ErrorAlert, LoadError } from '../components/section.tsx';
-import { getHostCommand } from '../view-models/setup-steps.ts';
 import { savePendingSignIn } from './return-path.ts';
 
 /** Offers the ways to sign in that the server has: single sign-on, email, or else a link from the CLI. */
@@ -31,7 +30,7 @@ export function SignInPrompt({ site }: { site: SiteConfig }): ReactNode {
       <SpaceBetween size="m">
         {sso && <ProviderButton site={site} label={email ? 'Sign in with SSO' : 'Sign in'} />}
         {email && <EmailForm isPrimary={!sso} />}
-        {!sso && !email && <LinkInstructions site={site} />}
+        {!sso && !email && <LinkInstructions />}
         {(email || !sso) && <Button onClick={() => location.reload()}>I have signed in</Button>}
       </SpaceBetween>
     </Container>
@@ -50,7 +49,7 @@ export function SignInButtons({ site, email: address, approvalLink }: SignInButt
   const { sso, email: sendsEmail } = getMethods(site);
   const email = sendsEmail ? address : undefined;
   const request = useEmailRequest();
-  if (email === undefined && !sso) return <LinkInstructions site={site} />;
+  if (email === undefined && !sso) return <LinkInstructions />;
   return (
     <SpaceBetween size="xs">
       {sso && <ProviderButton site={site} label={email ? 'Sign in with SSO' : 'Sign in to decide'} />}
@@ -161,10 +160,14 @@ export function AddressForm({ action, isPrimary = true, isBusy = false, onSubmit
   );
 }
 
-const LinkInstructions = ({ site }: { site: SiteConfig }): ReactNode => (
+const LinkInstructions = (): ReactNode => (
   <SpaceBetween size="xs">
     <Box>This server uses single-use sign-in links. To create one, run this command on the server:</Box>
-    <Copyable text={`${getHostCommand(site)} access users sign-in-link`} />
+    <Copyable text="npx mendgate access users sign-in-link" />
+    <Box>
+      Add <code>--data</code> if the server was started with it. In a container or an installed package, omit{' '}
+      <code>npx</code>.
+    </Box>
     <Box color="text-body-secondary">
       If you do not have access, ask an owner for a link. Open it in this browser, then return to this page.
     </Box>

@@ -1,5 +1,6 @@
 // The steps that change what belongs to the server's configuration, for each way in which Mendgate is installed.
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
+import type { Installation } from '../../src/contracts/api/users.ts';
 import { quoteShellWord } from '../../src/contracts/common/text.ts';
 
 /** An instruction, with a command or properties to copy. */
@@ -8,18 +9,19 @@ export interface SetupStep {
   code?: string;
 }
 
-type Installation = Pick<SiteConfig, 'mode' | 'url' | 'command' | 'helm' | 'hasConfigFile'>;
+/** What the user may know about the server. Only the owners who run it are told how it is installed. */
+export type KnownSite = Pick<SiteConfig, 'mode' | 'url'> & Partial<Installation>;
 
 /** Returns the invocation of the CLI that has the server's data directory, and therefore needs no login. */
-export const getHostCommand = ({ helm, command = 'npx mendgate' }: Installation): string =>
+const getHostCommand = ({ helm, command = 'npx mendgate' }: KnownSite): string =>
   helm ? `kubectl exec -n ${helm.namespace} deploy/mendgate -- mendgate` : command;
 
 /** Returns the invocation of the CLI that reaches the API. Users of a server with a public URL are not on its host. */
-export const getClientCommand = (site: Installation): string =>
+export const getClientCommand = (site: KnownSite): string =>
   site.url ? `npx mendgate --server ${quoteShellWord(site.url)}` : getHostCommand(site);
 
 /** @param options - Options of `start` in camelCase, as in its configuration file. */
-function configure(site: Installation, props: string, options: Record<string, string>, secret?: string): SetupStep[] {
+function configure(site: KnownSite, props: string, options: Record<string, string>, secret?: string): SetupStep[] {
   const { mode, helm } = site;
   if (mode === 'aws')
     return [{ text: 'Add this to your deployment file or construct, and deploy again.', code: props }];
@@ -43,7 +45,7 @@ function configure(site: Installation, props: string, options: Record<string, st
   return [...secrets, { text, code: `${getHostCommand(site)} start ${flags}` }];
 }
 
-function connectCluster(site: Installation): SetupStep[] {
+function connectCluster(site: KnownSite): SetupStep[] {
   const access = '--allow workloads=NAMESPACE';
   const note = 'Without --allow, Mendgate can only read the cluster.';
   if (site.mode === 'aws')
@@ -69,7 +71,7 @@ function connectCluster(site: Installation): SetupStep[] {
   ];
 }
 
-const getUrl = ({ url = 'PUBLIC_URL' }: Installation) => url;
+const getUrl = ({ url = 'PUBLIC_URL' }: KnownSite) => url;
 
 /** Returns the steps that add or change each integration that has no form. */
 export const setupSteps = {
@@ -113,4 +115,4 @@ export const setupSteps = {
       'MENDGATE_OIDC_CLIENT_SECRET',
     ),
   ],
-} satisfies Record<string, (site: Installation) => SetupStep[]>;
+} satisfies Record<string, (site: KnownSite) => SetupStep[]>;

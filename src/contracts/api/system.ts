@@ -46,12 +46,6 @@ export const SiteConfig = z.strictObject({
   demo: z.boolean(),
   /** Whether an LLM is configured. */
   llm: z.boolean().optional(),
-  /** In local mode, the invocation of the CLI on the server's host, such as `npx mendgate`. */
-  command: z.string().optional(),
-  /** Whether a local server reads its options from a file. */
-  hasConfigFile: z.boolean().optional(),
-  /** Set if the Helm chart installed the server. */
-  helm: z.strictObject({ release: z.string(), namespace: z.string() }).optional(),
   signIn: SignInMethod,
   /** The path of the WebSocket endpoint. */
   webSocketPath: z.string().startsWith('/'),

@@ -111,6 +111,17 @@ export const CreateUserResponse = z.strictObject({ user: UserView, signIn: SignI
 export type CreateUserResponse = z.infer<typeof CreateUserResponse>;
 nameSchema({ CreateUserResponse }, 'The new user, with a sign-in link if the server uses them.');
 
+/** How a local server is installed. It names directories of the host, so it is not public. */
+export const Installation = z.strictObject({
+  /** The invocation of the CLI on the server's host, such as `npx mendgate --data /srv/mendgate`. */
+  command: z.string(),
+  /** Whether the server reads its options from a file. */
+  hasConfigFile: z.boolean().optional(),
+  /** Set if the Helm chart installed the server. */
+  helm: z.strictObject({ release: z.string(), namespace: z.string() }).optional(),
+});
+export type Installation = z.infer<typeof Installation>;
+
 export const CurrentUser = User.pick({
   id: true,
   name: true,
@@ -118,12 +129,16 @@ export const CurrentUser = User.pick({
   tenant: true,
   email: true,
   projects: true,
-}).extend({ credential: CallerCredential.optional() });
+}).extend({
+  credential: CallerCredential.optional(),
+  /** Set in local mode for the owners of the primary tenant, who set the server up. */
+  installation: Installation.optional(),
+});
 export type CurrentUser = z.infer<typeof CurrentUser>;
 nameSchema({ CurrentUser }, 'The signed-in user.');
 
 /** The route that describes the caller. */
-export const currentUserRoutes = defineRoutes('me', ['store'], {
+export const currentUserRoutes = defineRoutes('me', ['store', 'site'], {
   'get-me': {
     endpoint: 'GET /api/v1/me',
     summary: 'Get the current user',

@@ -11,6 +11,7 @@ import {
 } from '../platform/access/auth/tokens.ts';
 import { addUser, getUserEtag, toCurrentUser, toUserView, updateUser } from '../platform/access/auth/users.ts';
 import { assertProjects } from '../platform/access/tenancy/projects.ts';
+import { isPrimaryTenant } from '../platform/access/tenancy/tenants.ts';
 import { indexes, keys } from '../platform/store/keys.ts';
 import { parseList, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
@@ -18,7 +19,11 @@ import { assertIfMatch, defineHandlers, ok, type RoutePorts, type UserRequest } 
 
 /** Serves the profile of the signed-in user. */
 export const currentUserHandlers = defineHandlers('me', {
-  'get-me': async (_ports, { user }) => ok(toCurrentUser(user)),
+  'get-me': async ({ store, site: { installation } }, { user }) => {
+    const isOwner = user.roles.includes('owner') && user.credential?.method !== 'service-token';
+    const isShown = installation && isOwner && (await isPrimaryTenant(store, user.tenant));
+    return ok({ ...toCurrentUser(user), ...(isShown && { installation }) });
+  },
 });
 
 /** Handlers for managing users and their sign-in links. */

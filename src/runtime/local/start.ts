@@ -16,6 +16,7 @@ import { openReserveFile } from '../../adapters/store/sqlite/reserve-file.ts';
 import { scanItems } from '../../adapters/store/sqlite/store.ts';
 import { createSocketRegistry } from '../../adapters/websocket/local.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
+import type { Installation } from '../../contracts/api/users.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import { getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
@@ -101,7 +102,7 @@ export interface StartOptions extends EmailOptions {
   /** CLI invocation to use in suggested commands, such as `npx mendgate`. */
   command: string;
   /** Decides which commands the console shows. */
-  installation?: Pick<SiteConfig, 'helm' | 'hasConfigFile'>;
+  installation?: Omit<Installation, 'command'>;
   metricsToken?: string | undefined;
   /** Nothing is logged by default. */
   log?: Log;
@@ -203,8 +204,6 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     let siteInfo: SiteConfig = {
       mode: 'local',
       demo: options.demo,
-      command: options.command,
-      ...options.installation,
       ...(llm.models !== undefined && { llm: true }),
       signIn: { kind: 'link', ...(hasEmail && { email: true }), ...(sso && { sso: true }) },
       webSocketPath: '/live',
@@ -245,6 +244,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       websockets: sockets,
       site: {
         getConfig: () => siteInfo,
+        installation: { command: options.command, ...options.installation },
         getDiskProblem: disk.getProblem,
         findPendingWrite: pendingWrites.find,
         ...(sso && { sso }),

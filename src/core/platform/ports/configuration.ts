@@ -1,6 +1,7 @@
 import type { DemoScenario } from '../../../contracts/api/demo.ts';
 import type { PendingPlace } from '../../../contracts/api/settings.ts';
 import type { SiteConfig } from '../../../contracts/api/system.ts';
+import type { Installation } from '../../../contracts/api/users.ts';
 import type { SettingName, SettingValue } from '../../../contracts/config/settings.ts';
 import type { SettingRef } from '../../../contracts/remediation/policy.ts';
 import type { EmailMessage } from './notifications.ts';
@@ -34,6 +35,8 @@ export interface Site {
   /** Returns at once, so that response times do not reveal who is a user. Absent unless a local server sends email. */
   sendSignInEmail?(message: EmailMessage): void;
   getConfig(): SiteConfig;
+  /** Absent on AWS. */
+  installation?: Installation;
   /** Returns why nothing can be stored at the moment, if so. Absent unless the server has a disk. */
   getDiskProblem?(): string | undefined;
   /** Returns where an item is kept if it is in effect but not in the database yet. Absent unless the server has a disk. */
