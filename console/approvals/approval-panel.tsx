@@ -3,7 +3,7 @@ import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { type ReactNode, useState } from 'react';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
-import { describePlan } from '../../src/contracts/remediation/description.ts';
+import { describePlan, getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { RouterLink } from '../components/router-link.tsx';
 import { Time } from '../components/time.tsx';
@@ -29,7 +29,7 @@ export function ApprovalPanel({ approvalRequest, isInIncident }: ApprovalPanelPr
   const isAuthor = isBarredAuthor(approvalRequest, me.id);
   const hasApproved = approvalRequest.approvals.includes(me.id);
   return (
-    <section className={`mg-approval mg-risk mg-risk-${plan.action.risk}`} aria-label="Pending approval">
+    <section className={`mg-approval mg-risk mg-risk-${getPlanRisk(plan)}`} aria-label="Pending approval">
       <SpaceBetween size="s">
         <PlanFacts
           plan={plan}

@@ -1,3 +1,4 @@
+import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
@@ -87,7 +88,7 @@ function BulkDecisionDialog({ verdict, requests, onClose }: BulkDecisionDialogPr
         )}
         <ul className="mg-plan-list">
           {requests.map((request) => (
-            <li key={request.id} className={`mg-risk mg-risk-${request.plan.action.risk}`}>
+            <li key={request.id} className={`mg-risk mg-risk-${getPlanRisk(request.plan)}`}>
               <PlanSummary context={request} title={<Box variant="h3">{toDisplayLine(request.plan.title, 160)}</Box>} />
             </li>
           ))}

@@ -5,14 +5,15 @@ import type { ReactNode } from 'react';
 import type { Severity } from '../../src/contracts/alerts/alert.ts';
 import type { SiteConfig } from '../../src/contracts/api/system.ts';
 import type { StatusLabel } from '../../src/contracts/incidents/lifecycle.ts';
-import type { Risk } from '../../src/contracts/remediation/plan.ts';
+import type { ShownRisk } from '../../src/contracts/remediation/description.ts';
 
 const severityColors = {
   critical: 'severity-critical',
   high: 'severity-high',
   medium: 'severity-medium',
+  elevated: 'severity-medium',
   low: 'severity-low',
-} as const satisfies Record<Severity & Risk, BadgeProps['color']>;
+} as const satisfies Record<Severity | ShownRisk, BadgeProps['color']>;
 
 /** Severity badge, neutral until the incident is triaged. */
 export const SeverityLabel = ({ severity }: { severity: Severity | undefined }): ReactNode =>
@@ -21,8 +22,8 @@ export const SeverityLabel = ({ severity }: { severity: Severity | undefined }):
   ) : (
     <Badge color={severityColors[severity]}>{severity}</Badge>
   );
-/** Badge for an action's risk level. Low risk is routine, so it has no color. */
-export const RiskLabel = ({ risk }: { risk: Risk }): ReactNode => (
+/** Badge for a plan's risk. Low risk is routine, so it has no color. */
+export const RiskLabel = ({ risk }: { risk: ShownRisk }): ReactNode => (
   <Badge color={risk === 'low' ? 'severity-neutral' : severityColors[risk]}>{risk} risk</Badge>
 );
 /** Shows a status with its color and icon. `children` replace its name. */

@@ -2,7 +2,7 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { Fragment, type ReactNode } from 'react';
-import { describePlan, type PlanContext, type PlanDescription } from '../../src/contracts/remediation/description.ts';
+import { describePlan, type PlanContext, type PlanDescription, getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import type { Plan } from '../../src/contracts/remediation/plan.ts';
 import { Diff } from '../components/diff.tsx';
 import { RiskLabel } from '../components/labels.tsx';
@@ -32,7 +32,7 @@ export function PlanFacts({ plan, description: { facts, notices, confidence }, t
     <SpaceBetween size="s">
       <div className="mg-plan-title">
         {title}
-        <RiskLabel risk={plan.action.risk} />
+        <RiskLabel risk={getPlanRisk(plan)} />
         {confidence && <Box color="text-body-secondary">{confidence}</Box>}
       </div>
       {notices

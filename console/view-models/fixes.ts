@@ -1,3 +1,4 @@
+import { getShownRisk } from '../../src/contracts/remediation/description.ts';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { FieldDiff } from '../../src/contracts/changes/change.ts';
@@ -64,11 +65,11 @@ function listOffers(details: IncidentDetails, now: string): Fix[] {
   const { incident, controls = [] } = details;
   const pending = listPendingApprovals(details, now).filter(({ kind }) => kind === 'plan_approval');
   const alternatives = pending.flatMap((replaces) =>
-    replaces.alternatives.map(({ id, title, action, solution, confidence, opinion }) => {
+    replaces.alternatives.map(({ id, title, action, solution, confidence, opinion, needsConfirmation }) => {
       const objection = opinion?.verdict === 'opposed' ? ` The LLM objects: ${opinion.reason}` : '';
       const reason = solution.startsWith(`${title}.`) ? solution.slice(title.length + 1) : solution;
-      const note =
-        `${reason} Risk is ${action.risk}, and confidence is ${formatPercent(confidence)}.${objection}`.trim();
+      const risk = getShownRisk(action.risk, needsConfirmation);
+      const note = `${reason} Risk is ${risk}, and confidence is ${formatPercent(confidence)}.${objection}`.trim();
       return { title, note, action: action.id, offer: { id, replaces } };
     }),
   );

@@ -9,7 +9,7 @@ import {
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { shortenIncidentId } from '../../contracts/incidents/overview.ts';
-import { describePlan } from '../../contracts/remediation/description.ts';
+import { describePlan, getPlanRisk } from '../../contracts/remediation/description.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { isIrreversible } from '../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../contracts/remediation/timing.ts';
@@ -67,7 +67,7 @@ export const approvalsCommand = defineCommand({
           ['CODE', 'RISK', 'SEVERITY', 'WHERE', 'AGE', 'EXPIRES', 'INCIDENT', 'PLAN'],
           page.items.map((request) => [
             request.code,
-            colorize(riskStyle[request.plan.action.risk] ?? 'reset', request.plan.action.risk),
+            colorize(riskStyle[getPlanRisk(request.plan)] ?? 'reset', getPlanRisk(request.plan)),
             request.severity ?? '-',
             [describePlan(request).location, request.plan.target.namespace].filter(Boolean).join('/') || '-',
             formatAge(request.openedAt, now),

@@ -1,3 +1,4 @@
+import { getShownRisk } from '../../contracts/remediation/description.ts';
 import { InvalidArgumentError, Option } from 'commander';
 import { SubmissionRequest, type SubmissionStatus } from '../../contracts/api/submissions.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
@@ -96,7 +97,7 @@ const listBlockers = (proposals: SubmissionStatus['proposals']): Set<string> =>
 function printStatus({ incident, proposals, done }: SubmissionStatus, { commandPrefix }: Session): void {
   printTable(
     ['STATUS', 'RISK', 'PLAN', 'DETAIL'],
-    proposals.map(({ label, risk, title, question, reason }) => [label, risk, title, question ?? reason]),
+    proposals.map((item) => [item.label, getShownRisk(item.risk, item.needsConfirmation), item.title, item.question ?? item.reason]),
   );
   if (!done) printLine(`\nWait for the result: ${commandPrefix} approvals status ${incident} --wait`);
 }

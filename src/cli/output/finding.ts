@@ -1,3 +1,4 @@
+import { getShownRisk } from '../../contracts/remediation/description.ts';
 import { listDiffLines } from '../../contracts/changes/report.ts';
 import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
@@ -197,8 +198,9 @@ function formatActions({ actions, object }: Finding, options: FormatOptions): st
       action.opinion?.verdict === 'opposed' ? `. The LLM objects: ${sanitizeLine(action.opinion.reason)}` : '';
     const lines = wrap(`${text}${objection}`, options.width - labelWidth - hangingIndent);
     const execution = describeExecution(action);
-    const risk = `${action.risk} risk`;
-    const note = `(${execution}, ${colorize(riskStyle[action.risk] ?? 'reset', risk)})`;
+    const level = getShownRisk(action.risk, action.needsConfirmation);
+    const risk = `${level} risk`;
+    const note = `(${execution}, ${colorize(riskStyle[level] ?? 'reset', risk)})`;
     const last = lines.at(-1) ?? '';
     // Append the note to the last line if it fits.
     if (labelWidth + hangingIndent + last.length + execution.length + risk.length + 5 <= options.width)

@@ -3,7 +3,7 @@ import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { stepLabels } from '../../contracts/incidents/lifecycle.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
+import { describePlan, type Notice, type PlanContext, placeNotices, getPlanRisk, getShownRisk } from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
 import {
@@ -87,9 +87,10 @@ function formatAlternatives(
   commandPrefix: string,
 ): string {
   const options = getFormatOptions();
-  const lines = alternatives.map(({ action, title, confidence, opinion }) => {
+  const lines = alternatives.map(({ action, title, confidence, opinion, needsConfirmation }) => {
     const objection = opinion?.verdict === 'opposed' ? `. The LLM objects: ${opinion.reason}` : '';
-    return sanitizeLine(`${title} (${action.risk} risk, ${Math.round(confidence * 100)}% confidence)${objection}`);
+    const risk = getShownRisk(action.risk, needsConfirmation);
+    return sanitizeLine(`${title} (${risk} risk, ${Math.round(confidence * 100)}% confidence)${objection}`);
   });
   const commands = alternatives.map(({ id }) => `             ${commandPrefix} approvals alternative ${code} ${id}`);
   return lines.length === 0 ? '' : [...formatSection('Options', lines, options), ...commands].join('\n');
@@ -127,7 +128,7 @@ export function listPlanBlocks(context: CitedPlan, options: FormatOptions): Bloc
   const formatNotice = ({ level, title, text }: Notice) =>
     section(level === 'info' ? 'Note' : 'Warning', `${title}: ${text}`);
   const { action, target } = plan;
-  const risk = colorize(riskStyle[action.risk] ?? 'reset', `${action.risk} risk`);
+  const risk = colorize(riskStyle[getPlanRisk(plan)] ?? 'reset', `${getPlanRisk(plan)} risk`);
   const summary = [sanitizeLine(action.id), risk, confidence].filter(Boolean).join(', ');
   return [
     { name: 'Title', lines: [`   ${colorize('bold', sanitizeLine(plan.title))}`] },

@@ -68,6 +68,7 @@ export function printTable(head: readonly string[], rows: readonly (readonly str
 
 export const riskStyle: Record<string, Style> = {
   low: 'green',
+  elevated: 'yellow',
   medium: 'yellow',
   high: 'red',
   critical: ['bold', 'red'],

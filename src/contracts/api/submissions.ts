@@ -27,6 +27,8 @@ export const ProposalProgress = z.strictObject({
   remediation: z.string(),
   title: z.string(),
   risk: Risk,
+  /** Set if it has effects that an approver must confirm separately. */
+  needsConfirmation: z.literal(true).optional(),
   diff: z.string(),
   /** `checking` covers the dry run and policy, and `pending` the wait for approval. */
   status: z.enum(['checking', 'info_needed', 'approved', 'running', 'verifying', ...RemediationOutcome.options]),

@@ -18,6 +18,8 @@ export const SuggestedAction = z.strictObject({
   executable: z.boolean(),
   /** Set if Mendgate does not recommend it, but plans it if a user asks. */
   onRequest: z.literal(true).optional(),
+  /** Set if its plan has effects that an approver must confirm separately. */
+  needsConfirmation: z.literal(true).optional(),
   /** Why Mendgate does not run a fix that it considered. */
   refusal: z.string().optional(),
   opinion: Opinion.optional(),

@@ -4,7 +4,7 @@ import { formatAwsLocation, formatResource } from '../common/resource.ts';
 import { addPeriod, formatCount, toSentence } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { formatEffect } from '../gitops/source.ts';
-import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan } from './plan.ts';
+import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan, type Risk } from './plan.ts';
 import type { PolicyDecision } from './policy.ts';
 import type { ApprovalRequest, Confirmation } from './remediation.ts';
 import { hasRollback, isIrreversible, type PlanStep } from './step.ts';
@@ -109,6 +109,17 @@ export function describePlan(context: PlanContext): PlanDescription {
     ],
   };
 }
+
+/** The risk that users are shown. The policy, the quorum and JSON use only the action's `Risk`. */
+export type ShownRisk = Risk | 'elevated';
+
+/** Returns the risk to show. An action's risk does not include effects that need confirmation, so it is then never `low`. */
+export const getShownRisk = (risk: Risk, needsConfirmation = false): ShownRisk =>
+  risk === 'low' && needsConfirmation ? 'elevated' : risk;
+
+/** Returns the risk to show for a plan. */
+export const getPlanRisk = ({ action, toConfirm }: Plan): ShownRisk =>
+  getShownRisk(action.risk, toConfirm !== undefined);
 
 /** Returns where a step outside Kubernetes and AWS runs, such as `root@db-1:22`. */
 export function getHost(step: PlanStep, direction: 'forward' | 'rollback' = 'forward'): string | undefined {

@@ -109,6 +109,8 @@ export const Alternative = z.strictObject({
   solution: z.string(),
   confidence: z.number().min(0).max(1),
   opinion: Opinion.optional(),
+  /** Set if its plan has effects that an approver must confirm separately. */
+  needsConfirmation: z.literal(true).optional(),
 });
 export type Alternative = z.infer<typeof Alternative>;
 nameSchema({ Alternative }, 'Another fix that an approver can select.');

@@ -1,3 +1,4 @@
+import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import * as z from 'zod';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { truncateText } from '../../contracts/common/text.ts';
@@ -88,7 +89,7 @@ function describeRemediations(
 ): Source[] {
   const plans = remediations.map(({ proposal, outcome, reason }) => {
     const plan = proposals.find(({ id }) => id === proposal)?.plan;
-    const description = plan && `${plan.title} (${plan.action.risk} risk). Basis: ${quote(plan.basis)}`;
+    const description = plan && `${plan.title} (${getPlanRisk(plan)} risk). Basis: ${quote(plan.basis)}`;
     return { from: 'plan', message: `${description ?? 'None'}\nOutcome: ${outcome} (${quote(reason)})` };
   });
   const reviews = decisions.map(({ verdict, at, reason = '' }) => ({

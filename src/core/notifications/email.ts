@@ -22,8 +22,7 @@ import {
   describePlan,
   type Notice,
   type PlanContext,
-  type PlanDescription,
-} from '../../contracts/remediation/description.ts';
+  type PlanDescription, getPlanRisk } from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../platform/common/redaction.ts';
@@ -227,7 +226,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
       ...(approvalRequest.citations ?? []).map(formatCitation),
     ],
     facts: [
-      [`Risk: ${approvalRequest.plan.action.risk}`, description.confidence].filter(Boolean).join(', '),
+      [`Risk: ${getPlanRisk(approvalRequest.plan)}`, description.confidence].filter(Boolean).join(', '),
       ...description.facts.map(({ label, text }) => `${label}: ${text}`),
       ...(approvalRequest.dryRun ? [`Dry run: ${describeDryRun(approvalRequest.dryRun).summary}`] : []),
     ],
@@ -317,7 +316,7 @@ function buildTemplateVariables(context: ApprovalEmailContext): Record<string, s
     object: `${kind} ${name}${container === undefined ? '' : ` (${container})`}`,
     cause: plan.rootCause,
     plan: plan.title,
-    risk: plan.action.risk,
+    risk: getPlanRisk(plan),
     confidence: `${Math.round(plan.confidence * 100)}%`,
     expires: formatUtcMinute(approvalRequest.expiresAt),
     question: approvalRequest.confirmation?.message ?? '',

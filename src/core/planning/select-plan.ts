@@ -123,11 +123,12 @@ function completeCall(calls: readonly SourcedCall[], id: string, values: ActionC
 }
 
 /** Describes a plan as an alternative. */
-export const toAlternative = ({ action, title, solution, confidence, opinion }: Plan): Alternative => ({
+export const toAlternative = ({ action, title, solution, confidence, opinion, toConfirm }: Plan): Alternative => ({
   id: action.id,
   action,
   title,
   solution,
   confidence,
   ...(opinion && { opinion }),
+  ...(toConfirm && { needsConfirmation: true }),
 });

@@ -117,15 +117,16 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
   const result = buildPlan({ ...context, action, demo: false });
   const advice = analysis.recommendations?.find((item) => item.id === id)?.message ?? findAction(id)?.title ?? id;
   if ('plan' in result) {
-    const { risk } = result.plan.action;
+    const { action: planned, toConfirm } = result.plan;
+    const fix = { ...action, risk: planned.risk, ...(toConfirm && { needsConfirmation: true as const }) };
     const executable = action.inputs === undefined;
     if (executable && result.advice !== undefined) {
       // The question about an intended change already gives the reason.
       const { title, reverses } = result.plan;
       const message = reverses?.intent?.isLikely ? title : `${title}; however, ${result.advice}`;
-      return { ...action, risk, message, refusal: result.advice, executable: false, onRequest: true };
+      return { ...fix, message, refusal: result.advice, executable: false, onRequest: true };
     }
-    return { ...action, risk, message: executable ? result.plan.title : advice, executable };
+    return { ...fix, message: executable ? result.plan.title : advice, executable };
   }
   const { refused, draft } = result;
   const { inputs, ...call } = action;
@@ -214,6 +215,7 @@ export const toCall = ({
   message: _message,
   opinion: _opinion,
   refusal: _refusal,
+  needsConfirmation: _needsConfirmation,
   source = 'unknown',
   ...call
 }: SuggestedAction): SourcedCall => ({ ...call, source });

@@ -7,7 +7,7 @@ import {
   withCommandPrefix,
 } from '../../contracts/incidents/overview.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describePlan, type Notice, type PlanContext, placeNotices } from '../../contracts/remediation/description.ts';
+import { describePlan, type Notice, type PlanContext, placeNotices, getPlanRisk } from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 
 /**
@@ -47,7 +47,7 @@ export function formatEvent(
       if (request === undefined || detail.question !== undefined || plan?.inputs !== undefined)
         return `${formatLine(`input required: ${detail.question ?? plan?.title}`)}\n      Review:   ${command} approvals show ${detail.code}\n`;
       const { facts, confidence, steps, changes, notices } = describePlan(request);
-      const checks = [`${request.plan.action.risk} risk`, confidence];
+      const checks = [`${getPlanRisk(request.plan)} risk`, confidence];
       const { before, after } = placeNotices(notices);
       const formatNotice = ({ title, text }: Notice) => sanitizeLine(`${title}: ${text}`);
       const lines = [

@@ -214,7 +214,7 @@ function checkCall(
     const details = [`Mendgate cannot run it, and gives the user its command, because ${refused}.`];
     return { ...fix, action: { ...call, message, refusal: refused, executable: false }, details };
   }
-  const { diff, warnings = [], action: planned } = built.plan;
+  const { diff, warnings = [], action: planned, toConfirm } = built.plan;
   const details = [
     ...(call.inputs?.map((input) => `The approver is asked: ${describeInput(input)}`) ?? [diff]),
     ...warnings.map(
@@ -222,5 +222,6 @@ function checkCall(
         `${needsConfirmation ? 'The approver confirms separately' : 'Warning'}: ${message}`,
     ),
   ];
-  return { ...fix, action: { ...call, risk: planned.risk, message: draft.title, executable: !call.inputs }, details };
+  const offer = { ...call, risk: planned.risk, message: draft.title, executable: !call.inputs };
+  return { ...fix, action: { ...offer, ...(toConfirm && { needsConfirmation: true }) }, details };
 }

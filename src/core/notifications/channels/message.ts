@@ -8,7 +8,7 @@ import { formatUtcMinute } from '../../../contracts/common/time.ts';
 import type { Incident } from '../../../contracts/incidents/incident.ts';
 import { getStatusName, planLabels } from '../../../contracts/incidents/lifecycle.ts';
 import { getEventHeading, listExternalLinks, listOverviewSections } from '../../../contracts/incidents/overview.ts';
-import { describePlan } from '../../../contracts/remediation/description.ts';
+import { describePlan, getPlanRisk } from '../../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../../contracts/remediation/dry-run.ts';
 import type { ApprovalRequest } from '../../../contracts/remediation/remediation.ts';
 import { getAnswer, getKeepChoice, skipChoice } from '../../../contracts/remediation/remediation.ts';
@@ -189,7 +189,7 @@ async function describeRequest(ports: Pick<Ports, 'store' | 'site'>, request: Ap
     Answer: request.response?.message,
     ...context,
     'Edited by': edit?.by,
-    Risk: [plan.action.risk, describePlan(details).confidence].filter(Boolean).join(', '),
+    Risk: [getPlanRisk(plan), describePlan(details).confidence].filter(Boolean).join(', '),
     Rollback: plan.rollback,
     'Dry run': dryRun ? describeDryRun(dryRun).summary : undefined,
     Untested: dryRun?.limitations.join('; '),

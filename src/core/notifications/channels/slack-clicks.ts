@@ -3,7 +3,7 @@ import { describeCredential } from '../../../contracts/auth/principal.ts';
 import type { User } from '../../../contracts/auth/user.ts';
 import { type SlackAccount, type SlackApp, SlackClick, type SlackReply } from '../../../contracts/channels/slack.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
-import { describePlan } from '../../../contracts/remediation/description.ts';
+import { describePlan, getPlanRisk } from '../../../contracts/remediation/description.ts';
 import { canAccessProject } from '../../../contracts/tenancy/project.ts';
 import { requireApprover } from '../../approvals/approvers.ts';
 import { assertDecidable } from '../../approvals/decisions.ts';
@@ -98,7 +98,7 @@ async function askToConfirm(
   // The message may be older than the setting.
   const mode = singleApprover ? ' in single-approver mode' : '';
   return {
-    text: sanitize(`Confirm as ${user.name}${mode} (${target}, ${plan.action.risk} risk): ${plan.title}`),
+    text: sanitize(`Confirm as ${user.name}${mode} (${target}, ${getPlanRisk(plan)} risk): ${plan.title}`),
     confirm: { label: choice.label, code },
   };
 }

@@ -18,6 +18,7 @@ const describeNewProposal = ({ id, remediation, plan }: Proposal): ProposalProgr
   remediation,
   title: plan.title,
   risk: plan.action.risk,
+  ...(plan.toConfirm && { needsConfirmation: true }),
   diff: plan.diff,
   status: 'checking',
   label: planLabels.planning.name,
