@@ -8,6 +8,9 @@ import {
 } from '../../src/contracts/knowledge/ingestion.ts';
 import { api, toApiError } from './client.ts';
 
+/** What the user chooses for all files of an upload. */
+export type UploadOptions = Pick<UploadedFile, 'type' | 'project' | 'keepExisting'>;
+
 /** Receives the progress and results of an upload. */
 export interface UploadListener {
   /** `fraction` is the share of all bytes that has been sent. */
@@ -23,7 +26,7 @@ export interface UploadListener {
  */
 export async function uploadFiles(
   files: readonly File[],
-  options: Pick<UploadedFile, 'type' | 'project'>,
+  options: UploadOptions,
   listener: UploadListener,
 ): Promise<void> {
   const usable: File[] = [];

@@ -1,6 +1,7 @@
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
+import Checkbox from '@cloudscape-design/components/checkbox';
 import FileDropzone from '@cloudscape-design/components/file-dropzone';
 import FileInput from '@cloudscape-design/components/file-input';
 import FormField from '@cloudscape-design/components/form-field';
@@ -16,7 +17,7 @@ import { api } from '../api/client.ts';
 import { useEmbeddingStatus, useKnowledgeJobs } from '../api/knowledge.ts';
 import { listItems } from '../api/queries.ts';
 import { useProjects } from '../api/tenancy.ts';
-import { uploadFiles } from '../api/upload.ts';
+import { type UploadOptions, uploadFiles } from '../api/upload.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { canApprove, useCurrentUser } from '../app/session.ts';
 import { LoadMore, QueryContent, Section } from '../components/section.tsx';
@@ -37,10 +38,7 @@ export function UploadTab(): ReactNode {
   };
   return (
     <SpaceBetween size="l">
-      <Section
-        title="Upload files"
-        description="Secrets are redacted before indexing. A page or log replaces an earlier one with the same file name."
-      >
+      <Section title="Upload files" description="Secrets are redacted before indexing.">
         {canApprove(me) ? (
           <UploadForm onJob={onJob} />
         ) : (
@@ -61,19 +59,14 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
   const { notifyError } = useNotifications();
   const [type, setType] = useState<DocumentType>();
   const [project, setProject] = useState<string>();
+  // A browser does not reveal a file's folder, so two unrelated files can have the same path.
+  const [keepExisting, setKeepExisting] = useState(true);
   const [progress, setProgress] = useState({ path: '', fraction: 0 });
   const [skipped, setSkipped] = useState<readonly string[]>([]);
   const upload = useMutation({
     // Files that are dropped during an upload wait for it to finish.
     scope: { id: 'upload' },
-    mutationFn: async ({
-      files,
-      ...options
-    }: {
-      files: File[];
-      type: DocumentType | undefined;
-      project: string | undefined;
-    }) => {
+    mutationFn: async ({ files, ...options }: UploadOptions & { files: File[] }) => {
       const confirmLeaving = (event: Event) => event.preventDefault();
       addEventListener('beforeunload', confirmLeaving);
       await uploadFiles(files, options, {
@@ -84,13 +77,17 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
     },
     onError: (error) => notifyError('The upload failed. Add the files again', error),
   });
-  const add = ({ detail }: { detail: { value: File[] } }) => upload.mutate({ files: detail.value, type, project });
+  const add = ({ detail }: { detail: { value: File[] } }) => 
+    upload.mutate({ files: detail.value, type, project, keepExisting });
   return (
     <SpaceBetween size="m">
       <div className="mg-field-narrow">
         <TypeSelect value={type} emptyLabel="Detect automatically" onChange={setType} />
       </div>
       <ProjectSelect value={project} onChange={setProject} />
+      <Checkbox checked={!keepExisting} onChange={({ detail }) => setKeepExisting(!detail.checked)}>
+        Replace earlier files with the same name
+      </Checkbox>
       <FileDropzone onChange={add}>
         <SpaceBetween size="xs" alignItems="center">
           <Box variant="strong">Drop files here</Box>

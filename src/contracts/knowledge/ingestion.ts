@@ -28,6 +28,8 @@ export type FileOptions = z.infer<typeof FileOptions>;
 /** A file and the IDs of its uploaded parts, in order. */
 export const UploadedFile = z.strictObject({
   ...FileOptions.shape,
+  /** Reports an error instead of updating a document that an earlier file with this path has added. */
+  keepExisting: z.boolean().optional(),
   parts: z.array(z.string().regex(/^[\w-]{1,40}$/)).max(maxPartsPerJob),
 });
 export type UploadedFile = z.infer<typeof UploadedFile>;

@@ -57,6 +57,13 @@ test('dropped files of every format are stored, and duplicates and bad files are
   await page.getByRole('row', { name: /copy.md duplicate .*Same content as notes.md/ }).waitFor();
   await page.getByRole('row', { name: 'binary.md error' }).waitFor();
   await page.getByText('empty.md: It is empty').waitFor();
+
+  const namesake = { 'notes.md': '# Search\n\nRebuild the index.' };
+  await dropFiles(page, namesake);
+  await page.getByRole('row', { name: /notes.md error .*Rename the file/ }).waitFor();
+  await page.getByRole('checkbox', { name: 'Replace earlier files' }).check();
+  await dropFiles(page, namesake);
+  await page.getByRole('row', { name: 'notes.md updated' }).waitFor();
 });
 
 test('a search result opens a long document at its passage, until the document is deleted', async () => {

@@ -1,4 +1,5 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
+import type { KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
 import type { FileResult, KnowledgeJobRecord, UploadedFile } from '../../../contracts/knowledge/ingestion.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { UploadStore } from '../../platform/ports/storage.ts';
@@ -41,10 +42,14 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   const paths = new Set<string>();
   const { tenant, createdAt } = job;
   const { chunking } = (await ports.settings.read(tenant, 'knowledge')).value;
+  const prefix = getFilePrefix(getFileKey(input));
+  const stored = await loadItems(ports.store, schemas.document, documentPartition(tenant), prefix);
+  const previous = new Map(stored.map(({ value: { document } }) => [document.id, document]));
   const bytes = readParts(ports.uploads, tenant, input.parts);
   for await (const item of ports.parser.run(readDocumentsTask, { input, chunking, createdAt }, { tenant, bytes })) {
     if ('error' in item) recordFileError(result, item.error);
     else {
+      if (input.keepExisting) assertUnchanged(previous.get(item.document.id), item.document);
       ids.add(item.document.id);
       paths.add(item.document.path);
       yield input.project === undefined ? item : { ...item, document: { ...item.document, project: input.project } };
@@ -56,16 +61,19 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   }
   // After an error, a part that was not found may be in the unreadable rest of the file.
   if (result.errorCount > 0) return;
-  const previous = await loadItems(
-    ports.store,
-    schemas.document,
-    documentPartition(job.tenant),
-    getFilePrefix(getFileKey(input)),
-  );
   // Exports of different periods often have the same name, so documents that this one lacks are kept. Only the surplus
   // parts of a document that became shorter are removed.
-  for (const { id, path, project } of previous.map(({ value }) => value.document))
+  for (const { id, path, project } of previous.values())
     if (project === input.project && paths.has(path) && !ids.has(id)) yield { remove: id };
+}
+
+function assertUnchanged(existing: KnowledgeDocument | undefined, { hash }: KnowledgeDocument): void {
+  if (existing === undefined || existing.hash === hash) return;
+  throw new MendgateError(
+    'Unprocessable',
+    `"${existing.title}" was added from another file with this name`,
+    'Rename the file to keep both, or choose to replace the earlier one.',
+  );
 }
 
 async function* readParts(uploads: UploadStore, tenant: string, parts: readonly string[]): AsyncGenerator<Uint8Array> {

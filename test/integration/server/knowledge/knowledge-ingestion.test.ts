@@ -254,3 +254,13 @@ test('every line of a 5 MB log is counted, across the parts of its upload', asyn
   expect(indexed).toContain('10000 occurrences');
   expect(indexed).toContain('disk full');
 });
+
+test('a file that must keep existing documents does not replace another with its name', async () => {
+  const { submit, finish } = await setUp();
+  const upload = async (text: string, keepExisting: boolean) =>
+    (await finish(await submit({ 'README.md': page(text) }, { keepExisting }))).files[0];
+  expect(await upload('disks', true)).toMatchObject({ status: 'added' });
+  expect(await upload('queues', true)).toMatchObject({ status: 'error', errors: [expect.stringContaining('Rename')] });
+  expect(await upload('disks', true)).toMatchObject({ status: 'unchanged' });
+  expect(await upload('queues', false)).toMatchObject({ status: 'updated' });
+});
