@@ -158,7 +158,7 @@ function describeAliases(client: LambdaClient, FunctionName: string, aliases: re
           revision: RevisionId,
           splitsTraffic: Object.keys(RoutingConfig?.AdditionalVersionWeights ?? {}).length > 0,
           copyOf: Description.startsWith(copyDescription) ? /\d+$/.exec(Description)?.[0] : undefined,
-          earlierVersions: await listEarlierVersions(client, FunctionName, Number(version)),
+          ...(await listEarlierVersions(client, FunctionName, Number(version))),
         },
         // A version whose variables cannot be decrypted leaves the rest of the function readable.
         published: served && { name, ...(await readConfiguration(served).catch(() => undefined)) },
@@ -170,6 +170,16 @@ function describeAliases(client: LambdaClient, FunctionName: string, aliases: re
 const readVersion = (client: LambdaClient, FunctionName: string, Qualifier: string | undefined) =>
   client.send(new GetFunctionConfigurationCommand({ FunctionName, Qualifier })).catch(ignoreNotFound);
 
+/**
+ * An unused version becomes `Inactive`. Its next invocation fails, and it is then `Pending` until it is active again.
+ *
+ * @see https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
+ */
+function toVersionStatus({ State }: FunctionConfiguration = {}): ReferenceStatus {
+  if (State === 'Inactive' || State === 'Pending') return 'idle';
+  return State === 'Active' ? 'active' : 'absent';
+}
+
 /** Looks up a version of a function or of a layer. The layers of other accounts cannot be listed. */
 export async function lookUpVersion(
   { config, toArn }: Session,
@@ -177,7 +187,7 @@ export async function lookUpVersion(
   { type, name }: AwsReference,
 ): Promise<ReferenceStatus | undefined> {
   const client = new LambdaClient(config);
-  if (type === 'version') return (await readVersion(client, ref.name, name))?.State === 'Active' ? 'active' : 'absent';
+  if (type === 'version') return toVersionStatus(await readVersion(client, ref.name, name));
   if (!name.startsWith(toArn('lambda', 'layer:'))) return undefined;
   // GetLayerVersion would also give access to the layer's code.
   const pages = paginateListLayerVersions({ client }, { LayerName: name.split(':')[6] });
@@ -187,13 +197,15 @@ export async function lookUpVersion(
 }
 
 /** Reads versions by number, because ListVersionsByFunction starts at the oldest of possibly thousands. */
-async function listEarlierVersions(client: LambdaClient, FunctionName: string, current: number): Promise<string[]> {
-  const versions: string[] = [];
+async function listEarlierVersions(client: LambdaClient, FunctionName: string, current: number) {
+  const earlierVersions: string[] = [];
+  const idleVersions: string[] = [];
   for (let number = current - 1; number >= Math.max(1, current - maxEarlierVersions); number--) {
-    const version = await readVersion(client, FunctionName, String(number));
-    if (version?.State === 'Active') versions.push(String(number));
+    const status = toVersionStatus(await readVersion(client, FunctionName, String(number)));
+    if (status !== 'absent') earlierVersions.push(String(number));
+    if (status === 'idle') idleVersions.push(String(number));
   }
-  return versions;
+  return { earlierVersions, ...(idleVersions.length > 0 && { idleVersions }) };
 }
 
 /** Lists the functions with their variables. */

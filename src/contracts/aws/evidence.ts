@@ -65,8 +65,8 @@ export interface AwsReference {
   name: string;
 }
 
-/** Whether a reference can be used. What is `inactive` can only be copied. */
-export const ReferenceStatus = z.enum(['active', 'inactive', 'absent']);
+/** Whether a reference can be used. What is `inactive` can only be copied. What is `idle` works once AWS has reactivated it. */
+export const ReferenceStatus = z.enum(['active', 'idle', 'inactive', 'absent']);
 export type ReferenceStatus = z.infer<typeof ReferenceStatus>;
 
 /** Where a resource writes its logs. `pattern` is a filter pattern that selects the lines to read instead of errors. */

@@ -88,6 +88,8 @@ export const AwsState = z.discriminatedUnion('kind', [
           copyOf: z.string().optional(),
           /** The preceding versions that can still be invoked, newest first. */
           earlierVersions: z.array(z.string()),
+          /** Those of them that Lambda must reactivate first. */
+          idleVersions: z.array(z.string()).optional(),
         }),
       )
       .optional(),

@@ -33,6 +33,7 @@ export function getStatus(
   if (status !== undefined) return status;
   if (state.kind === awsKinds.service) return state.deregistered === name ? 'inactive' : undefined;
   const aliases = state.kind === awsKinds.function && type === 'version' ? (state.aliases ?? []) : [];
+  if (aliases.some(({ idleVersions }) => idleVersions?.includes(name))) return 'idle';
   if (aliases.some(({ earlierVersions }) => earlierVersions.includes(name))) return 'active';
   const distances = aliases.map(({ version }) => Number(version) - Number(name));
   return distances.some((distance) => distance > 0 && distance <= maxEarlierVersions) ? 'absent' : undefined;

@@ -135,6 +135,14 @@ test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
   expect(toPlan(undo(resource, before, after)).toConfirm).toEqual([expect.stringContaining(text)]);
 });
 
+test('returns to an inactive version with a warning', () => {
+  const live = { name: 'live', version: '3', splitsTraffic: false, earlierVersions: ['2'], idleVersions: ['2'] };
+  expect(toPlan(undo(lambda({ aliases: [live] }), alias('2'), alias('3'))).warnings).toContainEqual({
+    rule: 'reference',
+    message: expect.stringContaining('2 is inactive'),
+  });
+});
+
 test('says so if it could not check a version or a layer', () => {
   const listUnchecked = (...args: Parameters<typeof undo>) => toPlan(undo(...args)).unchecked;
   expect(listUnchecked(withAlias(['2']), alias('2'), alias('3'))).toBeUndefined();

@@ -134,10 +134,16 @@ describe('a deleted version', () => {
       },
       'PUT /functions/orders/aliases/live': (input) => Object.assign(alias, input),
     });
-    return { ...steps, latest, alias };
+    return { ...steps, latest, alias, versions };
   }
   const move = { action: 'lambda.roll-back-alias', alias: 'live', before: '3', after: '2' } as const;
   const publish = { replaces: '2', settings: ['timeout'] };
+
+  test('is told apart from an inactive one', async () => {
+    const { execute, alias, versions, latest } = await createFunction(move);
+    versions[2] = { ...latest, State: 'Inactive' };
+    expect([await execute(), alias.FunctionVersion]).toEqual(['done', '2']);
+  });
 
   test('is replaced by a new one, and the rollback moves the alias back', async () => {
     const { execute, rollBack, alias } = await createFunction({ ...move, publish });

@@ -11,7 +11,7 @@ import { describeAbsent, formatReference, getStatus, listChangeReferences } from
 import type { PlanEffect } from '../effect.ts';
 import { findObject } from '../effect.ts';
 import type { Effect } from '../effects/effects.ts';
-import { type Objection, refuse, reportUnchecked, type SafetyRule } from '../rule.ts';
+import { type Objection, refuse, reportUnchecked, type SafetyRule, warn } from '../rule.ts';
 
 /** Fields whose new value names something that Mendgate may not read. */
 const unreadReferences: [field: RegExp, what: string][] = [
@@ -28,6 +28,10 @@ function checkAwsSteps({ cluster, plan }: PlanEffect): Objection[] {
         const view = findAwsView(cluster, ref);
         const status = view && getStatus(view, reference);
         if (status === 'absent') return refuse(describeAbsent(reference, plan.reverses?.stack));
+        if (status === 'idle')
+          return warn(
+            `${formatReference(reference)} is inactive, so its calls fail until Lambda has reactivated it: invoke it once, and approve when it is active`,
+          );
         return status ? [] : reportUnchecked(`whether ${formatReference(reference)} still exists is not known`);
       }),
     );
