@@ -4,6 +4,7 @@ import { WebSocket } from 'ws';
 import type * as z from 'zod';
 import { Readiness, SiteConfig } from '../../contracts/api/system.ts';
 import { MendgateError, Problem, toMendgateError } from '../../contracts/common/errors.ts';
+import { SettingName } from '../../contracts/config/settings.ts';
 import { getIdentityName } from '../../contracts/deployment/clusters.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { type CheckResult, failCheck, runCheck, skipCheck } from './report.ts';
@@ -11,7 +12,7 @@ import { type CheckResult, failCheck, runCheck, skipCheck } from './report.ts';
 const timeoutMs = 10_000;
 const concurrency = 4;
 
-/** Checks a running server, and has it test its clusters, connections and evidence sources. */
+/** Checks a running server and its settings, and has it test its clusters, connections and evidence sources. */
 export async function checkServer(client: ApiClient): Promise<CheckResult[]> {
   const { address } = client;
   let readiness: Readiness;
@@ -24,6 +25,7 @@ export async function checkServer(client: ApiClient): Promise<CheckResult[]> {
     runCheck('server', () => checkReady(client, readiness)),
     readiness.dependencies.llm === 'disabled' ? [] : checkLastLlmCall(readiness),
     runCheck('console', () => checkConsole(client)),
+    checkSettings(client).catch((error) => toApiFailure('settings', error)),
     checkClusters(client).catch((error) => toApiFailure('clusters', error)),
     checkConnections(client).catch((error) => toApiFailure('connections', error)),
     checkEvidenceSources(client).catch((error) => toApiFailure('evidence sources', error)),
@@ -111,6 +113,18 @@ async function checkConsole(client: ApiClient): Promise<string> {
   });
   socket.terminate();
   return `${url} reaches the API and live updates`;
+}
+
+/** A setting that an earlier release saved can be invalid for this one. */
+async function checkSettings(client: ApiClient): Promise<CheckResult[]> {
+  const check = async (name: SettingName): Promise<CheckResult[]> => {
+    const setting = await client.call('get-setting', { params: { name } });
+    const config = `${client.commandPrefix} config`;
+    const fix = `Work that needs it fails. Run \`${config} get ${name} > FILE\`, edit the file, and run \`${config} set ${name} FILE\`.`;
+    return 'problem' in setting ? [toResult(`setting ${name}`, { ok: false, message: setting.problem }, fix)] : [];
+  };
+  const failures = (await pMap(SettingName.options, check, { concurrency })).flat();
+  return failures.length > 0 ? failures : [{ name: 'settings', status: 'ok', message: 'all are valid' }];
 }
 
 async function checkClusters(client: ApiClient): Promise<CheckResult[]> {
