@@ -50,7 +50,7 @@ function nameElement(list: string, key: string): string {
 export function labelField(path: FieldPath): string {
   const start = path.findIndex((part) => typeof part !== 'string' || !wrappers.has(part));
   const all = start === -1 ? path : path.slice(start);
-  // Most workloads have one container that matters, so it is named only if it was added or removed.
+  // A title must be short, so the container is named only if it was added or removed.
   const parts = all[0] === 'containers' && all.length > 2 ? all.slice(2) : all;
   const keys = parts.map(toKey);
   const [owner = '', leaf = ''] = [keys[0], keys.at(-1)];
@@ -66,6 +66,14 @@ export function labelField(path: FieldPath): string {
   const hasParent = parts.length - 2 > Math.max(elementIndex, 0);
   const words = hasParent && ['name', 'number'].includes(leaf) ? keys.slice(-2) : [leaf];
   return `the ${words.map(toWords).join(' ')} of ${element || `the ${toWords(owner)}`}`;
+}
+
+/** Returns the container that a field is in, unless the field's label names it already. */
+export function findContainer(path: FieldPath): string | undefined {
+  const index = path.findIndex((part) => part === 'containers' || part === 'initContainers');
+  const element = index === -1 ? undefined : path[index + 1];
+  const name = typeof element === 'object' ? toKey(element) : undefined;
+  return labelField(path).endsWith(`container ${name}`) ? undefined : name;
 }
 
 /** Names some fields in a title. More than two are only counted. */

@@ -5,7 +5,7 @@ import { normalizeLine, truncateText } from '../common/text.ts';
 import { compareByTime, Instant } from '../common/time.ts';
 import { Change, type FieldDiff, formatFieldName, isOwnManager } from './change.ts';
 import { CommitRange } from './commits.ts';
-import { labelField } from './field-label.ts';
+import { findContainer, labelField } from './field-label.ts';
 
 /** A field's values as text. One is absent if the field did not exist, and both if the source reports no values. */
 const ChangedField = z.strictObject({
@@ -13,6 +13,8 @@ const ChangedField = z.strictObject({
   name: z.string(),
   /** Its name in a sentence, such as `the memory limit`. */
   label: z.string().optional(),
+  /** The container that it is in, if the label does not say. */
+  container: z.string().optional(),
   before: z.string().optional(),
   after: z.string().optional(),
   /** Set if the values are only the lines of a longer text that differ. */
@@ -93,9 +95,11 @@ function toChangedField({ path, before, after, context }: FieldDiff): ChangedFie
   const [older, newer] = [format(before), format(after)];
   const start = findExcerptStart(older ?? '', newer ?? '');
   const excerpt = (text: string) => cut(start === 0 ? text : `…${text.slice(start)}`);
+  const container = findContainer(path);
   return {
     name: cut(formatFieldName(path)),
     label: cut(labelField(path)),
+    ...(container !== undefined && { container: cut(container) }),
     ...(context && { isExcerpt: true }),
     ...(older !== undefined && { before: excerpt(older) }),
     ...(newer !== undefined && { after: excerpt(newer) }),

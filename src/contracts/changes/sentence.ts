@@ -76,11 +76,17 @@ function describeEdits(change: ChangeView, wording: Wording = {}): string {
   const object = wording.omitsObject ? undefined : nameResource(change.object);
   if (fields.length === 0)
     return `${type ?? 'updated'} ${object ? `${formatKind(change.object.kind)} ${change.object.name}` : 'it'}`;
-  // Two containers can have fields with one label. The second is only counted.
+  // Fields that would be named alike are only counted after the first.
+  const toName = ({ name, label = name, container }: ChangedField) => `${container} ${label}`;
   const shown = fields
-    .filter(({ label }, index) => !label || fields.findIndex((other) => other.label === label) === index)
+    .filter((field, index) => fields.findIndex((other) => toName(other) === toName(field)) === index)
     .slice(0, maxEdits);
-  const edits = shown.map((field, index) => describeEdit(field, index === 0 ? object : undefined, wording));
+  const edits = shown.map((field, index) => {
+    // A container with the name of its workload is the one that a reader assumes.
+    const assumed = shown[index - 1]?.container ?? change.object.name;
+    const container = field.container && field.container !== assumed && `container ${field.container}`;
+    return describeEdit(field, [container, index === 0 && object].filter(Boolean).join(' of ') || undefined, wording);
+  });
   // Labels and annotations are sorted last, so the fields that were omitted after one are of the same kind.
   const omitted = fields.length < change.fields.length ? 0 : (change.omittedFields ?? 0);
   const others = fields.length - shown.length + omitted;

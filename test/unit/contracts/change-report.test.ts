@@ -70,15 +70,15 @@ test("summarizes a release by its image and not by its chart's label", () => {
   expect(line).toContain('set the image of ConfigMap a to a:2 instead of a:1.');
 });
 
-const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }];
+const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'cart' }];
 const named = (value: string) => ({ key: 'name', value });
 const lines = { above: '', below: '' };
 
-test('counts the same field of a second container, and not the labels of a release', () => {
+test('names the same field of a second container, and does not count the labels of a release', () => {
   const image = (name: string) => ({ path: ['containers', named(name), 'image'], before: 'r:1', after: 'r:2' });
   const labels = [...'abcde'].map((key) => ({ path: ['metadata', 'labels', key], after: 'x' }));
   const change = toChangeView(edit(image('app'), image('proxy'), ...labels), { maxFields: 4 });
-  expect(summarizeChange(change)).toMatch(/to 2 instead of 1 and edited 1 other setting\.$/);
+  expect(summarizeChange(change)).toMatch(/of container app of .* and set the image of container proxy to 2 instead of 1\.$/);
 });
 
 test.for<[FieldDiff, string]>([
@@ -99,6 +99,15 @@ test.for<[FieldDiff, string]>([
     { path: [...container, 'image'], before: 'r:5000/cart:1', after: 'r:5000/cart:2' },
     'set the image of cart to 2 instead of 1',
   ],
+  [
+    { path: ['containers', named('proxy'), 'env', named('URL')], before: { name: 'URL', value: 'a' } },
+    'removed the variable URL from container proxy of cart',
+  ],
+  [
+    { path: ['initContainers', named('wait'), 'env', named('N'), 'value'], after: '4' },
+    'set the variable N of container wait of cart to 4',
+  ],
+  [{ path: ['initContainers', named('wait'), 'image'], after: 'a' }, 'set the image of init container wait of cart to a'],
   [{ path: [...container, 'command'], after: ['/bin/search'] }, 'added the command to cart'],
   [{ path: [...container, 'resources', 'limits', 'memory'], after: '1Gi' }, 'set the memory limit of cart to 1Gi'],
   [
