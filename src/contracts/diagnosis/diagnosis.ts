@@ -22,6 +22,8 @@ export const SuggestedAction = z.strictObject({
   needsConfirmation: z.literal(true).optional(),
   /** Why Mendgate does not run a fix that it considered. */
   refusal: z.string().optional(),
+  /** Set if `refusal` also tells the user how to apply the fix. */
+  isManual: z.literal(true).optional(),
   opinion: Opinion.optional(),
 });
 export type SuggestedAction = z.infer<typeof SuggestedAction>;

@@ -10,6 +10,8 @@ import type { RollbackOptions } from './kubernetes-steps.ts';
 /** The reason that an action does not apply, as a message for the user. */
 export interface ActionRefusal {
   refused: string;
+  /** Set if only a user can restore the object, and `refused` says how. The rest of its release can still be undone. */
+  isManual?: true;
 }
 
 /** One Kubernetes write. `object` is the current object, or the manifest to create. */

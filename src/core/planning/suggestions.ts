@@ -128,14 +128,14 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
     }
     return { ...fix, message: executable ? result.plan.title : advice, executable };
   }
-  const { refused, draft } = result;
+  const { refused, draft, isManual } = result;
   const { inputs, ...call } = action;
   const manager = findTargetManager(cluster, target);
   const message =
     draft === undefined || inputs !== undefined
       ? `${advice}; however, ${refused}`
       : appendManualCommand(id, draft.title, target, params, { manager, command: draft.preview });
-  return { ...call, message, refusal: refused, executable: false };
+  return { ...call, message, refusal: refused, ...(isManual && { isManual }), executable: false };
 }
 
 function listManualAdvice(context: FindingContext): SuggestedAction[] {
@@ -215,6 +215,7 @@ export const toCall = ({
   message: _message,
   opinion: _opinion,
   refusal: _refusal,
+  isManual: _isManual,
   needsConfirmation: _needsConfirmation,
   source = 'unknown',
   ...call

@@ -5,7 +5,7 @@ import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { ActionContext, ActionDraft } from '../action.ts';
+import type { ActionRefusal, ActionContext, ActionDraft } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
 import { formatWrite, toDraft } from '../objects/define.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
@@ -13,7 +13,6 @@ import {
   explainManualKind,
   type GroupsByKind,
   maxCommandLength,
-  type PartRefusal,
   restartConsumers,
   toRules,
 } from './support.ts';
@@ -37,7 +36,7 @@ const groups: GroupsByKind = {
 export const recreationRules = toRules('create', groups);
 
 /** Drafts the creation of the target from its last recorded state. */
-export function draftRecreation(manifest: KubeObject, context: ActionContext): ActionDraft | PartRefusal {
+export function draftRecreation(manifest: KubeObject, context: ActionContext): ActionDraft | ActionRefusal {
   const { target } = context;
   const object = getManifest(manifest);
   const refusal = findObstacle(manifest, object, context);
@@ -66,7 +65,7 @@ function findObstacle(
   manifest: KubeObject,
   object: KubeObject,
   { cluster, target }: ActionContext,
-): PartRefusal | undefined {
+): ActionRefusal | undefined {
   const label = formatResource(target);
   if (toObjectKey(manifest) !== toTargetKey(target))
     return { refused: `the manifest is not that of ${label}: diagnose again` };

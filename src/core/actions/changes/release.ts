@@ -15,7 +15,7 @@ import { templateKinds } from '../workloads/workload.ts';
 import { askForHiddenValue } from './hidden-values.ts';
 import { draftRecreation, recreationRules } from './recreate.ts';
 import { describeUndo, draftRevert, formatReleaseTitle, revertRules } from './revert.ts';
-import { consumerKinds, type PartRefusal } from './support.ts';
+import { consumerKinds } from './support.ts';
 
 const releaseParams = {
   /** The other objects of the release. */
@@ -72,7 +72,7 @@ function draftRelease(
   { others = [], ...own }: Omit<ReleasePart, 'object'> & { others?: ReleasePart[] | undefined },
   context: ActionContext,
 ): ActionDraft | ActionRefusal {
-  if ('refused' in main) return { refused: main.refused };
+  if ('refused' in main) return main;
   if (others.length === 0) return main;
   const restored = [{ ...own, object: context.target }];
   const writes = [...main.writes];
@@ -107,7 +107,7 @@ function draftRelease(
 const draftPart = (
   { object, fields = [], manifest }: ReleasePart,
   context: ActionContext,
-): ActionDraft | PartRefusal =>
+): ActionDraft | ActionRefusal =>
   manifest
     ? draftRecreation(manifest, { ...context, target: object })
     : draftRevert({ fields }, { ...context, target: object });

@@ -34,7 +34,6 @@ import {
   explainManualKind,
   type GroupsByKind,
   maxCommandLength,
-  type PartRefusal,
   restartConsumers,
   toRules,
 } from './support.ts';
@@ -70,7 +69,7 @@ export const revertRules: WriteRule[] = [
 export function draftRevert(
   params: { fields: FieldDiff[]; value?: string | undefined },
   context: ActionContext,
-): ActionDraft | PartRefusal {
+): ActionDraft | ActionRefusal {
   const { target } = context;
   const fields = params.value === undefined ? params.fields : withEnteredValue(params.fields, params.value);
   if (!Object.hasOwn(groups, target.kind)) return refuseKind(context, fields);
@@ -227,7 +226,7 @@ export function draftConfigMap(
 }
 
 /** Refuses, and says which values and lines to edit. */
-function refuseWithEdits(reason: string, target: Target, fields: readonly FieldDiff[]): PartRefusal {
+function refuseWithEdits(reason: string, target: Target, fields: readonly FieldDiff[]): ActionRefusal {
   const edits = fields.map((field) => {
     const { path, before, after, context } = field;
     if (context === undefined) return `undo that ${describeFieldDiff(field)}`;
@@ -244,7 +243,7 @@ function refuseWithEdits(reason: string, target: Target, fields: readonly FieldD
 }
 
 /** Refuses a kind that Mendgate does not write, with the command for a human. */
-function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): PartRefusal {
+function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): ActionRefusal {
   const { target } = context;
   const reason = explainManualKind(target.kind);
   const found = Kind.safeParse(target.kind).success ? findTarget(context) : undefined;
@@ -262,7 +261,7 @@ function refuseKind(context: ActionContext, fields: readonly FieldDiff[]): PartR
   const movesElements = fields.length > 1 && fields.some(({ path }) => typeof path.at(-1) === 'object');
   if (ops.includes(undefined) || movesElements || hasPlaceholder(fields) || command.length > maxCommandLength)
     return refuseWithEdits(reason, target, fields);
-  return { isManual: true, refused: `${reason}: to revert it yourself, run ${command}` };
+  return { isManual: true, refused: `${reason}: to revert it yourself, run \`${command}\`` };
 }
 
 /** Returns undefined if the position of a list element is unknown. */

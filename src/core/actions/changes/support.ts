@@ -4,9 +4,6 @@ import type { ActionContext, ActionRefusal, Write, WriteRule } from '../action.t
 import { draftRestarts, type Restarts } from '../consumers.ts';
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods } from '../workloads/template-action.ts';
 
-/** `isManual` means that only a human can restore the object. The rest of its release can still be undone. */
-export type PartRefusal = ActionRefusal & { isManual?: true };
-
 /** The permission group that allows a write to each kind. */
 export type GroupsByKind = Partial<Record<Kind, string>>;
 

@@ -144,8 +144,13 @@ function listRemedies({ proposals, operations }: OverviewFacts, { actions, evide
   const own = fix?.executable ? `To fix it yourself, ${lowerFirst(fix.message ?? '')}` : fix?.message;
   const remedy =
     step === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(step)}`;
-  return [remedy, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
+  const manual = hasLesson ? undefined : findManualRevert(open);
+  return [remedy, manual && !remedy?.includes(manual) ? manual : undefined, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
 }
+
+/** Returns the instructions for undoing a change that Mendgate leaves to a user, such as one to RBAC. */
+export const findManualRevert = (actions: readonly SuggestedAction[] = []): string | undefined =>
+  actions.find(({ isManual }) => isManual)?.refusal;
 
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 

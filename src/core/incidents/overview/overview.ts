@@ -11,7 +11,7 @@ import { getSenderDescription } from '../../alerts/clusters.ts';
 import { describeAttempts } from './attempts.ts';
 import { describeCause, excerpt } from './cause.ts';
 import { hasOwnReason, type OverviewFacts } from './facts.ts';
-import { describeFindings, findSubject } from './handover.ts';
+import { describeFindings, findManualRevert, findSubject } from './handover.ts';
 import { describeNow } from './now.ts';
 import { describeObservations } from './observations.ts';
 import { describeProgress } from './progress.ts';
@@ -25,7 +25,10 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const isEscalated = incident.status === 'escalated';
   const isOver = isEscalated || incident.status === 'closed';
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts);
-  const ending = isOver && hasOwnReason(facts) ? toSentence(incident.reason) : undefined;
+  const manual = findManualRevert(incident.diagnosis?.findings[0]?.actions);
+  // Instructions belong to the next step, and not also to what was done.
+  const isNextStep = manual !== undefined && incident.reason.endsWith(manual) && text.toLowerCase().includes(manual.toLowerCase());
+  const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;
   const symptoms = isEndingCause ? describeSymptoms(facts) : undefined;

@@ -451,3 +451,16 @@ test('names the host of a link, and drops a link that disguises it', () => {
     { label: expect.stringMatching(/^Runbook \(xn--.*\.test\)$/), url: expect.stringContaining('//xn--') },
   ]);
 });
+
+test('the command that reverts a change to RBAC is the next step', () => {
+  const refusal = 'Mendgate never changes RBAC: to revert it yourself, run `kubectl patch role reader`';
+  const actions = [
+    { id: 'escalate', message: 'Ask the author' },
+    { id: 'change.revert', message: `Revert it; however, ${refusal}`, refusal, isManual: true },
+  ];
+  const diagnosis = { evidenceGaps: [], findings: [{ ...lambdaFinding, actions }] };
+  expect(summarize(escalated({ reason: `no plan: ${refusal}`, diagnosis }))).toMatchObject({
+    done: [],
+    next: { text: `Ask the author. ${refusal}.` },
+  });
+});

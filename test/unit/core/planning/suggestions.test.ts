@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { AnalysisResult } from '../../../../src/contracts/diagnosis/diagnosis.ts';
 import type { KubeObject } from '../../../../src/contracts/kubernetes/core.ts';
+import { suspectChange } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
+import { createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { suggestRemediations } from '../../../../src/core/planning/suggestions.ts';
 import {
   app,
@@ -202,4 +204,14 @@ test.each<[string, KubeObject, AnalysisResult, RegExp]>([
 ])('marks an action as manual if planning would refuse it: %s', (_, object, analysis, message) => {
   const [first] = suggestRemediations(analysis, guardrails, toRecord(object));
   expect(first).toMatchObject({ executable: false, message: expect.stringMatching(message) });
+});
+
+test('marks the revert of a change to RBAC as one for the user', () => {
+  const object = { kind: 'Role', namespace: 'shop', name: 'reader' };
+  const fields = [{ path: ['rules'], before: [{ verbs: ['get', 'list'] }], after: [{ verbs: ['get'] }] }];
+  const { id, title } = suspectChange;
+  const analysis = { ...createEmptyAnalysis(object, { id, title }), suspects: [{ object, fields, confidence: 0.9 }] };
+  expect(suggestRemediations(analysis, guardrails, toRecord())).toContainEqual(
+    expect.objectContaining({ isManual: true, refusal: expect.stringContaining('kubectl -n shop patch role reader') }),
+  );
 });
