@@ -65,6 +65,7 @@ async function timeReplay(store: Store): Promise<number> {
     store,
     settings: createSettingsReader(store, defaults),
     clock: { now: () => new Date().toISOString() },
+    inventory: { clusters: [], isMultiTenant: false },
   };
   const progress: number[] = [];
   const start = performance.now();

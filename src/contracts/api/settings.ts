@@ -59,7 +59,7 @@ const KillSwitchState = KillSwitch.omit({ stops: true }).partial({ by: true, at:
 nameSchema({ KillSwitchState }, 'The state of the kill switch and its last change.');
 
 /** Routes for reading and replacing settings, and for trying out a policy. */
-export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settings'], {
+export const settingRoutes = defineRoutes('settings', ['clock', 'store', 'settings', 'inventory'], {
   'simulate-policy': {
     endpoint: 'POST /api/v1/settings/policy/simulations',
     summary: 'Show what triage and policy would do with an alert',

@@ -12,7 +12,7 @@ import {
   assertReachableQuorum,
   assertValidGuardrails,
   assertValidPolicy,
-  warnOfBroadApproval,
+  reviewPolicy,
 } from '../approvals/policy-review/validate.ts';
 import { assertValidRules } from '../diagnosis/causes/user-rules/validate.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
@@ -69,7 +69,7 @@ export const settingHandlers = defineHandlers('settings', {
   'simulate-policy': async (ports, { user, body }) => ok(await simulatePolicy(ports, user.tenant, body)),
   'replay-policy': async (ports, { user, body }) => ok(await replayPolicy(ports, user.tenant, body)),
   /** Replaces the whole document if `If-Match` is the current version. */
-  'put-setting': async ({ store, clock, settings }, request) => {
+  'put-setting': async ({ store, clock, settings, inventory }, request) => {
     const user = request.user;
     const { tenant } = user;
     const name = getSettingName(request);
@@ -134,7 +134,7 @@ export const settingHandlers = defineHandlers('settings', {
     });
     const warnings =
       name === 'rules' ? await listUnknownRunbooks(store, tenant, settingSchemas.rules.parse(document)) : [];
-    if (name === 'policy') warnings.push(...warnOfBroadApproval(settingSchemas.policy.parse(document)));
+    if (name === 'policy') warnings.push(...(await reviewPolicy({ store, inventory }, tenant, settingSchemas.policy.parse(document))));
     return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
   },
 });

@@ -114,7 +114,7 @@ test('an approver corrects the triage, edits the plan and schedules it across a 
   // The editor renders only the visible lines, so `fill` would not replace all of them.
   await policy.press('ControlOrMeta+a');
   await page.keyboard.insertText(draft.replace("'critical'", "'critcal'"));
-  await page.getByText('incident.severity is never "critcal"').first().waitFor();
+  await page.getByText('the severity is never "critcal"').first().waitFor();
   await policy.press('ControlOrMeta+a');
   await page.keyboard.insertText(draft);
   await page.getByText('Needs approval (ON_CALL_').first().waitFor();

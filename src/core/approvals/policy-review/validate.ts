@@ -3,6 +3,7 @@ import { Severity } from '../../../contracts/alerts/alert.ts';
 import { restoreActions } from '../../../contracts/aws/changes.ts';
 import { undoActionId } from '../../../contracts/changes/revert.ts';
 import { MendgateError } from '../../../contracts/common/errors.ts';
+import { truncateText } from '../../../contracts/common/text.ts';
 import type { Guardrails, WorkflowSettings } from '../../../contracts/config/settings.ts';
 import { ServiceFix } from '../../../contracts/probes/report.ts';
 import { Origin, Risk } from '../../../contracts/remediation/plan.ts';
@@ -13,6 +14,7 @@ import { actions } from '../../actions/registry.ts';
 import { repeatChange } from '../../actions/workloads/repeat-change.ts';
 import { probeCauses } from '../../diagnosis/causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
+import { type InventoryPorts, listConnectedClusters } from '../../platform/access/tenancy/clusters.ts';
 import { createPatternBudget } from '../../platform/common/patterns.ts';
 import type { Store } from '../../platform/ports/storage.ts';
 import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
@@ -44,11 +46,13 @@ const vocabularies: Readonly<Record<string, { values: readonly string[]; open?: 
 /** Explains why a field can never have a value, or returns undefined if it can. */
 export function findUnknownValue(field: string, value: string): string | undefined {
   const shown = value.slice(0, 60);
-  if (value.includes('*')) return `"${shown}" is compared literally; use ${field}.startsWith() or .matches()`;
+  // The console's form has the same words as labels, and does not show CEL.
+  const noun = field.split('.').at(-1);
+  if (value.includes('*')) return `"${shown}" is compared literally, so test what the ${noun} starts with instead`;
   const { values, open } = vocabularies[field] ?? {};
   if (values === undefined || values.includes(value) || open?.test(value)) return undefined;
-  if (values.length <= 5) return `${field} is never "${shown}" (use ${values.join(', ')})`;
-  return `${field} is never "${shown}" (the closest is "${sortByDistance(values, shown)[0]}")`;
+  if (values.length <= 5) return `the ${noun} is never "${shown}" (use ${values.join(', ')})`;
+  return `the ${noun} is never "${shown}" (the closest is "${sortByDistance(values, shown)[0]}")`;
 }
 
 function sortByDistance(values: readonly string[], text: string): string[] {
@@ -74,13 +78,17 @@ export function assertValidGuardrails({ disabledActions }: Guardrails): void {
   );
 }
 
+const readableFields = Object.entries(conditionVariables).flatMap(([name, types]) =>
+  Object.keys(types).map((field) => `${name}.${field}`),
+);
+
 function* checkCondition(source: string, countPatterns: (patterns: string[]) => void): Generator<string | undefined> {
   try {
     const { comparisons, patterns } = compileCondition(source);
     countPatterns(patterns);
     for (const { field, value } of comparisons) yield findUnknownValue(field, value);
   } catch (error) {
-    yield (error as Error).message;
+    yield `${(error as Error).message} (conditions can read ${readableFields.join(', ')})`;
   }
 }
 
@@ -103,10 +111,19 @@ function* findProblems(policy: Policy): Generator<string> {
 export function assertValidPolicy(policy: Policy): void {
   const [problem] = findProblems(policy);
   if (problem === undefined) return;
-  const fields = Object.entries(conditionVariables).flatMap(([name, types]) =>
-    Object.keys(types).map((field) => `${name}.${field}`),
-  );
-  throw new MendgateError('InvalidInput', problem, `Correct the policy. Conditions can read ${fields.join(', ')}.`);
+  throw new MendgateError('InvalidInput', problem, 'Correct the policy.');
+}
+
+/** Lists the likely mistakes in a valid policy. A cluster may be connected later, so an unknown one is no error. */
+export async function reviewPolicy(ports: InventoryPorts, tenant: string, policy: Policy): Promise<string[]> {
+  const connected = await listConnectedClusters(ports, tenant);
+  const unknown = [...policy.conditions, ...(policy.freezes ?? []), ...(policy.limits ?? [])]
+    .flatMap(({ when = 'true' }) => compileCondition(when).comparisons)
+    // A plan for an AWS resource has its location in place of a cluster, and one for a host has none.
+    .flatMap(({ field, value }) => (field === 'target.cluster' && !/^(?:AWS\b|$)/.test(value) ? value : []))
+    .filter((name) => !connected.some(({ id }) => id === name));
+  const names = truncateText([...new Set(unknown)].join(' or '), 200);
+  return [...warnOfBroadApproval(policy), ...(names === '' ? [] : [`No cluster named ${names} is connected.`])];
 }
 
 /** Warns if a policy approves plans whose action, cause, cluster and namespace none of its conditions can have named. */

@@ -14,7 +14,7 @@ import { Risk } from '../../../contracts/remediation/plan.ts';
 import { findAction } from '../../actions/registry.ts';
 import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
-import { assertValidPolicy, findUnknownValue, warnOfBroadApproval } from '../../approvals/policy-review/validate.ts';
+import { assertValidPolicy, findUnknownValue, reviewPolicy } from '../../approvals/policy-review/validate.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { Item, Store } from '../../platform/ports/storage.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';
@@ -93,7 +93,7 @@ function listAssumedPlans(given: SimulationRequest['plan'] = {}) {
  * @throws MendgateError `InvalidInput` for an invalid draft.
  */
 export async function replayPolicy(
-  { store, settings, clock }: Pick<Ports, 'store' | 'settings' | 'clock'>,
+  { store, settings, clock, inventory }: Pick<Ports, 'store' | 'settings' | 'clock' | 'inventory'>,
   tenant: string,
   { limit, cursor, ...edits }: ReplayRequest,
 ): Promise<ReplayPage> {
@@ -127,7 +127,7 @@ export async function replayPolicy(
     changes,
     starts,
     matched: [...matched],
-    warnings: warnOfBroadApproval(draft.policy),
+    warnings: await reviewPolicy({ store, inventory }, tenant, draft.policy),
     cursor: page.cursor ?? null,
   };
 }

@@ -49,7 +49,7 @@ test('a typo or an unreachable quorum is refused with the reason', async () => {
   const server = await start();
   const mistakes: [object, RegExp][] = [
     [only("plan.rsik == 'low'"), /conditions.0.when: .*rsik/],
-    [only("'hihg' != plan.risk"), /never "hihg"/],
+    [only("'hihg' != plan.risk"), /the risk is never "hihg"/],
     [only("plan.action in ['workload.restrat']"), /closest is "workload.restart"/],
     [only("plan.cause == 'oom'"), /never "oom"/],
     [only("plan.risk <= 'medium'"), /alphabetically/],
@@ -204,6 +204,9 @@ test('a preview applies a draft policy and draft autonomy together, and ignores 
     expect(await warn(when)).toContain('plans of every risk');
   expect(await warn("plan.risk == 'low'")).toContain('low risk plans');
   expect(await warn("plan.risk == 'low' && target.namespace == 'shop'")).toBe('');
+  expect(await warn("target.cluster in ['demo', 'prdo', 'AWS 111122223333 eu-west-1']")).toBe(
+    'No cluster named prdo is connected.',
+  );
 });
 
 test('a plan that a freeze holds does not run once its approver is removed', async () => {

@@ -8,7 +8,7 @@ import { iterateList } from '../../store/read.ts';
 import { schemas } from '../../store/schemas.ts';
 import { loadTenants } from './tenants.ts';
 
-type InventoryPorts = Pick<Ports, 'store' | 'inventory'>;
+export type InventoryPorts = Pick<Ports, 'store' | 'inventory'>;
 
 const findOwner = ({ primary, items }: Tenants, cluster: string): string =>
   items.find(({ clusters }) => clusters.includes(cluster))?.id ?? primary;
