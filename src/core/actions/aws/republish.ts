@@ -14,7 +14,7 @@ export interface Republication {
   fields: FieldDiff[];
   /** Returns the change that then publishes `$LATEST` and moves the alias, given the settings that were restored. */
   publish(settings: string[]): Extract<AwsChange, { alias: string }>;
-  /** The sentence for the approver. */
+  /** What the approver is told. */
   note: string;
 }
 
@@ -44,6 +44,6 @@ export function planRepublication(
       after: version.name,
       publish: { replaces: version.name, settings },
     }),
-    note: `Version ${version.name} is deleted, but its code is unchanged, so Mendgate restores its configuration, publishes that as a new version, and moves alias ${alias} to it.`,
+    note: `Version ${version.name} is deleted, but its code is unchanged, so Mendgate restores its configuration, publishes that as a new version, and moves alias ${alias} to it. When you next deploy this configuration, also change the function's description, because CloudFormation cannot publish the same version twice.`,
   };
 }
