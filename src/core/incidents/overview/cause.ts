@@ -44,7 +44,7 @@ export function describeCause(facts: OverviewFacts): Cause | undefined {
   }
   const evidence = facts.canQuote ? selectEvidence(finding, facts.reading?.text) : [];
   return {
-    why: explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
+    why: (facts.canQuote && joinStatements(finding)) || explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
     ...(finding.origin === 'llm' && { isFromLlm: true }),
     evidence: evidence.map((line) => toExhibit(line, finding, openedAt)),
     also: others
@@ -55,6 +55,17 @@ export function describeCause(facts: OverviewFacts): Cause | undefined {
 }
 
 type Cause = Pick<IncidentOverview, 'why' | 'isFromLlm' | 'evidence' | 'also'>;
+
+const maxStatementsLength = 600;
+
+/**
+ * Returns the facts by which a model leads from the cause to the symptom, because its title names the incident already.
+ * They can repeat what it has read in logs. Empty for the finding of a rule.
+ */
+function joinStatements({ evidence }: Finding): string {
+  const statements = evidence.flatMap(({ quotation, note }) => (quotation && note ? toSentence(note) : []));
+  return truncateText([...new Set(statements)].join(' '), maxStatementsLength);
+}
 
 /** Words a finding as one sentence: what fails and, if one is blamed, the change that it followed. */
 function explain({ object, cause, evidence, origin }: Finding, wording: Wording): string {
@@ -92,7 +103,7 @@ function selectEvidence({ evidence }: Finding, alreadyShown = ''): EvidenceLine[
 }
 
 function toExhibit(line: EvidenceLine, { object }: Finding, today: Instant): Exhibit {
-  const { ref, role, message, note, change, quotation } = line;
+  const { from, ref, role, message, note, change, quotation } = line;
   const withNote = (caption: string) => (note === undefined ? caption : `${caption} (${note})`);
   if (change !== undefined) {
     // Why has already said what a blamed change did.
@@ -107,7 +118,8 @@ function toExhibit(line: EvidenceLine, { object }: Finding, today: Instant): Exh
       lines: listDiffLines({ fields: change.fields.slice(0, maxDiffFields) }),
     };
   }
-  if (quotation && note) return { type: 'log', caption: note, lines: [excerpt(message)] };
+  // Why has already said what a model concluded from its quote.
+  if (quotation) return { type: 'log', caption: excerpt(`From ${from}`), lines: [excerpt(message)] };
   if (ref?.type === 'log') {
     const owner = `${ref.name}-`.startsWith(`${object.name}-`) ? object.name : ref.name;
     return { type: 'log', caption: withNote(`Log of ${owner}`), lines: [excerptLog(message)] };

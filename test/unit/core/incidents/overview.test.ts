@@ -464,3 +464,15 @@ test('the command that reverts a change to RBAC is the next step', () => {
     next: { text: `Ask the author. ${refusal}.` },
   });
 });
+
+test("a model's statements say why, and are not repeated as the title or a caption", () => {
+  const cite = (from: string, note: string) => ({ from, note, message: `a quote of ${from}`, quotation: {} });
+  const evidence = [cite('ConfigMap db', 'The pool has one connection'), cite('logs of api', 'Requests wait for it.')];
+  const diagnosis = { evidenceGaps: [], findings: [{ ...lambdaFinding, origin: 'llm', evidence }] };
+  expect(summarize(escalated({ diagnosis }))).toMatchObject({
+    title: 'api: Calls fail',
+    why: 'The pool has one connection. Requests wait for it.',
+    evidence: [{ caption: 'From ConfigMap db' }, { caption: 'From logs of api' }],
+  });
+  expect(summarize(escalated({ diagnosis }, { canQuote: false })).why).toBe('Calls fail.');
+});
