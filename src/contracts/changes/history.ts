@@ -1,3 +1,4 @@
+import { addPeriod } from '../common/text.ts';
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
@@ -65,7 +66,7 @@ export const describeGaps = (gaps: readonly HistoryGap[]): string[] =>
 export function summarizeGaps(gaps: readonly HistoryGap[]): string | undefined {
   const lines = describeGaps(gaps);
   const more = lines.length > maxNames ? [`And ${lines.length - maxNames} more`] : [];
-  return lines.length === 0 ? undefined : `${[...lines.slice(0, maxNames), ...more].join('. ')}.`;
+  return lines.length === 0 ? undefined : [...lines.slice(0, maxNames), ...more].map(addPeriod).join(' ');
 }
 
 /** A change in the store. `cluster` is the cluster's ID, or `aws:REGION`. */

@@ -1,5 +1,6 @@
 // Why a diagnosis without a finding is still not "healthy". Nothing is planned for these doubts.
 
+import { addPeriod } from '../../contracts/common/text.ts';
 import { toMillis } from '../../contracts/common/time.ts';
 import type { EvidenceGap } from '../../contracts/diagnosis/diagnosis.ts';
 import { buildUnexplainedGap, isFailedRead, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
@@ -77,7 +78,7 @@ export function listMissingSignals(
   const path = [...findDependencyPath(cluster, alerting.objects).values()].flatMap(({ object }) =>
     object && isWorkloadKind(object.kind) ? object : [],
   );
-  const databases = listDatabaseGaps(cluster, path).map(({ source, reason }) => `For ${source}, ${reason}.`);
+  const databases = listDatabaseGaps(cluster, path).map(({ source, reason }) => addPeriod(`For ${source}, ${reason}`));
   return [...new Set([...missing, ...databases])].slice(0, maxMissingSignals);
 }
 

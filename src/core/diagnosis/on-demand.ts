@@ -3,7 +3,7 @@
 import type { Alert } from '../../contracts/alerts/alert.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
-import { sanitizeLine } from '../../contracts/common/text.ts';
+import { addPeriod, sanitizeLine } from '../../contracts/common/text.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import { describeGap, parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import { toKubernetesResource } from '../alerts/load-balancers.ts';
@@ -100,7 +100,7 @@ export function assertAlertsLocated(
   const named = alerts.flatMap((alert) => getAlertResource(alert) ?? []).map(formatResource);
   if (result.findings.length > 0 || named.length === 0 || named.some((name) => !missing.has(name))) return;
   const names = [...missing].slice(0, 5).join(', ');
-  const gaps = result.evidenceGaps.slice(0, 2).map((gap) => ` Evidence gap: ${describeGap(gap)}.`);
+  const gaps = result.evidenceGaps.slice(0, 2).map((gap) => ` Evidence gap: ${addPeriod(describeGap(gap))}`);
   throw new MendgateError(
     'InvalidInput',
     sanitizeLine(`the alerts name nothing that was found in ${where}: ${names}`),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
-import { describeGaps } from '../../../src/contracts/changes/history.ts';
+import { describeGaps, summarizeGaps } from '../../../src/contracts/changes/history.ts';
 import { buildChangeReport, toChangeView } from '../../../src/contracts/changes/report.ts';
 import { describeDiff, summarizeChange, summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
 
@@ -33,6 +33,10 @@ test('gaps with the same period and reason share a line', () => {
     'Role, Service, Job and 1 more in a, b, 2026-03-01 12:00 to 12:01 UTC: the read took too long',
     'All kinds, 2026-03-01 12:00 to 12:01 UTC: recording had not begun',
   ]);
+});
+
+test('a gap whose reason has a hint ends in one period', () => {
+  expect(summarizeGaps([{ from: at, to: at, reason: 'access was denied. Grant it.' }])).toMatch(/Grant it\.$/);
 });
 
 test.each([80, 5000])('shows the part of two values of %i characters that differs', (length) => {

@@ -21,9 +21,10 @@ const maxFailedTasks = 3;
 /** A deployment that a plan has started is at most this much older than its verification. */
 const deploymentSeconds = 60;
 
+/** Returns a clause for a longer message. The reason of a gap can end with a hint, which is a sentence. */
 function describeGap({ aws }: ClusterStateRecord): string | undefined {
   const [gap] = aws?.gaps ?? [];
-  return gap && `${gap.source}: ${gap.reason}`;
+  return gap && `${gap.source}: ${gap.reason.replace(/\.$/, '')}`;
 }
 
 /** Requires that the rule still detects the same problem, and that the action would still be safe. */

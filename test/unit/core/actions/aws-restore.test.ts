@@ -280,3 +280,13 @@ test.for([
   const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState: async () => toRecord(resource) };
   expect(await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext)).toMatchObject({ is });
 });
+
+test('quotes an evidence gap without its period, which verification adds', async () => {
+  const plan = toPlan(undo(lambda(), { timeout: 30 }, { timeout: 1 }));
+  const record = toRecord(lambda());
+  const gaps = [{ source: 'metrics', reason: 'access denied. Update the policy.' }];
+  const readAwsState = async () => ({ ...record, aws: { ...record.aws, resources: [], gaps } });
+  const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState };
+  const { message } = await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext);
+  expect(message).toMatch(/Update the policy$/);
+});

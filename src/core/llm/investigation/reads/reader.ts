@@ -1,3 +1,4 @@
+import { addPeriod } from '../../../../contracts/common/text.ts';
 import pLimit from 'p-limit';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../../contracts/config/settings.ts';
@@ -210,4 +211,4 @@ export const toNotice = (from: string, text: string): ToolResult => ({ type: 'no
 
 /** Explains a result that has no data. */
 export const toFailure = (from: string, result: QueryResult): ToolResult =>
-  toNotice(from, result.is === 'unknown' ? `Could not be read: ${result.reason}.` : 'Not available.');
+  toNotice(from, result.is === 'unknown' ? addPeriod(`Could not be read: ${result.reason}`) : 'Not available.');
