@@ -52,20 +52,23 @@ function formatNames(names: readonly string[]): string {
 }
 
 /**
- * Describes gaps in lines such as `Role in shop, 2026-03-01 09:00 to 09:30 UTC: the read took too long`. One failed read
- * leaves a gap for each kind and namespace, so those with the same period and reason share a line.
+ * Describes gaps in lines such as `The history of Role in shop has a gap from 2026-03-01 09:00 to 09:30 UTC, because the
+ * read took too long`. One failed read leaves a gap for each kind and namespace, so those with the same period and
+ * reason share a line.
  */
 export const describeGaps = (gaps: readonly HistoryGap[]): string[] =>
-  [...Map.groupBy(gaps, (gap) => `${formatPeriod(gap)}: ${gap.reason}`)].map(([detail, group]) => {
-    const kinds = formatNames(group.map(({ kind = 'All kinds', name }) => (name ? `${kind} ${name}` : kind)));
+  [...Map.groupBy(gaps, (gap) => `${formatPeriod(gap)}, because ${gap.reason}`)].map(([detail, group]) => {
+    const kinds = group.flatMap(({ kind, name }) => (kind && name ? `${kind} ${name}` : (kind ?? [])));
     const namespaces = group.flatMap(({ namespace }) => namespace || []);
-    return `${kinds}${namespaces.length === group.length ? ` in ${formatNames(namespaces)}` : ''}, ${detail}`;
+    // A gap without a kind or a namespace is in all of them.
+    const limit = (word: string, names: string[]) => (names.length === group.length ? ` ${word} ${formatNames(names)}` : '');
+    return `The history${limit('of', kinds)}${limit('in', namespaces)} has a gap from ${detail}`;
   });
 
 /** Describes the first few gaps in sentences. Returns undefined if there are none. */
 export function summarizeGaps(gaps: readonly HistoryGap[]): string | undefined {
   const lines = describeGaps(gaps);
-  const more = lines.length > maxNames ? [`And ${lines.length - maxNames} more`] : [];
+  const more = lines.length > maxNames ? [`It has ${lines.length - maxNames} more`] : [];
   return lines.length === 0 ? undefined : [...lines.slice(0, maxNames), ...more].map(addPeriod).join(' ');
 }
 

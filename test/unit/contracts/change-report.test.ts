@@ -30,8 +30,8 @@ test('gaps with the same period and reason share a line', () => {
     ['a', 'b'].map((namespace) => ({ ...gap, kind, namespace })),
   );
   expect(describeGaps([...gaps, { ...gap, reason: 'recording had not begun' }])).toEqual([
-    'Role, Service, Job and 1 more in a, b, 2026-03-01 12:00 to 12:01 UTC: the read took too long',
-    'All kinds, 2026-03-01 12:00 to 12:01 UTC: recording had not begun',
+    'The history of Role, Service, Job and 1 more in a, b has a gap from 2026-03-01 12:00 to 12:01 UTC, because the read took too long',
+    'The history has a gap from 2026-03-01 12:00 to 12:01 UTC, because recording had not begun',
   ]);
 });
 
