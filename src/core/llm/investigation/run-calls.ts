@@ -6,11 +6,12 @@ import type { ToolUse } from '../../../contracts/llm/call.ts';
 import type { ConversationEntry } from '../../../contracts/llm/conversation.ts';
 import type { AgentStep, Observation } from '../../../contracts/llm/investigation.ts';
 import { compareStrings } from '../../evidence/state/cluster-state.ts';
-import { redactJson, redactText } from '../../platform/common/redaction.ts';
+import { redactText } from '../../platform/common/redaction.ts';
 import { checkReply, type TextChecks } from '../commands.ts';
 import { parseModelJson } from '../structured-output.ts';
 import { type EntryOf, listObservations, listSteps } from './conversation.ts';
 import { answerTool, maxParallelCalls, toToolSpec } from './protocol.ts';
+import { redactInput } from './reads/inputs.ts';
 import type { AgentTool } from './tool.ts';
 
 /** What the `answer` tool accepts. Its `reason`, if it has one, is shown as the reason of the step. */
@@ -120,8 +121,8 @@ const refuse = ({ name }: ToolUse, text: string): CallResult => ({
 });
 
 function readInput(tool: Omit<AgentTool, 'run'>, call: ToolUse): unknown {
-  const input = redactJson(parseModelJson(call.input));
-  return toToolSpec(tool).isWrapped ? ((input as { input?: unknown } | undefined)?.input ?? input) : input;
+  const json = parseModelJson(call.input);
+  return redactInput(toToolSpec(tool).isWrapped ? ((json as { input?: unknown } | undefined)?.input ?? json) : json);
 }
 
 /**
