@@ -1,46 +1,22 @@
 import type { ReactNode } from 'react';
-import { dayNames, Freeze, formatPeriod } from '../../src/contracts/remediation/policy.ts';
-import { type Field, type FormValues, splitChoices } from '../components/form-dialog.tsx';
+import { WeeklyWindow } from '../../src/contracts/common/time.ts';
+import { formatWeekly, parseWeekly } from '../../src/contracts/common/weekly.ts';
+import { describeFreezeTimes, Freeze } from '../../src/contracts/remediation/policy.ts';
+import type { Field, FormValues } from '../components/form-dialog.tsx';
+import { weeklyField } from '../components/weekly-field.ts';
 import type { SettingForm } from '../settings/setting-form.tsx';
 import { SettingList } from '../settings/setting-list.tsx';
 import { describeCondition } from '../view-models/conditions.ts';
 import { conditionField } from './condition-field.tsx';
 
-const repeats = [
-  { value: 'once', label: 'Once' },
-  { value: 'weekly', label: 'Every week' },
-];
 const effects = [
   { value: 'false', label: 'No plan starts', description: 'Approved plans wait. Rollbacks still run.' },
   { value: 'true', label: 'Only approved plans start', description: 'Nothing is auto-approved.' },
 ];
 
-const validateTime = (text: string) => (/^\d\d:\d\d$/.test(text.trim()) ? undefined : 'Write it like 20:00.');
-
-/** A time input cannot hold 24:00, which is a valid end. */
-const listWeeklyFields = (weekly: Freeze['weekly']): Field[] => [
-  {
-    name: 'days',
-    label: 'Starts on',
-    initial: weekly?.days.join(),
-    required: true,
-    multiple: true,
-    choices: dayNames.map((label, day) => ({ value: String(day), label })),
-  },
-  { name: 'from', label: 'Start time', initial: weekly?.from ?? '00:00', required: true, validate: validateTime },
-  {
-    name: 'to',
-    label: 'End time',
-    description: 'If it is not after the start time, it is on the next day.',
-    initial: weekly?.to ?? '24:00',
-    required: true,
-    validate: validateTime,
-  },
-];
-
 function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
-  const repeat = current?.weekly ? 'weekly' : 'once';
-  const isWeekly = (edits.repeat ?? repeat) === 'weekly';
+  const weekly = weeklyField(current?.weekly, 'the time zone below');
+  const isWeekly = Boolean((edits.weekly ?? weekly.initial)?.trim());
   const bound = {
     type: 'datetime-local',
     required: !isWeekly,
@@ -48,8 +24,7 @@ function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
   } as const;
   return [
     { name: 'name', label: 'Name', initial: current?.name, required: true },
-    { name: 'repeat', label: 'Repeats', initial: repeat, choices: repeats },
-    ...(isWeekly ? listWeeklyFields(current?.weekly) : []),
+    weekly,
     { ...bound, name: 'start', label: 'From', initial: current?.start },
     {
       ...bound,
@@ -70,15 +45,13 @@ function listFields(current: Freeze | undefined, edits: FormValues): Field[] {
   ];
 }
 
-const toWeekly = ({ days, from = '', to = '' }: FormValues) => ({ days: splitChoices(days).map(Number), from, to });
-
 const toFreeze = ({ name = '', timeZone = '', start, end, when, ...values }: FormValues): Freeze => ({
   name,
   timeZone,
   start,
   end,
   when,
-  ...(values.repeat === 'weekly' && { weekly: toWeekly(values) }),
+  weekly: parseWeekly(values.weekly ?? ''),
   ...(values.allowApproved === 'true' && { allowApproved: true }),
 });
 
@@ -93,7 +66,7 @@ export const Freezes = (form: SettingForm<'policy'>): ReactNode => (
     getName={({ name }) => name}
     columns={{
       Name: ({ name }) => name,
-      Period: formatPeriod,
+      Period: describeFreezeTimes,
       Effect: ({ allowApproved }) => effects[allowApproved ? 1 : 0]?.label,
       When: ({ when }) => describeCondition(when),
     }}
@@ -103,8 +76,6 @@ export const Freezes = (form: SettingForm<'policy'>): ReactNode => (
   />
 );
 
-const formatWindow = (weekly: Freeze['weekly']) => formatPeriod({ weekly, timeZone: 'UTC' });
-
 /** Edits the periods in which plans may start. */
 export const Windows = (form: SettingForm<'workflow'>): ReactNode => (
   <SettingList
@@ -113,10 +84,10 @@ export const Windows = (form: SettingForm<'workflow'>): ReactNode => (
     description="If there are any, an approved or auto-approved plan waits for the next one. Times are in UTC."
     noun="window"
     items={form.document.windows}
-    getName={formatWindow}
-    columns={{ Period: formatWindow }}
-    listFields={listWeeklyFields}
-    toItem={toWeekly}
+    getName={(weekly) => formatWeekly(weekly)}
+    columns={{ Period: (weekly) => formatWeekly(weekly) }}
+    listFields={(weekly) => [{ ...weeklyField(weekly), required: true }]}
+    toItem={({ weekly = '' }) => WeeklyWindow.parse(parseWeekly(weekly))}
     toChanges={(windows) => ({ windows })}
   />
 );

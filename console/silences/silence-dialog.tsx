@@ -1,13 +1,15 @@
 import { useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import type { Alert } from '../../src/contracts/alerts/alert.ts';
-import { parseMatcher, parseWeekly } from '../../src/contracts/alerts/suppression.ts';
+import { parseMatcher } from '../../src/contracts/alerts/suppression.ts';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import { maxSilenceSeconds } from '../../src/contracts/api/lifecycle.ts';
+import { parseWeekly } from '../../src/contracts/common/weekly.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';
 import { type Field, FormDialog, type FormValues } from '../components/form-dialog.tsx';
+import { weeklyField } from '../components/weekly-field.ts';
 import { toDisplayLine } from '../view-models/text.ts';
 
 const maxHours = maxSilenceSeconds / 3600;
@@ -42,12 +44,7 @@ function listFields(alerts: readonly Alert[], edits: FormValues): Field[] {
       description: 'Alerts that still open incidents, such as severity=critical.',
       validate: (text) => (parseLines(text) ? undefined : 'Write one NAME=VALUE pair.'),
     },
-    {
-      name: 'weekly',
-      label: 'Repeat weekly',
-      description: 'For a maintenance window, its days and times in UTC, such as Sat,Sun 22:00-04:00.',
-      validate: (text) => (parseWeekly(text) ? undefined : 'Write days and times, such as Sat,Sun 22:00-04:00.'),
-    },
+    weeklyField(),
     {
       name: 'hours',
       label: 'Duration in hours',

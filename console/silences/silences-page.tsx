@@ -8,10 +8,10 @@ import { useInfiniteQuery, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import {
   formatSelection,
-  formatWeekly,
   type Silence,
   type SuppressedAlert,
 } from '../../src/contracts/alerts/suppression.ts';
+import { formatWeekly } from '../../src/contracts/common/weekly.ts';
 import { api } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';

@@ -1,5 +1,6 @@
 import { Option } from 'commander';
-import { formatSelection, formatWeekly, parseMatcher, parseWeekly } from '../../contracts/alerts/suppression.ts';
+import { formatSelection, parseMatcher } from '../../contracts/alerts/suppression.ts';
+import { formatWeekly, parseWeekly } from '../../contracts/common/weekly.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';

@@ -105,16 +105,3 @@ export function parseMatcher(pairs: readonly string[]): AlertMatcher | undefined
 /** Formats the alerts that a silence selects. */
 export const formatSelection = ({ match, except = [] }: Silence): string =>
   [match, ...except].map(formatMatcher).join(', except ');
-
-const dayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
-
-/** Formats weekly times, as in `Sat,Sun 22:00-04:00 UTC`. */
-export const formatWeekly = ({ days, from, to }: z.infer<typeof WeeklyWindow>): string =>
-  `${days.map((day) => dayNames[day]).join()} ${from}-${to} UTC`;
-
-/** Parses the output of {@link formatWeekly}, with or without `UTC`. Returns undefined for any other text. */
-export function parseWeekly(text: string): z.infer<typeof WeeklyWindow> | undefined {
-  const [, names = '', from, to] = /^([a-z, ]+) (\d\d:\d\d)-(\d\d:\d\d)(?: UTC)?$/i.exec(text.trim()) ?? [];
-  const findDay = (name: string) => dayNames.findIndex((day) => day.toLowerCase() === name.trim().toLowerCase());
-  return WeeklyWindow.safeParse({ days: names.split(',').map(findDay), from, to }).data;
-}

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
 import { Instant, WeeklyWindow } from '../common/time.ts';
 import { isTimeZone } from '../common/time-zone.ts';
+import { formatWeekly } from '../common/weekly.ts';
 import { Risk } from './plan.ts';
 
 /**
@@ -53,18 +54,10 @@ export const Freeze = z
   .refine(({ start, end }) => !start || !end || start < end, { path: ['end'], error: 'must be after start' });
 export type Freeze = z.infer<typeof Freeze>;
 
-/** The names of the days of a weekly window, by number. */
-export const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
-
-/** Formats the period of a freeze or a maintenance window, for example `Mon, Tue 20:00 to 07:00, UTC`. */
-export function formatPeriod({ start, end, weekly, timeZone }: Omit<Freeze, 'name'>): string {
-  const days = weekly?.days.map((day) => dayNames[day]?.slice(0, 3)).join(', ');
-  const parts = [
-    weekly && `${days} ${weekly.from} to ${weekly.to}`,
-    start && `from ${start.replace('T', ' ')}`,
-    end && `until ${end.replace('T', ' ')}`,
-  ];
-  return `${parts.filter(Boolean).join(' ')}, ${timeZone}`;
+/** Says when a freeze applies, for example `until 2027-01-04 00:00 every Mon,Tue 20:00-07:00 UTC`. */
+export function describeFreezeTimes({ start, end, weekly, timeZone }: Freeze): string {
+  const bounds = [start && `from ${start.replace('T', ' ')}`, end && `until ${end.replace('T', ' ')}`];
+  return [...bounds.filter(Boolean), weekly ? `every ${formatWeekly(weekly, timeZone)}` : timeZone].join(' ');
 }
 
 /** Bounds the size of each matching plan, or how many of them start. No approval overrides it. */

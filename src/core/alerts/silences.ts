@@ -1,6 +1,5 @@
 import {
   formatSelection,
-  formatWeekly,
   type Silence,
   type SuppressionSettings,
 } from '../../contracts/alerts/suppression.ts';
@@ -9,6 +8,7 @@ import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
 import { addSeconds, type Instant, parseInstant, toInstant } from '../../contracts/common/time.ts';
+import { formatWeekly } from '../../contracts/common/weekly.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';

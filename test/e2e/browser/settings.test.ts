@@ -69,8 +69,7 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   expect(await read('autonomy')).toEqual({ ...autonomy, minSuccesses: 3, overrides });
 
   await click('Add freeze');
-  await page.getByRole('radio', { name: 'Every week' }).check();
-  for (const name of ['Sunday', 'Saturday']) await page.getByRole('checkbox', { name }).check();
+  await fill('Repeat weekly', 'Sun,Sat 00:00-24:00');
   await fill('Name', 'Weekend');
   await fill('Time zone', 'Europe/Berlin');
   await fill('Until', '2099-01-01T00:00');
@@ -79,7 +78,7 @@ test('forms change only their part of a setting, and neither they nor JSON overw
   await fill('From', '');
   await see('Effect on past incidents');
   await submitDialog(page, 'Add freeze');
-  await see('Sun, Sat 00:00 to 24:00 until 2099-01-01 00:00, Europe/Berlin');
+  await see('until 2099-01-01 00:00 every Sun,Sat 00:00-24:00 Europe/Berlin');
   const weekly = { days: [0, 6], from: '00:00', to: '24:00' };
   const freezes = [{ name: 'Weekend', timeZone: 'Europe/Berlin', end: '2099-01-01T00:00', weekly }];
   expect(await read('policy')).toEqual({ ...policy, freezes });
