@@ -12,7 +12,7 @@ import {
 } from '../execution/verification/recheck.ts';
 import { createCheckContext } from '../execution/verification/registry.ts';
 import { observeRecovery } from '../execution/verification/run-check.ts';
-import { getWatchInterval, hasProblemAgain, hasSymptomAgain } from '../execution/verification/watch.ts';
+import { getWatchInterval, hasProblemAgain, hasSymptomAgain, settleSeconds } from '../execution/verification/watch.ts';
 import { addOtherFault } from '../incidents/other-faults.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
@@ -29,8 +29,6 @@ const id = 'recheck-recovery';
 type Output = { verdict: 'continue' | 'failed' | 'done'; waitSeconds: number };
 const done: Output = { verdict: 'done', waitSeconds: 1 };
 
-/** After an undo or a rollback, this leaves time for pods to be replaced and to fail, and for a metric to show it. */
-const settleSeconds = 120;
 /** A metric's window shows a recovery within this time. Later readings would cost queries and show nothing new. */
 const metricLagSeconds = 300;
 

@@ -2,6 +2,7 @@ import { secondsBetween } from '../../contracts/common/time.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { ApprovalRequest, PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
+import { settleSeconds } from '../execution/verification/watch.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { draftRevision } from '../incidents/proposals/edit.ts';
 import { getRunbookRef } from '../incidents/proposals/open-remediation.ts';
@@ -22,9 +23,6 @@ import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox
 import { loadItem } from '../platform/store/read.ts';
 import { createItem, schemas, updateItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
-
-/** For this long after a rollback, the restored pods may not show the original problem yet. */
-const settleSeconds = 120;
 
 /**
  * Creates a new plan from the current state after a fix failed or was rejected, the preconditions changed or a user

@@ -14,6 +14,8 @@ import { createSymptomReader } from './symptoms/evidence.ts';
 import { observeSymptoms } from './symptoms/observe.ts';
 import type { CheckContext } from './verifier.ts';
 
+/** After an undo or a rollback, this leaves time for pods to be replaced and to fail, and for a metric to show it. */
+export const settleSeconds = 120;
 const defaultWatchSeconds = 1800;
 /** A problem that returns usually does so soon. The interval grows with the elapsed time, which makes about 10 checks. */
 const intervalSeconds = { min: 30, max: 300 };

@@ -17,7 +17,7 @@ import type { Origin, Transition } from '../transitions.ts';
 import { compareAnswers, hashFinding } from './answer.ts';
 
 /** A finding can be absent between two crashes, and an alert resolves some minutes after its cause has ended. */
-const settleSeconds = 300;
+const minDifferenceSeconds = 300;
 
 /** What one check found. */
 interface Check {
@@ -47,7 +47,7 @@ export async function concludeCheck(
       change: updateObservations(incident, check),
     };
   const next = { ...state, lastAt: origin.at, differsSince: state.differsSince ?? origin.at };
-  const settledAt = addSeconds(next.differsSince, settleSeconds);
+  const settledAt = addSeconds(next.differsSince, minDifferenceSeconds);
   if (origin.at < settledAt && check.answer.findings.every((hash) => state.knownFindings.includes(hash)))
     return { next: { ...next, nextAt: next.nextAt && [next.nextAt, settledAt].sort()[0] } };
 
