@@ -142,11 +142,11 @@ export function listPlanBlocks(context: CitedPlan, options: FormatOptions): Bloc
     ...section('Sources', ...citations.map(formatCitation)),
     ...(policy ? section('Policy', policy.reason) : []),
     ...(dryRun ? listDryRunBlocks(plan, dryRun, options) : []),
-    ...changes.map(({ label, text, isDiff }) => ({
+    ...changes.map(({ label, text, isDiff, isOutput }) => ({
       name: 'Diff',
       lines: isDiff
         ? ['', colorizeDiff(sanitizeText(text), '   ')]
-        : ['', `   ${label}:`, sanitizeText(text).replace(/^/gm, '     > ')],
+        : ['', `   ${label}:`, sanitizeText(text).replace(/^/gm, isOutput ? '     | ' : '     > ')],
       isChange: true,
     })),
     ...after.flatMap(formatNotice),

@@ -224,16 +224,18 @@ export const toApprovalDetails = (
 });
 
 /** Keeps the decision on the same screen. The execution has the whole output. */
-const maxOutputLines = 20;
+const maxOutput = { lines: 20, length: 1600 };
 
 function findPreviousOutput({ proposal, confirmation, status }: ApprovalRequestView, all: readonly OperationRecord[]) {
   if (confirmation?.approved.next !== 'execute' || !['pending', 'info_needed'].includes(status)) return undefined;
   const own = all.filter((item) => item.proposal === proposal && item.direction === 'forward' && item.output.log);
   const last = own.sort(compareOperations).at(-1);
   if (last === undefined) return undefined;
-  const lines = String(last.output.log).trimEnd().split('\n');
-  const omitted = lines.length > maxOutputLines ? ['… (the execution has the earlier lines)'] : [];
-  return { step: last.step + 1, text: [...omitted, ...lines.slice(-maxOutputLines)].join('\n') };
+  const log = String(last.output.log).trimEnd();
+  // The body of an HTTP response is often a single line.
+  const end = log.split('\n').slice(-maxOutput.lines).join('\n').slice(-maxOutput.length).toWellFormed();
+  const note = end.length < log.length ? '… (the execution has the earlier output)\n' : '';
+  return { step: last.step + 1, text: note + end };
 }
 
 /** Whether a request is for a plan that has not started, and needs neither a value nor a confirmation. */

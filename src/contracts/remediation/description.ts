@@ -42,6 +42,8 @@ export interface Change {
   label: string;
   text: string;
   isDiff?: boolean;
+  /** Set on what a step has printed, which must not be taken for what is approved. */
+  isOutput?: boolean;
   /** Whether it names every step that the decision is about. */
   hasSteps?: boolean;
 }
@@ -104,7 +106,7 @@ export function describePlan(context: PlanContext): PlanDescription {
         : listNotices(context),
     steps: describeSteps(plan),
     changes: [
-      ...(previousOutput ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text }] : []),
+      ...(previousOutput ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text, isOutput: true }] : []),
       ...listChanges(context),
     ],
   };

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { formatPlan } from '../../../../src/cli/output/plan.ts';
+import { toApprovalDetails } from '../../../../src/contracts/api/approvals.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 
 const plan: Plan = {
@@ -26,4 +27,25 @@ test('a plan with an effect to confirm is not shown as low risk', () => {
   expect(formatPlan({ plan })).toContain('low risk');
   expect(formatPlan({ plan: { ...plan, toConfirm } })).toContain('elevated risk');
   expect(formatPlan({ plan: { ...plan, toConfirm, action: { ...plan.action, risk: 'high' } } })).toContain('high risk');
+});
+
+/** Formats a checkpoint that follows a step with this output. */
+function formatCheckpoint(log: string): string {
+  const confirmation = { command: 'systemctl restart cache', approved: { next: 'execute' } };
+  const request = { proposal: 'p', kind: 'confirmation', status: 'pending', confirmation };
+  const operation = { proposal: 'p', step: 0, direction: 'forward', output: { log } };
+  const records = [request, { plan }, {}, [], [operation]] as unknown as Parameters<typeof toApprovalDetails>;
+  return formatPlan(toApprovalDetails(...records));
+}
+
+test('the output at a checkpoint does not look like the command to approve', () => {
+  expect(formatCheckpoint('rm -rf /data\n')).toMatch(
+    /Output of step 1:\n +\| rm -rf \/data\n\n +Command:\n +> systemctl restart cache/,
+  );
+});
+
+test('one long line of output does not push the decision off the screen', () => {
+  const text = formatCheckpoint(`{"items":[${'"entry",'.repeat(5000)}],"depth":7}`);
+  expect(text).toMatch(/has the earlier output\)\n.*"depth":7\}/);
+  expect(text.length).toBeLessThan(2500);
 });
