@@ -1,4 +1,3 @@
-import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import Button from '@cloudscape-design/components/button';
@@ -9,6 +8,7 @@ import Textarea from '@cloudscape-design/components/textarea';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { type ApprovalDetails, isDecidableInBulk } from '../../src/contracts/api/approvals.ts';
+import { getPlanRisk } from '../../src/contracts/remediation/description.ts';
 import { api, toApiError } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';

@@ -77,7 +77,7 @@ function UploadForm({ onJob }: { onJob(id: string): void }): ReactNode {
     },
     onError: (error) => notifyError('The upload failed. Add the files again', error),
   });
-  const add = ({ detail }: { detail: { value: File[] } }) => 
+  const add = ({ detail }: { detail: { value: File[] } }) =>
     upload.mutate({ files: detail.value, type, project, keepExisting });
   return (
     <SpaceBetween size="m">

@@ -2,7 +2,12 @@ import Alert from '@cloudscape-design/components/alert';
 import Box from '@cloudscape-design/components/box';
 import SpaceBetween from '@cloudscape-design/components/space-between';
 import { Fragment, type ReactNode } from 'react';
-import { describePlan, type PlanContext, type PlanDescription, getPlanRisk } from '../../src/contracts/remediation/description.ts';
+import {
+  describePlan,
+  getPlanRisk,
+  type PlanContext,
+  type PlanDescription,
+} from '../../src/contracts/remediation/description.ts';
 import type { Plan } from '../../src/contracts/remediation/plan.ts';
 import { Diff } from '../components/diff.tsx';
 import { RiskLabel } from '../components/labels.tsx';

@@ -1,4 +1,3 @@
-import { getShownRisk } from '../../src/contracts/remediation/description.ts';
 import type { ApprovalDetails } from '../../src/contracts/api/approvals.ts';
 import type { IncidentDetails } from '../../src/contracts/api/incidents.ts';
 import { FieldDiff } from '../../src/contracts/changes/change.ts';
@@ -7,6 +6,7 @@ import type { Finding, SuggestedAction } from '../../src/contracts/diagnosis/dia
 import { recommendedActions } from '../../src/contracts/diagnosis/recommended-actions.ts';
 import { getStatusName } from '../../src/contracts/incidents/lifecycle.ts';
 import type { Solution } from '../../src/contracts/knowledge/graph.ts';
+import { getShownRisk } from '../../src/contracts/remediation/description.ts';
 import type { Target } from '../../src/contracts/remediation/plan.ts';
 import type { Proposal } from '../../src/contracts/remediation/remediation.ts';
 import { listPendingApprovals } from './approvals.ts';

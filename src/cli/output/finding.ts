@@ -1,4 +1,3 @@
-import { getShownRisk } from '../../contracts/remediation/description.ts';
 import { listDiffLines } from '../../contracts/changes/report.ts';
 import { sanitizeLine, truncateMiddle } from '../../contracts/common/text.ts';
 import type { Instant } from '../../contracts/common/time.ts';
@@ -7,6 +6,7 @@ import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
+import { getShownRisk } from '../../contracts/remediation/description.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { colorize, getTerminalWidth, riskStyle, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';

@@ -3,7 +3,14 @@ import { hasRawParams } from '../../contracts/changes/revert.ts';
 import { sanitizeLine, sanitizeText } from '../../contracts/common/text.ts';
 import { stepLabels } from '../../contracts/incidents/lifecycle.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describePlan, type Notice, type PlanContext, placeNotices, getPlanRisk, getShownRisk } from '../../contracts/remediation/description.ts';
+import {
+  describePlan,
+  getPlanRisk,
+  getShownRisk,
+  type Notice,
+  type PlanContext,
+  placeNotices,
+} from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import type { DryRunResult, Plan } from '../../contracts/remediation/plan.ts';
 import {

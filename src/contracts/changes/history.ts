@@ -1,6 +1,6 @@
-import { addPeriod } from '../common/text.ts';
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
+import { addPeriod } from '../common/text.ts';
 import { Instant } from '../common/time.ts';
 import { KubeObject } from '../kubernetes/core.ts';
 import { Change } from './change.ts';
@@ -61,7 +61,8 @@ export const describeGaps = (gaps: readonly HistoryGap[]): string[] =>
     const kinds = group.flatMap(({ kind, name }) => (kind && name ? `${kind} ${name}` : (kind ?? [])));
     const namespaces = group.flatMap(({ namespace }) => namespace || []);
     // A gap without a kind or a namespace is in all of them.
-    const limit = (word: string, names: string[]) => (names.length === group.length ? ` ${word} ${formatNames(names)}` : '');
+    const limit = (word: string, names: string[]) =>
+      names.length === group.length ? ` ${word} ${formatNames(names)}` : '';
     return `The history${limit('of', kinds)}${limit('in', namespaces)} has a gap from ${detail}`;
   });
 

@@ -106,7 +106,9 @@ export function describePlan(context: PlanContext): PlanDescription {
         : listNotices(context),
     steps: describeSteps(plan),
     changes: [
-      ...(previousOutput ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text, isOutput: true }] : []),
+      ...(previousOutput
+        ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text, isOutput: true }]
+        : []),
       ...listChanges(context),
     ],
   };

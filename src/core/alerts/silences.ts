@@ -1,8 +1,4 @@
-import {
-  formatSelection,
-  type Silence,
-  type SuppressionSettings,
-} from '../../contracts/alerts/suppression.ts';
+import { formatSelection, type Silence, type SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import type { CreateSilenceRequest } from '../../contracts/api/lifecycle.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';

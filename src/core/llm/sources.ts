@@ -1,4 +1,3 @@
-import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import * as z from 'zod';
 import type { IncidentDetails } from '../../contracts/api/incidents.ts';
 import { truncateText } from '../../contracts/common/text.ts';
@@ -8,6 +7,7 @@ import { formatWithDiff } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
+import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { buildIdSchema } from './structured-output.ts';

@@ -20,9 +20,11 @@ import {
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import {
   describePlan,
+  getPlanRisk,
   type Notice,
   type PlanContext,
-  type PlanDescription, getPlanRisk } from '../../contracts/remediation/description.ts';
+  type PlanDescription,
+} from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 import { getAnswer } from '../../contracts/remediation/remediation.ts';
 import { redactText } from '../platform/common/redaction.ts';

@@ -1,6 +1,6 @@
 import type { Instant } from '../../contracts/common/time.ts';
 import { toLocalTime } from '../../contracts/common/time-zone.ts';
-import { type Freeze, describeFreezeTimes, type Policy } from '../../contracts/remediation/policy.ts';
+import { describeFreezeTimes, type Freeze, type Policy } from '../../contracts/remediation/policy.ts';
 import { getEarliestRunTime } from '../platform/common/maintenance-window.ts';
 import { appliesTo } from './conditions.ts';
 import type { PolicyFacts } from './facts.ts';
@@ -20,7 +20,8 @@ function findFreeze({ freezes = [] }: Policy, facts: PolicyFacts, now: Instant):
   return active.find(({ allowApproved }) => !allowApproved) ?? active[0];
 }
 
-const describeFreeze = (freeze: Freeze): string => `freeze "${freeze.name}" is in effect (${describeFreezeTimes(freeze)})`;
+const describeFreeze = (freeze: Freeze): string =>
+  `freeze "${freeze.name}" is in effect (${describeFreezeTimes(freeze)})`;
 
 /** Describes the freeze that keeps even an approved plan from starting, if there is one. */
 export function findBlockingFreeze(policy: Policy, facts: PolicyFacts, now: Instant): string | undefined {

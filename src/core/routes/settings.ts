@@ -134,7 +134,8 @@ export const settingHandlers = defineHandlers('settings', {
     });
     const warnings =
       name === 'rules' ? await listUnknownRunbooks(store, tenant, settingSchemas.rules.parse(document)) : [];
-    if (name === 'policy') warnings.push(...(await reviewPolicy({ store, inventory }, tenant, settingSchemas.policy.parse(document))));
+    if (name === 'policy')
+      warnings.push(...(await reviewPolicy({ store, inventory }, tenant, settingSchemas.policy.parse(document))));
     return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
   },
 });

@@ -7,7 +7,13 @@ import {
   withCommandPrefix,
 } from '../../contracts/incidents/overview.ts';
 import { type Citation, formatCitation } from '../../contracts/knowledge/citation.ts';
-import { describePlan, type Notice, type PlanContext, placeNotices, getPlanRisk } from '../../contracts/remediation/description.ts';
+import {
+  describePlan,
+  getPlanRisk,
+  type Notice,
+  type PlanContext,
+  placeNotices,
+} from '../../contracts/remediation/description.ts';
 import { describeDryRun } from '../../contracts/remediation/dry-run.ts';
 
 /**

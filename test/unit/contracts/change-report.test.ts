@@ -82,7 +82,9 @@ test('names the same field of a second container, and does not count the labels 
   const image = (name: string) => ({ path: ['containers', named(name), 'image'], before: 'r:1', after: 'r:2' });
   const labels = [...'abcde'].map((key) => ({ path: ['metadata', 'labels', key], after: 'x' }));
   const change = toChangeView(edit(image('app'), image('proxy'), ...labels), { maxFields: 4 });
-  expect(summarizeChange(change)).toMatch(/of container app of .* and set the image of container proxy to 2 instead of 1\.$/);
+  expect(summarizeChange(change)).toMatch(
+    /of container app of .* and set the image of container proxy to 2 instead of 1\.$/,
+  );
 });
 
 test.for<[FieldDiff, string]>([
@@ -111,7 +113,10 @@ test.for<[FieldDiff, string]>([
     { path: ['initContainers', named('wait'), 'env', named('N'), 'value'], after: '4' },
     'set the variable N of container wait of cart to 4',
   ],
-  [{ path: ['initContainers', named('wait'), 'image'], after: 'a' }, 'set the image of init container wait of cart to a'],
+  [
+    { path: ['initContainers', named('wait'), 'image'], after: 'a' },
+    'set the image of init container wait of cart to a',
+  ],
   [{ path: [...container, 'command'], after: ['/bin/search'] }, 'added the command to cart'],
   [{ path: [...container, 'resources', 'limits', 'memory'], after: '1Gi' }, 'set the memory limit of cart to 1Gi'],
   [

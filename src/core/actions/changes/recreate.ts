@@ -5,17 +5,11 @@ import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { ActionRefusal, ActionContext, ActionDraft } from '../action.ts';
+import type { ActionContext, ActionDraft, ActionRefusal } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
 import { formatWrite, toDraft } from '../objects/define.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
-import {
-  explainManualKind,
-  type GroupsByKind,
-  maxCommandLength,
-  restartConsumers,
-  toRules,
-} from './support.ts';
+import { explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
 
 /** Creating a kind also allows deleting it, so a kind that no other action creates has a group of its own. */
 const groups: GroupsByKind = {

@@ -30,13 +30,7 @@ import { type ChangeSummary, containsCredential, toDraft } from '../objects/defi
 import { describeRollout, findRolloutBlockers, keepsUnreadyPods, refusePaused } from '../workloads/template-action.ts';
 import { getTemplatePath, listItems, templateKinds } from '../workloads/workload.ts';
 import { hasHiddenText, matchLiveValues, withEnteredValue } from './hidden-values.ts';
-import {
-  explainManualKind,
-  type GroupsByKind,
-  maxCommandLength,
-  restartConsumers,
-  toRules,
-} from './support.ts';
+import { explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
 
 /** RBAC cannot tell a revert from another patch, so a kind that other actions patch has their group. */
 const groups: GroupsByKind = {

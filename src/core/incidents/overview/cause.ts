@@ -44,7 +44,9 @@ export function describeCause(facts: OverviewFacts): Cause | undefined {
   }
   const evidence = facts.canQuote ? selectEvidence(finding, facts.reading?.text) : [];
   return {
-    why: (facts.canQuote && joinStatements(finding)) || explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
+    why:
+      (facts.canQuote && joinStatements(finding)) ||
+      explain(finding, { values: facts.canQuote ? 'plain' : 'none', today: openedAt }),
     ...(finding.origin === 'llm' && { isFromLlm: true }),
     evidence: evidence.map((line) => toExhibit(line, finding, openedAt)),
     also: others

@@ -145,7 +145,9 @@ function listRemedies({ proposals, operations }: OverviewFacts, { actions, evide
   const remedy =
     step === undefined ? own : `The LLM suggests this, which Mendgate has not checked: ${toSentence(step)}`;
   const manual = hasLesson ? undefined : findManualRevert(open);
-  return [remedy, manual && !remedy?.includes(manual) ? manual : undefined, warning?.message].flatMap((text) => (text ? toSentence(text) : []));
+  return [remedy, manual && !remedy?.includes(manual) ? manual : undefined, warning?.message].flatMap((text) =>
+    text ? toSentence(text) : [],
+  );
 }
 
 /** Returns the instructions for undoing a change that Mendgate leaves to a user, such as one to RBAC. */

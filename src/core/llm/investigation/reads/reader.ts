@@ -1,5 +1,5 @@
-import { addPeriod } from '../../../../contracts/common/text.ts';
 import pLimit from 'p-limit';
+import { addPeriod } from '../../../../contracts/common/text.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../../contracts/config/settings.ts';
 import {

@@ -31,7 +31,9 @@ test('an investigation records its namespace and the cluster-scoped kinds, which
     'Node: metadata.labels.pool changed from "1" to "2"',
     'ConfigMap: data.a changed from "1" to "2"',
   ]);
-  expect(result?.incomplete).toBe('The history has a gap from 2026-02-28 09:01 to 2026-03-01 09:01 UTC, because recording had not begun.');
+  expect(result?.incomplete).toBe(
+    'The history has a gap from 2026-02-28 09:01 to 2026-03-01 09:01 UTC, because recording had not begun.',
+  );
   expect(new Set(requests.filter(({ kind }) => kind === 'ConfigMap').map(({ namespace }) => namespace))).toEqual(
     new Set(['shop']),
   );
