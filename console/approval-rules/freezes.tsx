@@ -1,6 +1,5 @@
 import type { ReactNode } from 'react';
-import { WeeklyWindow } from '../../src/contracts/common/time.ts';
-import { formatWeekly, parseWeekly } from '../../src/contracts/common/weekly.ts';
+import { formatWeekly, parseWeekly, WeeklyWindow } from '../../src/contracts/common/time.ts';
 import { describeFreezeTimes, Freeze } from '../../src/contracts/remediation/policy.ts';
 import type { Field, FormValues } from '../components/form-dialog.tsx';
 import { weeklyField } from '../components/weekly-field.ts';

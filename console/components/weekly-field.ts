@@ -1,4 +1,4 @@
-import { formatWeekly, parseWeekly } from '../../src/contracts/common/weekly.ts';
+import { formatWeekly, parseWeekly } from '../../src/contracts/common/time.ts';
 import type { Field } from './form-dialog.tsx';
 
 /** Returns the field for the weekly times of a silence, a freeze or a maintenance window. Read it with `parseWeekly`. */

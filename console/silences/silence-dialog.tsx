@@ -4,7 +4,7 @@ import type { Alert } from '../../src/contracts/alerts/alert.ts';
 import { parseMatcher } from '../../src/contracts/alerts/suppression.ts';
 import type { RequestBody } from '../../src/contracts/api/client.ts';
 import { maxSilenceSeconds } from '../../src/contracts/api/lifecycle.ts';
-import { parseWeekly } from '../../src/contracts/common/weekly.ts';
+import { parseWeekly } from '../../src/contracts/common/time.ts';
 import { api } from '../api/client.ts';
 import { queryKeys } from '../api/queries.ts';
 import { useNotifications } from '../app/notifications.tsx';

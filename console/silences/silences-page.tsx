@@ -7,7 +7,7 @@ import TextFilter from '@cloudscape-design/components/text-filter';
 import { useInfiniteQuery, useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { formatSelection, type Silence, type SuppressedAlert } from '../../src/contracts/alerts/suppression.ts';
-import { formatWeekly } from '../../src/contracts/common/weekly.ts';
+import { formatWeekly } from '../../src/contracts/common/time.ts';
 import { api } from '../api/client.ts';
 import { buildPagedQuery, listItems, queryKeys } from '../api/queries.ts';
 import { usePollIntervalMs } from '../app/event-stream-provider.tsx';

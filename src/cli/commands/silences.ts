@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import { formatSelection, parseMatcher } from '../../contracts/alerts/suppression.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { formatWeekly, parseWeekly } from '../../contracts/common/weekly.ts';
+import { formatWeekly, parseWeekly } from '../../contracts/common/time.ts';
 import { fetchMatches } from '../client/lookup.ts';
 import { defineCommand } from '../define-command.ts';
 import { collectValues, parseDuration } from '../options.ts';

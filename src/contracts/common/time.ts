@@ -56,6 +56,19 @@ export const WeeklyWindow = z.strictObject({
   to: z.string().regex(/^(([01]\d|2[0-3]):[0-5]\d|24:00)$/),
 });
 
+const dayNames = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
+
+/** Formats weekly times, as in `Sat,Sun 22:00-04:00 UTC`. */
+export const formatWeekly = ({ days, from, to }: z.infer<typeof WeeklyWindow>, timeZone = 'UTC'): string =>
+  `${days.map((day) => dayNames[day]).join()} ${from}-${to} ${timeZone}`;
+
+/** Parses the output of {@link formatWeekly}, with or without `UTC`. Returns undefined for any other text. */
+export function parseWeekly(text: string): z.infer<typeof WeeklyWindow> | undefined {
+  const [, names = '', from, to] = /^([a-z, ]+) (\d\d:\d\d)-(\d\d:\d\d)(?: UTC)?$/i.exec(text.trim()) ?? [];
+  const findDay = (name: string) => dayNames.findIndex((day) => day.toLowerCase() === name.trim().toLowerCase());
+  return WeeklyWindow.safeParse({ days: names.split(',').map(findDay), from, to }).data;
+}
+
 /** Formats seconds as a duration, for example `1 h 20 min` or `45 s`. */
 export function formatDuration(seconds: number): string {
   const total = Math.max(0, Math.round(seconds));

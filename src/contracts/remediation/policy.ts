@@ -1,8 +1,7 @@
 import * as z from 'zod';
 import { nameSchema } from '../common/schema-names.ts';
-import { Instant, WeeklyWindow } from '../common/time.ts';
+import { formatWeekly, Instant, WeeklyWindow } from '../common/time.ts';
 import { isTimeZone } from '../common/time-zone.ts';
-import { formatWeekly } from '../common/weekly.ts';
 import { Risk } from './plan.ts';
 
 /**

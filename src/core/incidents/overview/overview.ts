@@ -27,7 +27,8 @@ export function buildOverview(facts: OverviewFacts): IncidentOverview {
   const cause = incident.erasedAt ? explainWith('The diagnosis was erased.') : describeCause(facts);
   const manual = findManualRevert(incident.diagnosis?.findings[0]?.actions);
   // Instructions belong to the next step, and not also to what was done.
-  const isNextStep = manual !== undefined && incident.reason.endsWith(manual) && text.toLowerCase().includes(manual.toLowerCase());
+  const isNextStep =
+    manual !== undefined && incident.reason.endsWith(manual) && text.toLowerCase().includes(manual.toLowerCase());
   const ending = isOver && hasOwnReason(facts) && !isNextStep ? toSentence(incident.reason) : undefined;
   // Without a cause, the reason for an escalation says why none is known.
   const isEndingCause = isEscalated && cause === undefined;

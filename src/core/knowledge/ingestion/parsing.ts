@@ -1,5 +1,4 @@
 import { errorCodes, MendgateError, toMendgateError } from '../../../contracts/common/errors.ts';
-import type { KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
 import type { FileResult, KnowledgeJobRecord, UploadedFile } from '../../../contracts/knowledge/ingestion.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
 import type { UploadStore } from '../../platform/ports/storage.ts';
@@ -49,7 +48,11 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   for await (const item of ports.parser.run(readDocumentsTask, { input, chunking, createdAt }, { tenant, bytes })) {
     if ('error' in item) recordFileError(result, item.error);
     else {
-      if (input.keepExisting) assertUnchanged(previous.get(item.document.id), item.document);
+      const existing = input.keepExisting ? previous.get(item.document.id) : undefined;
+      if (existing && existing.hash !== item.document.hash) {
+        const hint = 'Rename the file to keep both, or choose to replace the earlier one.';
+        throw new MendgateError('Unprocessable', `"${existing.title}" is from another file with this name`, hint);
+      }
       ids.add(item.document.id);
       paths.add(item.document.path);
       yield input.project === undefined ? item : { ...item, document: { ...item.document, project: input.project } };
@@ -65,15 +68,6 @@ async function* findChanges(ports: ParsingPorts, job: KnowledgeJobRecord, input:
   // parts of a document that became shorter are removed.
   for (const { id, path, project } of previous.values())
     if (project === input.project && paths.has(path) && !ids.has(id)) yield { remove: id };
-}
-
-function assertUnchanged(existing: KnowledgeDocument | undefined, { hash }: KnowledgeDocument): void {
-  if (existing === undefined || existing.hash === hash) return;
-  throw new MendgateError(
-    'Unprocessable',
-    `"${existing.title}" was added from another file with this name`,
-    'Rename the file to keep both, or choose to replace the earlier one.',
-  );
 }
 
 async function* readParts(uploads: UploadStore, tenant: string, parts: readonly string[]): AsyncGenerator<Uint8Array> {

@@ -3,8 +3,7 @@ import { expect, test } from 'vitest';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
-import { toInstant } from '../../../../src/contracts/common/time.ts';
-import { formatWeekly, parseWeekly } from '../../../../src/contracts/common/weekly.ts';
+import { formatWeekly, parseWeekly, toInstant } from '../../../../src/contracts/common/time.ts';
 import { listSilences } from '../../../../src/core/alerts/silences.ts';
 import { findSuppression, isReleasable } from '../../../../src/core/alerts/suppression.ts';
 
