@@ -1,26 +1,29 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
 import type { EntryOf } from '../../../../src/core/llm/investigation/conversation.ts';
-import { logPattern } from '../../../../src/core/llm/investigation/reads/inputs.ts';
+import { logPattern, withOptions } from '../../../../src/core/llm/investigation/reads/inputs.ts';
 import { runCalls, type Toolbox } from '../../../../src/core/llm/investigation/run-calls.ts';
 
-/** Returns the input that a log tool receives when a model calls it. */
-async function receive(input: object) {
+/** Returns the input that a log tool receives when a model calls it, and what is recorded of the call. */
+async function call(input: object) {
   const received: unknown[] = [];
-  const run = async (pattern: unknown) => ({ type: 'cluster', from: 'logs', text: `${received.push(pattern)}` });
-  const toolbox = { tools: [{ name: 'logs', description: '', input: z.object(logPattern), run }], checks: {} };
-  const reply = { text: '', calls: [{ id: '1', name: 'logs', input: JSON.stringify(input) }] };
-  await runCalls(toolbox as unknown as Toolbox<unknown>, [], reply as EntryOf<'reply'>, false);
-  return received[0];
+  async function run(options: Record<string, unknown>) {
+    received.push(options);
+    return { type: 'cluster', from: withOptions('logs', options), text: 'No lines.' };
+  }
+  const tool = { name: 'logs', description: '', input: z.object({ ...logPattern, query: z.string().optional() }), run };
+  const toolbox = { tools: [tool], checks: {} } as unknown as Toolbox<unknown>;
+  const reply = { text: '', calls: [{ id: '1', name: 'logs', input: JSON.stringify(input) }] } as EntryOf<'reply'>;
+  return { results: await runCalls(toolbox, [], reply, false), received };
 }
 
-test('the alternatives of a log filter are not taken for a password', async () => {
-  const pattern = { filter: 'password authentication|timed out', exclude: 'password a|b' };
-  expect(await receive(pattern)).toEqual(pattern);
+test('a log filter is not taken for a password', async () => {
+  const pattern = { filter: 'password a|b', exclude: 'password mismatch' };
+  expect((await call(pattern)).received).toEqual([pattern]);
 });
 
-test('a secret in one alternative is redacted, and the others are kept', async () => {
-  expect(await receive({ filter: 'password=Zq81xT4mWv|refused' })).toEqual({
-    filter: expect.stringMatching(/^password=(?!Zq81).*\|refused$/),
-  });
+test('a secret in a filter is not recorded, and one in another field does not reach the tool', async () => {
+  const { results, received } = await call({ filter: 'password=Zq81xT4mWv', query: 'password=Kd93pL7nRs' });
+  expect(JSON.stringify(results)).not.toMatch(/Zq81|Kd93/);
+  expect(JSON.stringify(received)).not.toContain('Kd93');
 });

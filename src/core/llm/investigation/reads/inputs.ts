@@ -1,7 +1,7 @@
 // The parameters that several read tools share.
 import * as z from 'zod';
 import { isRecord } from '../../../../contracts/common/json.ts';
-import { redactJson, redactText } from '../../../platform/common/redaction.ts';
+import { redactJson } from '../../../platform/common/redaction.ts';
 
 /** The name of a Kubernetes object. It cannot name a subresource or another path. */
 export const Name = z
@@ -29,14 +29,14 @@ export type LogPattern = z.infer<z.ZodObject<typeof logPattern>>;
 /** Splits a parameter of {@link logPattern} into its texts. */
 export const listAlternatives = (texts = ''): string[] => texts.split('|').flatMap((text) => text.trim() || []);
 
-/** Redacts the input of a call. The texts of a {@link logPattern} are redacted one by one, because `a|b` looks like a password. */
+/**
+ * Redacts the input of a call, except the texts of a {@link logPattern}: `password a|b` would become a placeholder and
+ * match nothing. They reveal no secret, because they are compared with redacted text, and are redacted where they are shown.
+ */
 export function redactInput(input: unknown): unknown {
   if (!isRecord(input)) return redactJson(input);
-  const result = { ...redactJson(input) };
-  for (const [name, texts] of Object.entries(input))
-    if (Object.hasOwn(logPattern, name) && typeof texts === 'string')
-      result[name] = texts.replace(/[^|]+/g, (text) => redactText(text));
-  return result;
+  const kept = Object.keys(logPattern).filter((key) => typeof input[key] === 'string');
+  return { ...redactJson(input), ...Object.fromEntries(kept.map((key) => [key, input[key]])) };
 }
 
 /** Creates a test that ignores case. Like {@link createMatcher}, it must be applied after redaction. */
