@@ -34,7 +34,7 @@ test('only owners of the primary tenant learn where the server is installed', as
   expect(await (await fetch(`${address}/config.json`)).text()).not.toContain('private');
   expect((await owner.call('get-me')).installation).toEqual({ command, helm });
 
-  await owner.call('create-user', { body: { id: 'bo', name: 'Bo', roles: ['approver'] } });
+  await owner.call('add-user', { body: { id: 'bo', name: 'Bo', roles: ['approver'] } });
   const { link } = await owner.call('create-sign-in-link', { params: { user: 'bo' } });
   const { signIn } = await owner.call('create-tenant', { body: { id: 'acme', clusters: [], owner: { id: 'ana' } } });
   const { token } = await owner.call('create-token', { body: { name: 'ci', scopes: ['read'] } });
