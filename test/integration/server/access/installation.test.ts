@@ -23,7 +23,7 @@ test('only owners of the primary tenant learn where the server is installed', as
   async function readProfile(link = '') {
     const { headers } = await fetch(`${address}/api/v1/session`, {
       method: 'POST',
-      headers: { origin: address, 'content-type': 'application/json' },
+      headers: { origin: address, 'x-mendgate': 'console', 'content-type': 'application/json' },
       body: JSON.stringify({ code: link.split('#')[1] }),
     });
     const cookie = headers.get('set-cookie')?.split(';')[0] ?? '';
