@@ -287,6 +287,6 @@ test('quotes an evidence gap without its period, which verification adds', async
   const gaps = [{ source: 'metrics', reason: 'access denied. Update the policy.' }];
   const readAwsState = async () => ({ ...record, aws: { ...record.aws, resources: [], gaps } });
   const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState };
-  const { message } = await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext);
-  expect(message).toMatch(/Update the policy$/);
+  const check = await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext);
+  expect(check).toHaveProperty('message', expect.stringMatching(/Update the policy$/));
 });
