@@ -6,6 +6,7 @@ import type { CitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { formatCitedLine } from '../../contracts/diagnosis/evidence.ts';
 import { isOfKind, refersTo } from '../../contracts/diagnosis/provenance.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
+import { getShownRisk } from '../../contracts/remediation/description.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
 import { colorize, getTerminalWidth, riskStyle, wrap } from './terminal.ts';
 import { humanizeTimes } from './time.ts';
@@ -197,8 +198,9 @@ function formatActions({ actions, object }: Finding, options: FormatOptions): st
       action.opinion?.verdict === 'opposed' ? `. The LLM objects: ${sanitizeLine(action.opinion.reason)}` : '';
     const lines = wrap(`${text}${objection}`, options.width - labelWidth - hangingIndent);
     const execution = describeExecution(action);
-    const risk = `${action.risk} risk`;
-    const note = `(${execution}, ${colorize(riskStyle[action.risk] ?? 'reset', risk)})`;
+    const level = getShownRisk(action.risk, action.needsConfirmation);
+    const risk = `${level} risk`;
+    const note = `(${execution}, ${colorize(riskStyle[level] ?? 'reset', risk)})`;
     const last = lines.at(-1) ?? '';
     // Append the note to the last line if it fits.
     if (labelWidth + hangingIndent + last.length + execution.length + risk.length + 5 <= options.width)

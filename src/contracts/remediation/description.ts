@@ -4,7 +4,7 @@ import { formatAwsLocation, formatResource } from '../common/resource.ts';
 import { addPeriod, formatCount, toSentence } from '../common/text.ts';
 import { formatUtcMinute } from '../common/time.ts';
 import { formatEffect } from '../gitops/source.ts';
-import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan } from './plan.ts';
+import { type DryRunResult, describeSteps, listAllSteps, needsManualCommit, type Plan, type Risk } from './plan.ts';
 import type { PolicyDecision } from './policy.ts';
 import type { ApprovalRequest, Confirmation } from './remediation.ts';
 import { hasRollback, isIrreversible, type PlanStep } from './step.ts';
@@ -42,6 +42,8 @@ export interface Change {
   label: string;
   text: string;
   isDiff?: boolean;
+  /** Set on what a step has printed, which must not be taken for what is approved. */
+  isOutput?: boolean;
   /** Whether it names every step that the decision is about. */
   hasSteps?: boolean;
 }
@@ -104,11 +106,24 @@ export function describePlan(context: PlanContext): PlanDescription {
         : listNotices(context),
     steps: describeSteps(plan),
     changes: [
-      ...(previousOutput ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text }] : []),
+      ...(previousOutput
+        ? [{ label: `Output of step ${previousOutput.step}`, text: previousOutput.text, isOutput: true }]
+        : []),
       ...listChanges(context),
     ],
   };
 }
+
+/** The risk that users are shown. The policy, the quorum and JSON use only the action's `Risk`. */
+export type ShownRisk = Risk | 'elevated';
+
+/** Returns the risk to show. An action's risk does not include effects that need confirmation, so it is then never `low`. */
+export const getShownRisk = (risk: Risk, needsConfirmation = false): ShownRisk =>
+  risk === 'low' && needsConfirmation ? 'elevated' : risk;
+
+/** Returns the risk to show for a plan. */
+export const getPlanRisk = ({ action, toConfirm }: Plan): ShownRisk =>
+  getShownRisk(action.risk, toConfirm !== undefined);
 
 /** Returns where a step outside Kubernetes and AWS runs, such as `root@db-1:22`. */
 export function getHost(step: PlanStep, direction: 'forward' | 'rollback' = 'forward'): string | undefined {

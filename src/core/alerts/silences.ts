@@ -1,14 +1,9 @@
-import {
-  formatSelection,
-  formatWeekly,
-  type Silence,
-  type SuppressionSettings,
-} from '../../contracts/alerts/suppression.ts';
+import { formatSelection, type Silence, type SuppressionSettings } from '../../contracts/alerts/suppression.ts';
 import type { CreateSilenceRequest } from '../../contracts/api/lifecycle.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { addSeconds, type Instant, parseInstant, toInstant } from '../../contracts/common/time.ts';
+import { addSeconds, formatWeekly, type Instant, parseInstant, toInstant } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';

@@ -7,6 +7,7 @@ import { formatWithDiff } from '../../contracts/diagnosis/evidence.ts';
 import { formatWithResource } from '../../contracts/diagnosis/observation.ts';
 import { getAlertState } from '../../contracts/incidents/incident.ts';
 import type { Citation } from '../../contracts/knowledge/citation.ts';
+import { getPlanRisk } from '../../contracts/remediation/description.ts';
 import { mayQuoteLogs } from '../knowledge/log-documents.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { buildIdSchema } from './structured-output.ts';
@@ -88,7 +89,7 @@ function describeRemediations(
 ): Source[] {
   const plans = remediations.map(({ proposal, outcome, reason }) => {
     const plan = proposals.find(({ id }) => id === proposal)?.plan;
-    const description = plan && `${plan.title} (${plan.action.risk} risk). Basis: ${quote(plan.basis)}`;
+    const description = plan && `${plan.title} (${getPlanRisk(plan)} risk). Basis: ${quote(plan.basis)}`;
     return { from: 'plan', message: `${description ?? 'None'}\nOutcome: ${outcome} (${quote(reason)})` };
   });
   const reviews = decisions.map(({ verdict, at, reason = '' }) => ({

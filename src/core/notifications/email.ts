@@ -20,6 +20,7 @@ import {
 import { formatCitation } from '../../contracts/knowledge/citation.ts';
 import {
   describePlan,
+  getPlanRisk,
   type Notice,
   type PlanContext,
   type PlanDescription,
@@ -227,7 +228,7 @@ export function renderRequestEmail(context: ApprovalEmailContext, url: string): 
       ...(approvalRequest.citations ?? []).map(formatCitation),
     ],
     facts: [
-      [`Risk: ${approvalRequest.plan.action.risk}`, description.confidence].filter(Boolean).join(', '),
+      [`Risk: ${getPlanRisk(approvalRequest.plan)}`, description.confidence].filter(Boolean).join(', '),
       ...description.facts.map(({ label, text }) => `${label}: ${text}`),
       ...(approvalRequest.dryRun ? [`Dry run: ${describeDryRun(approvalRequest.dryRun).summary}`] : []),
     ],
@@ -317,7 +318,7 @@ function buildTemplateVariables(context: ApprovalEmailContext): Record<string, s
     object: `${kind} ${name}${container === undefined ? '' : ` (${container})`}`,
     cause: plan.rootCause,
     plan: plan.title,
-    risk: plan.action.risk,
+    risk: getPlanRisk(plan),
     confidence: `${Math.round(plan.confidence * 100)}%`,
     expires: formatUtcMinute(approvalRequest.expiresAt),
     question: approvalRequest.confirmation?.message ?? '',

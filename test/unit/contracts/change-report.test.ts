@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Change, type FieldDiff, formatOwnManager } from '../../../src/contracts/changes/change.ts';
-import { describeGaps } from '../../../src/contracts/changes/history.ts';
+import { describeGaps, summarizeGaps } from '../../../src/contracts/changes/history.ts';
 import { buildChangeReport, toChangeView } from '../../../src/contracts/changes/report.ts';
 import { describeDiff, summarizeChange, summarizeChanges } from '../../../src/contracts/changes/sentence.ts';
 
@@ -30,9 +30,13 @@ test('gaps with the same period and reason share a line', () => {
     ['a', 'b'].map((namespace) => ({ ...gap, kind, namespace })),
   );
   expect(describeGaps([...gaps, { ...gap, reason: 'recording had not begun' }])).toEqual([
-    'Role, Service, Job and 1 more in a, b, 2026-03-01 12:00 to 12:01 UTC: the read took too long',
-    'All kinds, 2026-03-01 12:00 to 12:01 UTC: recording had not begun',
+    'The history of Role, Service, Job and 1 more in a, b has a gap from 2026-03-01 12:00 to 12:01 UTC, because the read took too long',
+    'The history has a gap from 2026-03-01 12:00 to 12:01 UTC, because recording had not begun',
   ]);
+});
+
+test('a gap whose reason has a hint ends in one period', () => {
+  expect(summarizeGaps([{ from: at, to: at, reason: 'access was denied. Grant it.' }])).toMatch(/Grant it\.$/);
 });
 
 test.each([80, 5000])('shows the part of two values of %i characters that differs', (length) => {
@@ -70,15 +74,17 @@ test("summarizes a release by its image and not by its chart's label", () => {
   expect(line).toContain('set the image of ConfigMap a to a:2 instead of a:1.');
 });
 
-const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'app' }];
+const container = ['spec', 'template', 'spec', 'containers', { key: 'name', value: 'cart' }];
 const named = (value: string) => ({ key: 'name', value });
 const lines = { above: '', below: '' };
 
-test('counts the same field of a second container, and not the labels of a release', () => {
+test('names the same field of a second container, and does not count the labels of a release', () => {
   const image = (name: string) => ({ path: ['containers', named(name), 'image'], before: 'r:1', after: 'r:2' });
   const labels = [...'abcde'].map((key) => ({ path: ['metadata', 'labels', key], after: 'x' }));
   const change = toChangeView(edit(image('app'), image('proxy'), ...labels), { maxFields: 4 });
-  expect(summarizeChange(change)).toMatch(/to 2 instead of 1 and edited 1 other setting\.$/);
+  expect(summarizeChange(change)).toMatch(
+    /of container app of .* and set the image of container proxy to 2 instead of 1\.$/,
+  );
 });
 
 test.for<[FieldDiff, string]>([
@@ -98,6 +104,18 @@ test.for<[FieldDiff, string]>([
   [
     { path: [...container, 'image'], before: 'r:5000/cart:1', after: 'r:5000/cart:2' },
     'set the image of cart to 2 instead of 1',
+  ],
+  [
+    { path: ['containers', named('proxy'), 'env', named('URL')], before: { name: 'URL', value: 'a' } },
+    'removed the variable URL from container proxy of cart',
+  ],
+  [
+    { path: ['initContainers', named('wait'), 'env', named('N'), 'value'], after: '4' },
+    'set the variable N of container wait of cart to 4',
+  ],
+  [
+    { path: ['initContainers', named('wait'), 'image'], after: 'a' },
+    'set the image of init container wait of cart to a',
   ],
   [{ path: [...container, 'command'], after: ['/bin/search'] }, 'added the command to cart'],
   [{ path: [...container, 'resources', 'limits', 'memory'], after: '1Gi' }, 'set the memory limit of cart to 1Gi'],

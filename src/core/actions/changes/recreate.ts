@@ -5,18 +5,11 @@ import { isReady } from '../../evidence/cluster/pods/pod-state.ts';
 import { findResourceManager } from '../../evidence/cluster/resource-manager.ts';
 import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { ActionContext, ActionDraft } from '../action.ts';
+import type { ActionContext, ActionDraft, ActionRefusal } from '../action.ts';
 import { listConsumers, listReferences } from '../consumers.ts';
 import { formatWrite, toDraft } from '../objects/define.ts';
 import { listWorkloadPods, templateKinds } from '../workloads/workload.ts';
-import {
-  explainManualKind,
-  type GroupsByKind,
-  maxCommandLength,
-  type PartRefusal,
-  restartConsumers,
-  toRules,
-} from './support.ts';
+import { explainManualKind, type GroupsByKind, maxCommandLength, restartConsumers, toRules } from './support.ts';
 
 /** Creating a kind also allows deleting it, so a kind that no other action creates has a group of its own. */
 const groups: GroupsByKind = {
@@ -37,7 +30,7 @@ const groups: GroupsByKind = {
 export const recreationRules = toRules('create', groups);
 
 /** Drafts the creation of the target from its last recorded state. */
-export function draftRecreation(manifest: KubeObject, context: ActionContext): ActionDraft | PartRefusal {
+export function draftRecreation(manifest: KubeObject, context: ActionContext): ActionDraft | ActionRefusal {
   const { target } = context;
   const object = getManifest(manifest);
   const refusal = findObstacle(manifest, object, context);
@@ -66,7 +59,7 @@ function findObstacle(
   manifest: KubeObject,
   object: KubeObject,
   { cluster, target }: ActionContext,
-): PartRefusal | undefined {
+): ActionRefusal | undefined {
   const label = formatResource(target);
   if (toObjectKey(manifest) !== toTargetKey(target))
     return { refused: `the manifest is not that of ${label}: diagnose again` };

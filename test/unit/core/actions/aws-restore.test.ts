@@ -135,6 +135,14 @@ test.for<[string, AwsResourceEvidence, AwsSettings, AwsSettings]>([
   expect(toPlan(undo(resource, before, after)).toConfirm).toEqual([expect.stringContaining(text)]);
 });
 
+test('returns to an inactive version with a warning', () => {
+  const live = { name: 'live', version: '3', splitsTraffic: false, earlierVersions: ['2'], idleVersions: ['2'] };
+  expect(toPlan(undo(lambda({ aliases: [live] }), alias('2'), alias('3'))).warnings).toContainEqual({
+    rule: 'reference',
+    message: expect.stringContaining('2 is inactive'),
+  });
+});
+
 test('says so if it could not check a version or a layer', () => {
   const listUnchecked = (...args: Parameters<typeof undo>) => toPlan(undo(...args)).unchecked;
   const migration = expect.stringContaining('No database migration was seen');
@@ -284,4 +292,14 @@ test.for([
   const plan = toPlan(undo(resource, before, after));
   const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState: async () => toRecord(resource) };
   expect(await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext)).toMatchObject({ is });
+});
+
+test('quotes an evidence gap without its period, which verification adds', async () => {
+  const plan = toPlan(undo(lambda(), { timeout: 30 }, { timeout: 1 }));
+  const record = toRecord(lambda());
+  const gaps = [{ source: 'metrics', reason: 'access denied. Update the policy.' }];
+  const readAwsState = async () => ({ ...record, aws: { ...record.aws, resources: [], gaps } });
+  const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState };
+  const check = await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext);
+  expect(check).toHaveProperty('message', expect.stringMatching(/Update the policy$/));
 });

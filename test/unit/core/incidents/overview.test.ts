@@ -451,3 +451,28 @@ test('names the host of a link, and drops a link that disguises it', () => {
     { label: expect.stringMatching(/^Runbook \(xn--.*\.test\)$/), url: expect.stringContaining('//xn--') },
   ]);
 });
+
+test('the command that reverts a change to RBAC is the next step', () => {
+  const refusal = 'Mendgate never changes RBAC: to revert it yourself, run `kubectl patch role reader`';
+  const actions = [
+    { id: 'escalate', message: 'Ask the author' },
+    { id: 'change.revert', message: `Revert it; however, ${refusal}`, refusal, isManual: true },
+  ];
+  const diagnosis = { evidenceGaps: [], findings: [{ ...lambdaFinding, actions }] };
+  expect(summarize(escalated({ reason: `no plan: ${refusal}`, diagnosis }))).toMatchObject({
+    done: [],
+    next: { text: `Ask the author. ${refusal}.` },
+  });
+});
+
+test("a model's statements say why, and are not repeated as the title or a caption", () => {
+  const cite = (from: string, note: string) => ({ from, note, message: `a quote of ${from}`, quotation: {} });
+  const evidence = [cite('ConfigMap db', 'The pool has one connection'), cite('logs of api', 'Requests wait for it.')];
+  const diagnosis = { evidenceGaps: [], findings: [{ ...lambdaFinding, origin: 'llm', evidence }] };
+  expect(summarize(escalated({ diagnosis }))).toMatchObject({
+    title: 'api: Calls fail',
+    why: 'The pool has one connection. Requests wait for it.',
+    evidence: [{ caption: 'From ConfigMap db' }, { caption: 'From logs of api' }],
+  });
+  expect(summarize(escalated({ diagnosis }, { canQuote: false })).why).toBe('Calls fail.');
+});
