@@ -1,3 +1,4 @@
+import { ChannelType } from '../channels/channel.ts';
 import { RemediationOutcome } from '../remediation/remediation.ts';
 
 /** Describes one metric for Prometheus, CloudWatch and the reference documentation. */
@@ -77,7 +78,7 @@ const catalog = {
   notifications_total: {
     type: 'counter',
     help: 'Attempts to send a notification.',
-    dimensions: { type: ['email', 'slack', 'teams', 'pagerduty', 'webhook'], result: ['success', 'error'] },
+    dimensions: { type: ['email', ...ChannelType.options], result: ['success', 'error'] },
   },
   llm_requests_total: {
     type: 'counter',
