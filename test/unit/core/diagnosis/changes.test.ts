@@ -436,7 +436,9 @@ describe('a release', () => {
     expect(plan && describePlan({ plan }).notices.map(({ text }) => text)).toEqual([
       expect.stringMatching(/^ConfigMap settings is not restored/),
       expect.stringMatching(/^Stated reason: "security patch". Made by helm/),
-      expect.stringMatching(/^Whether image \S+ exists is not known/),
+      expect.stringMatching(
+        /^No error names the change.* No database migration.* Whether image \S+ exists is not known/,
+      ),
     ]);
     expect(plan && formatPlan({ plan }).split('\n')[1]).toContain('Stated reason');
     expect(JSON.stringify(plan && describePlan({ plan, kind: 'confirmation' }).notices)).not.toContain('Reject');
