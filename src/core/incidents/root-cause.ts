@@ -2,7 +2,7 @@ import type { Alert } from '../../contracts/alerts/alert.ts';
 import { toMendgateError } from '../../contracts/common/errors.ts';
 import { formatResource } from '../../contracts/common/resource.ts';
 import { addSeconds, type Instant } from '../../contracts/common/time.ts';
-import { type Finding, splitFindings } from '../../contracts/diagnosis/diagnosis.ts';
+import type { Finding } from '../../contracts/diagnosis/diagnosis.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Target } from '../../contracts/remediation/plan.ts';
@@ -13,14 +13,12 @@ import { toTarget } from '../evidence/finding.ts';
 import { toTargetKey } from '../evidence/format.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
-import { buildLogWrites } from '../platform/store/commit.ts';
 import { hashJson } from '../platform/store/hash.ts';
-import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
+import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { schemas, upsertItem } from '../platform/store/schemas.ts';
 import { mergeIncidents } from './merge.ts';
 import { findOwner, hasFinding, hashCause, hashScannedCause, isScan, selectOwnFindings } from './related.ts';
-import { buildClosing, combine, type Origin, withChanges } from './transitions.ts';
 import type { StepInput } from './workflow-state.ts';
 
 /** The incident that already handles a fault. `isIncomplete` if its diagnosis lacks a finding of the other. */
@@ -101,32 +99,6 @@ export async function findScanOwner(
     writes.push(upsertItem(schemas.correlationKey, key, stored, { hash, tenant, incident: id, until: now }));
   }
   return { writes };
-}
-
-/**
- * Returns the writes that close an earlier scan whose findings an alert's incident has too. That incident continues,
- * because it can end with its alerts. A scan stays open once a user has voted on its plan, or the plan has started.
- */
-export async function buildScanHandover(store: Store, incident: Incident, origin: Origin): Promise<Write[]> {
-  const { id, tenant, diagnosis } = incident;
-  const [root] = splitFindings(diagnosis?.findings);
-  if (root === undefined || !isMergeable(incident)) return [];
-  const hash = hashScannedCause(incident, root);
-  const key = await loadItem(store, schemas.correlationKey, keys.correlationKey(tenant, hash));
-  const scan = key && (await loadItem(store, schemas.incident, keys.incident(tenant, key.value.incident)));
-  if (scan === undefined || !isScan(scan.value) || hasEnded(scan.value.status)) return [];
-  if (!splitFindings(scan.value.diagnosis?.findings).every((finding) => hasFinding(incident, finding))) return [];
-  const pk = incidentPartition(tenant, scan.value.id);
-  for (const prefix of [prefixes.decision, prefixes.operation])
-    if ((await store.query({ pk, prefix, limit: 1 })).items.length > 0) return [];
-  const reason = `incident ${id} has an alert for this cause`;
-  const closing = buildClosing(store, withChanges(scan, { mergedInto: id }), { reason }, origin);
-  const { writes, log } = await closing.catch((error: unknown) => {
-    // A plan that needs no approval is about to start.
-    if (toMendgateError(error).code === 'Conflict') return combine();
-    throw error;
-  });
-  return [...writes, ...(await buildLogWrites(store, { tenant, incident: scan.value.id }, log))];
 }
 
 const maxBackends = 10;

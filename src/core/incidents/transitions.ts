@@ -194,8 +194,7 @@ export async function buildEnding(
     flapping: undefined,
   };
   writes.push(updateItem(schemas.incident, stored, next));
-  if (status === 'closed' && notified && next.diagnosis && !next.mergedInto)
-    writes.push(queueManualFixCheck(next, stored.rev));
+  if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueManualFixCheck(next, stored.rev));
   writes.push(
     queueAnnouncement(next, stored.rev, {
       at,

@@ -17,13 +17,7 @@ import { storeDiagnosisInput } from '../incidents/evidence-viewer/snapshot.ts';
 import { buildReadingWrites, loadReading, measure, selectQuery } from '../incidents/readings.ts';
 import { toAnswer } from '../incidents/rediagnosis/answer.ts';
 import { scheduleChecks } from '../incidents/rediagnosis/schedule.ts';
-import {
-  buildScanHandover,
-  findRootCauseOwner,
-  findScanOwner,
-  mergeIntoOwner,
-  type RootCauseOwner,
-} from '../incidents/root-cause.ts';
+import { findRootCauseOwner, findScanOwner, mergeIntoOwner, type RootCauseOwner } from '../incidents/root-cause.ts';
 import { hasStaleEvidence } from '../incidents/status.ts';
 import { buildEnding, combine, fromStep, requireInvestigatedIncident, withChanges } from '../incidents/transitions.ts';
 import { StepInput } from '../incidents/workflow-state.ts';
@@ -131,7 +125,6 @@ async function prepareDiagnosis(
       ...update.writes,
       ...writes,
       ...scan.writes,
-      ...(owner ? [] : await buildScanHandover(store, next, fromStep('diagnose-incident', now))),
       ...findings.map((record) => createItem(schemas.finding, keys.finding(tenant, incident, record.id), record)),
       ...(await buildReadingWrites(store, next, measure(getClusterState(evidence), measures), evidence.at)),
       ...(await buildChangeReportWrites(store, next, evidence)),

@@ -251,27 +251,6 @@ test('a second scan of a namespace points to the first, and asks for no second a
   expect((await server.get('approvals')).items).toEqual(requests);
 });
 
-test.each([
-  ['replaces the scan', false],
-  ['leaves a scan open whose plan has a vote', true],
-])('an alert for the cause that a scan has found %s', async (_, hasVote) => {
-  const approvals = { low: 2, medium: 2, high: 2, critical: 2 };
-  const server = await startLifecycleServer({
-    config: (config) => ({ ...config, workflow: { ...config.workflow, approvals } }),
-  });
-  await server.send('POST', '/api/v1/investigations', { as: 'ada', body: { namespace: 'shop' } });
-  const { id } = await server.reach('waiting');
-  const request = await server.approvalRequest();
-  if (hasVote) await server.decide(request, { as: 'bob', body: { verdict: 'approved', planHash: request.planHash } });
-  await server.fire(cart);
-  await server.pass(60);
-  const incidents = await server.incidents();
-  const [scan, alerted] = [incidents.find((item) => item.id === id), incidents.find((item) => item.id !== id)];
-  expect(alerted?.status).toBe('waiting');
-  expect(scan).toMatchObject(hasVote ? { status: 'waiting' } : { status: 'closed', mergedInto: alerted?.id });
-  expect((await server.get('approvals')).items).toHaveLength(hasVote ? 2 : 1);
-});
-
 test('a recovery message of unknown format opens no incident, and is shown on its incident without resolving it', async () => {
   const server = await startLifecycleServer();
   const send = async (status: string) => {
