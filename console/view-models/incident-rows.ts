@@ -17,7 +17,7 @@ export interface IncidentRow {
   title: string;
   status: IncidentStatus;
   isMitigated?: Incident['isMitigated'];
-  awaitsOtherIncident?: Incident['awaitsOtherIncident'];
+  waitEndsAt?: Incident['waitEndsAt'];
   severity: Severity | undefined;
   location: string;
   cluster: string;
@@ -49,7 +49,7 @@ export function toIncidentRow(incident: Incident): IncidentRow {
     title: toDisplayLine(formatIncidentTitle(incident), 200),
     status: incident.status,
     isMitigated: incident.isMitigated,
-    awaitsOtherIncident: incident.awaitsOtherIncident,
+    waitEndsAt: incident.waitEndsAt,
     severity: incident.triage?.severity,
     location,
     cluster: toDisplayLine(formatLocation(incident) ?? 'No cluster', 80),

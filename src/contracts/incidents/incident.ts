@@ -57,8 +57,8 @@ export const Incident = z.strictObject({
   status: IncidentStatus,
   /** Set if its last recovery left a cause in place. */
   isMitigated: z.literal(true).optional(),
-  /** Set with `escalated` while only another incident delays its recovery. Users see the status `waiting`. */
-  awaitsOtherIncident: z.literal(true).optional(),
+  /** Set with `escalated` while only another incident delays its recovery. Until then, users see the status `waiting`. */
+  waitEndsAt: Instant.optional(),
   /** A one-sentence explanation of the status. */
   reason: z.string(),
   title: z.string(),

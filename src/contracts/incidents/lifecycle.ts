@@ -71,13 +71,13 @@ export const incidentLabels = {
 export interface StatusFields {
   status: IncidentStatus;
   isMitigated?: true | undefined;
-  awaitsOtherIncident?: true | undefined;
+  waitEndsAt?: string | undefined;
 }
 
 /** Returns the status of an incident that users see. */
-export function getStatusName({ status, isMitigated, awaitsOtherIncident }: StatusFields): StatusName {
+export function getStatusName({ status, isMitigated, waitEndsAt }: StatusFields): StatusName {
   if (status === 'recovered' && isMitigated) return 'mitigated';
-  return status === 'escalated' && awaitsOtherIncident ? 'waiting' : status;
+  return status === 'escalated' && waitEndsAt ? 'waiting' : status;
 }
 
 /** The progress or outcome of a remediation, or the status of its approval request. */

@@ -135,8 +135,7 @@ function classifyAlert({ delivery, now }: IngestContext, state: AlertState): Ing
   if (known?.deliveries.includes(state.idempotencyKey)) return 'repeated';
   if (isLateResolution(state)) return 'resolved';
   // The queue is unordered. An older notification must not undo a newer one.
-  if (known !== undefined && (delivery.receivedAt < known.receivedAt || isReplayed(state.alert, known)))
-    return 'repeated';
+  if (known !== undefined && isOlder(state.alert, delivery.receivedAt, known)) return 'repeated';
   if (hasLostData(state)) return record?.noData || record?.resolvedAt ? 'counted' : 'stopped';
   if (state.alert.status === 'resolved') {
     if (record === undefined) return 'ignored';
@@ -177,6 +176,12 @@ export function isNewFiring({ alert, record, fingerprint }: AlertState): boolean
 /** Many sources keep an alert's ID when it goes from warning to critical, or from no data to a breach. */
 const hasWorsened = (alert: Alert, before: Alert): boolean =>
   isMoreSevere(alert.severity, before.severity) || (before.condition === 'no-data' && alert.condition === undefined);
+
+/** CloudWatch never repeats a state, so the time of its change decides, however late a retry delivered the known one. */
+function isOlder(alert: Alert, receivedAt: Instant, known: Fingerprint): boolean {
+  const isNewerState = alert.source === 'cloudwatch' && known.changedAt && (alert.changedAt ?? '') > known.changedAt;
+  return !isNewerState && (receivedAt < known.receivedAt || isReplayed(alert, known));
+}
 
 /** Some sources are exempt: an alert that timed out or is reopened fires again with its original start time. */
 function isReplayed({ source, status, changedAt }: Alert, known: Fingerprint): boolean {

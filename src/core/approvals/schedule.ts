@@ -72,7 +72,7 @@ function assertSchedulable({ kind }: ApprovalRequest, { runAt, runBefore }: Sche
 /**
  * Checks that a plan can start in the period that a decision names.
  *
- * @throws MendgateError `InvalidInput` if no maintenance window is open then, or if the start is during a freeze.
+ * @throws MendgateError `InvalidInput` if no maintenance window is open then, or if the period starts and ends during a freeze.
  */
 export async function assertCanStart(
   { store, settings }: Pick<Ports, 'store' | 'settings'>,
@@ -92,8 +92,10 @@ export async function assertCanStart(
     );
   const incident = await requireItem(store, schemas.incident, keys.incident(tenant, id), `incident ${id}`);
   const policy = (await settings.read(tenant, 'policy')).value;
-  const freeze = findBlockingFreeze(policy, getProposalFacts({ incident, proposal }), opensAt);
-  if (freeze !== undefined)
+  const findFreeze = (at: Instant) => findBlockingFreeze(policy, getProposalFacts({ incident, proposal }), at);
+  const freeze = findFreeze(opensAt);
+  // A plan waits for a freeze that ends within its period.
+  if (freeze !== undefined && findFreeze(addSeconds(schedule.runBefore, -1)) !== undefined)
     throw new MendgateError(
       'InvalidInput',
       `the plan cannot start at ${formatUtcMinute(opensAt)}, because ${freeze}`,

@@ -18,8 +18,8 @@ export interface Escalation {
   note?: string | undefined;
   /** Notifies nobody, because another incident has reported the same problem. */
   isSilent?: boolean;
-  /** Set if only another incident delays the recovery. Users then see the status `waiting`, and no escalation. */
-  awaitsOtherIncident?: boolean;
+  /** Set if only another incident delays the recovery. Until then, users see the status `waiting`, and no escalation. */
+  waitEndsAt?: Incident['waitEndsAt'];
 }
 
 type NewIncident = Omit<Incident, 'status' | 'reason'>;
@@ -31,7 +31,7 @@ type Notified = NonNullable<Incident['notified']>;
  */
 export function buildEscalation(
   target: Stored<Incident> | NewIncident,
-  { reason, outcome, severity = 'medium', note, isSilent, awaitsOtherIncident }: Escalation,
+  { reason, outcome, severity = 'medium', note, isSilent, waitEndsAt }: Escalation,
   { at, actor }: Pick<AuditEntryDraft, 'at' | 'actor'>,
 ): { writes: Write[]; log: AuditEntryDraft[] } {
   const [stored, incident] = 'value' in target ? [target, target.value] : [undefined, target];
@@ -47,7 +47,7 @@ export function buildEscalation(
     updatedAt: at,
     closedAt: undefined,
     closedAs: undefined,
-    awaitsOtherIncident: awaitsOtherIncident || undefined,
+    waitEndsAt,
     ...(!isSilent && { notified }),
     // An earlier acknowledgement would also acknowledge a page that nobody has seen.
     ...(isNew && !isSilent && { acknowledged: undefined }),
@@ -66,9 +66,7 @@ export function buildEscalation(
       upsertItem(schemas.incident, keys.incident(tenant, id), stored, next),
       ...(isSilent ? [] : [announcement]),
     ],
-    log: awaitsOtherIncident
-      ? []
-      : [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
+    log: waitEndsAt ? [] : [{ at, actor, event: 'incident_escalated', subject: id, detail: { status, reason } }],
   };
 }
 

@@ -1,7 +1,9 @@
 import { Json } from '../../contracts/common/json.ts';
+import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasOutage } from '../alerts/incoming.ts';
+import { recheckSeconds } from '../execution/verification/recheck.ts';
 import { isTemporary } from '../planning/mitigation.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -91,8 +93,8 @@ export async function buildOutcome(
   const { outcome, verifiedRevision } = ended;
   const isOnlyWaiting = awaitsOtherFault(ended) && remediations.every(({ recovery }) => recovery !== undefined);
   // If the other fault has an incident, that one notifies users.
-  const isSilent = isOnlyWaiting && (await findOtherOutage(store, incident)) !== undefined;
-  const wait = { isSilent, awaitsOtherIncident: isSilent };
+  const other = isOnlyWaiting ? await findOtherOutage(store, incident) : undefined;
+  const wait = other && { isSilent: true, waitEndsAt: addSeconds(now, recheckSeconds) };
   const ending = { ...end, ...wait, outcome, verifiedRevision, isMitigated: hasMitigation(remediations) };
   return combine({ writes }, await buildEnding(store, stored, ending, origin));
 }

@@ -17,7 +17,7 @@ export async function listPendingActions(
   now: Instant,
 ): Promise<PendingAction[]> {
   const { store } = ports;
-  const { tenant, id, status, review, triage, reason } = incident;
+  const { tenant, id, status, review, triage, reason, waitEndsAt } = incident;
   const requests = await listItems(
     store,
     schemas.approvalRequest,
@@ -32,7 +32,7 @@ export async function listPendingActions(
     const approvalRequest = await loadApprovalDetails(ports, value);
     actions.push({ name: getActionName(value), expiresAt: value.expiresAt, approvalRequest });
   }
-  if (status === 'escalated')
+  if (status === 'escalated' && waitEndsAt === undefined)
     actions.push({ name: 'escalation', expiresAt: null, reason, attempts: await loadEpisodes(store, tenant, id) });
   return actions;
 }

@@ -1,6 +1,6 @@
 import { isMoreSevere } from '../../contracts/alerts/alert.ts';
 import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts';
-import { type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
 import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
@@ -12,7 +12,8 @@ import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
 import { incidentPartition, keys, prefixes } from '../platform/store/keys.ts';
 import { loadItem, loadItems } from '../platform/store/read.ts';
-import { deleteItem, type Stored, schemas } from '../platform/store/schemas.ts';
+import { deleteItem, type Stored, schemas, updateItem } from '../platform/store/schemas.ts';
+import { findOtherOutage } from './other-faults.ts';
 import { isExecuting, isFailedUndo, isLikelyToRefire } from './status.ts';
 import {
   buildClosing,
@@ -32,6 +33,8 @@ const backoffStepSeconds = 30;
 const maxBackoffSeconds = 300;
 /** The pause after a request has expired. It doubles with each further investigation whose request expires. */
 const unansweredPauseSeconds = { min: 8 * 3600, max: 7 * 86_400 };
+/** After the incident that it waited for has ended, an incident has this long to be reported as recovered. */
+const recoveryGraceSeconds = 900;
 
 interface State {
   incident: Incident;
@@ -64,9 +67,27 @@ export async function reconcileIncident(
     const stored = await requireIncident(store, { tenant, incident });
     const state = await loadState(ports, stored.value);
     const verdict = decide(state);
-    if (verdict === 'later') return { output: verdict };
+    const wait = verdict === 'none' || verdict === 'later' ? await reviewWait(store, stored, state.now) : undefined;
+    if (wait !== undefined || verdict === 'later') return { output: 'later', ...wait };
     return { output: verdict, ...combine({ writes: [deleteItem(row)] }, await apply(store, stored, verdict, state)) };
   });
+}
+
+/**
+ * Ends the wait for another incident when its time is over, which is soon after that incident has ended.
+ *
+ * @returns Undefined if the incident does not wait.
+ */
+async function reviewWait(store: Store, stored: Stored<Incident>, now: Instant): Promise<Transition | undefined> {
+  const { status, reason, waitEndsAt } = stored.value;
+  if (status !== 'escalated' || waitEndsAt === undefined) return undefined;
+  // While the other incident lasts, it is the one that notifies users.
+  const isSilent = (await findOtherOutage(store, stored.value)) !== undefined;
+  if (waitEndsAt <= now)
+    return buildEnding(store, stored, { status, reason, isSilent }, fromStep('deliver-outbox', now));
+  const sooner = addSeconds(now, recoveryGraceSeconds);
+  if (isSilent || waitEndsAt <= sooner) return combine();
+  return combine({ writes: [updateItem(schemas.incident, stored, { ...stored.value, waitEndsAt: sooner })] });
 }
 
 /**

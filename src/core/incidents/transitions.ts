@@ -173,7 +173,7 @@ export async function buildEnding(
   const { tenant, id, notified, triage } = stored.value;
   const { at, actor } = origin;
   const active = await loadItem(store, schemas.active, keys.active(tenant, id));
-  const finalSteps = ending.awaitsOtherIncident ? [] : await queueFinalSteps(store, stored, status, at);
+  const finalSteps = ending.waitEndsAt ? [] : await queueFinalSteps(store, stored, status, at);
   const writes = [...(active ? [deleteItem(active)] : []), ...finalSteps];
   if (status === 'escalated') {
     // A workflow can fail before the triage, and channels are selected by severity.
@@ -192,6 +192,7 @@ export async function buildEnding(
     closedAt: ending.closedAt ?? at,
     dirty: false,
     flapping: undefined,
+    waitEndsAt: undefined,
   };
   writes.push(updateItem(schemas.incident, stored, next));
   if (status === 'closed' && notified && stored.value.diagnosis) writes.push(queueManualFixCheck(next, stored.rev));

@@ -1,4 +1,4 @@
-import { formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, formatDuration, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ApprovalRequest, OperationRecord } from '../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../contracts/remediation/step.ts';
@@ -97,17 +97,23 @@ const toReminderScope = ({ tenant, incident, id }: Pick<ApprovalRequest, 'tenant
   receipt: `overdue#${id}`,
 });
 
-/** A request continues the wait of those that it replaced. After a reminder, users have the full time again. */
+/**
+ * Moves the start of a wait back by the time for which the requests that it replaced were open. After a reminder, users
+ * have the full time again.
+ */
 async function findWaitStart(store: Store, requests: readonly ApprovalRequest[], openedAt: Instant): Promise<Instant> {
   let since = openedAt;
+  let nextOpenedAt = openedAt;
   const earlier = requests.filter((request) => !isOpen(request) && request.openedAt < openedAt);
   for (const request of earlier.sort((a, b) => secondsBetween(a.openedAt, b.openedAt))) {
     const { tenant, incident, remediation, status } = request;
     if (status !== 'superseded' && status !== 'withdrawn') break;
     if ((await readReceipt(store, toReminderScope(request))) !== undefined) break;
     const stored = await loadItem(store, schemas.remediation, keys.remediation(tenant, incident, remediation));
-    if (secondsBetween(stored?.value.endedAt ?? since, since) > maxReplacementSeconds) break;
-    since = request.openedAt;
+    const pause = Math.max(0, secondsBetween(stored?.value.endedAt ?? nextOpenedAt, nextOpenedAt));
+    if (pause > maxReplacementSeconds) break;
+    since = addSeconds(since, pause - secondsBetween(request.openedAt, nextOpenedAt));
+    nextOpenedAt = request.openedAt;
   }
   return since;
 }

@@ -17,14 +17,7 @@ import { addOtherFault } from '../incidents/other-faults.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
-import {
-  buildEnding,
-  buildNextInvestigation,
-  combine,
-  fromStep,
-  requireIncident,
-  withChanges,
-} from '../incidents/transitions.ts';
+import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges } from '../incidents/transitions.ts';
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
@@ -65,8 +58,7 @@ export const recheckRecovery = defineStep({
     const key = keys.verification(tenant, incident, proposal.id);
     const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
     const previous = (await loadVerification()).value;
-    if (!isCurrent(initial.incident.value, input.remediation)) return done;
-    if (!isRechecked(previous, now)) return endWait(ports, input);
+    if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
     const checks = createCheckContext(ports, proposal, now, previous.startedAt);
     const own = await observeRecovery(checks, initial.incident.value, reopenVerification(previous, now), settings);
@@ -121,17 +113,6 @@ export const recheckRecovery = defineStep({
     });
   },
 });
-
-/** Escalates an incident that still waits for another when its checks end. The other one has notified users. */
-function endWait({ store }: StepPorts<typeof id>, input: RemediationInput): Promise<Output> {
-  return commit(store, { tenant: input.tenant, incident: input.incident }, async () => {
-    const stored = await requireIncident(store, input);
-    const { status, reason, awaitsOtherIncident } = stored.value;
-    if (status !== 'escalated' || !awaitsOtherIncident) return { output: done };
-    const ending = await buildEnding(store, stored, { status, reason, isSilent: true }, fromStep(id, input.now));
-    return { output: done, ...ending };
-  });
-}
 
 /** Reopens the incident if its problem returns without an alert. The investigation then corrects the verdict. */
 async function watchRecovery(

@@ -5,7 +5,8 @@ import type { Observation } from './verifier.ts';
 import { updateVerification } from './verify.ts';
 
 /** For how long a fix that is not verified is checked again. */
-const recheckSeconds = 6 * 3600;
+/** How long the checks of a fix go on after its remediation has ended. */
+export const recheckSeconds = 6 * 3600;
 /** The interval grows with the time since the verdict, which makes about 100 checks. */
 const backoffShare = 0.1;
 const maxIntervalSeconds = 300;

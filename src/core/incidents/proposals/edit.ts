@@ -98,6 +98,8 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
   };
   if (original.verification.type === 'runbook' && rebuilt.verification.type === 'runbook')
     plan.verification = { ...original.verification, checks: rebuilt.verification.checks };
+  // Other values can select other steps of a runbook, which are verified in another way.
+  else if (runbook !== undefined) plan.verification = rebuilt.verification;
   return plan;
 }
 

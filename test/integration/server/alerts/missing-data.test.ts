@@ -1,7 +1,10 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
+import { parseDelivery } from '../../../../src/core/alerts/parse-delivery.ts';
+import { ingestAlerts } from '../../../../src/core/incidents/ingest.ts';
 import { startLifecycleServer } from '../../../support/server/lifecycle.ts';
-import { findEndedIncident, webhookSecret } from '../../../support/server/test-server.ts';
+import { findEndedIncident, tenant, webhookSecret } from '../../../support/server/test-server.ts';
 
 const noData = 'INSUFFICIENT_DATA';
 const transitions: Record<string, string> = { ALARM: 'Triggered', [noData]: 'No Data' };
@@ -80,4 +83,27 @@ test.for([
   const { server, send } = await start('payments');
   for (const event of events) await send(event);
   expect(await server.incidents()).toHaveLength(incidents);
+});
+
+test('an alarm fires although the retry of its earlier end was received later and processed first', async () => {
+  const { server } = await start('payments');
+  async function ingest(value: string, changedAgo: number, receivedAgo: number) {
+    const now = server.now();
+    const detail = { alarmName: 'restarts', state: { value, timestamp: addSeconds(now, -changedAgo) } };
+    const event = { id: value, source: 'aws.cloudwatch', 'detail-type': 'CloudWatch Alarm State Change', detail };
+    const bytes = new TextEncoder().encode(JSON.stringify(event));
+    const delivery = {
+      id: `01HZZZZZZZZZZZZZZZZZZZZZZ${receivedAgo}`,
+      tenant,
+      webhook: 'cloudwatch',
+      source: 'cloudwatch',
+      receivedAt: addSeconds(now, -receivedAgo),
+      contentType: 'application/json',
+      bytes,
+    } as const;
+    await ingestAlerts(server.ports, { ...parseDelivery(delivery), delivery, redactBody: async () => bytes, now });
+  }
+  await ingest('OK', 60, 1);
+  await ingest('ALARM', 5, 3);
+  expect(await server.incidents()).toHaveLength(1);
 });

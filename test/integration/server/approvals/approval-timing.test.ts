@@ -69,7 +69,7 @@ describe('a scheduled plan', () => {
     const request = await server.openApprovalRequest();
     const refusal = await server.approve(request, 'ada', { runAt: '2026-03-01T10:30:00Z' });
     expect(expectProblem(refusal, 400, 'InvalidInput').detail).toContain('freeze "sale"');
-    expect((await server.approve(request, 'ada', { runAt: '2026-03-01T12:00:00Z' })).body.status).toBe('approved');
+    expect((await server.approve(request, 'ada', { runAt: '2026-03-01T11:50:00Z' })).body.status).toBe('approved');
   });
 
   test('needs a usable time, which a second approver cannot move', async () => {

@@ -14,6 +14,7 @@ const search = { alertname: 'KubeDeploymentRolloutStuck', namespace: 'shop', dep
 interface Surroundings {
   /** The age of the stuck rollouts. */
   secondsAgo?: number;
+  isReadable?(): boolean;
   /** The labels of every pod. */
   labels?: Record<string, string>;
   /** Returns the line that a workload logs every five seconds, at an age in seconds. */
@@ -38,7 +39,13 @@ async function start(stuck = ['search'], base: Scenario = scenarios['demo-memory
   const server = await startLifecycleServer({
     wrapPorts: (ports) => ({
       ...ports,
-      clusters: { ...ports.clusters, open: async (...args) => observe(await ports.clusters.open(...args)) },
+      clusters: {
+        ...ports.clusters,
+        async open(...args) {
+          if (surroundings.isReadable?.() === false) throw new Error('the cluster is unreachable');
+          return observe(await ports.clusters.open(...args));
+        },
+      },
     }),
     config: (config) => ({
       ...config,
@@ -106,23 +113,36 @@ test('with an incident for each fault, the first fix is a success and no inciden
   await server.expectRecovery(2);
 });
 
-test('an incident that only waits for another is not escalated until its checks end', async () => {
-  const server = await start();
-  // A user's report never resolves, so nothing else ends the wait.
-  const body = { title: 'The cart is down', cluster: 'demo', namespace: 'shop', workload: 'cart' };
-  await server.send('POST', '/api/v1/incidents', { as: 'bob', body });
-  await server.fire(search);
-  await server.pass(60);
-  const { incident, remediations } = await server.fix('cart');
-  const countEscalations = async () =>
-    (await server.log(incident.id)).filter(({ event }) => event === 'incident_escalated').length;
-  expect(remediations.map((item) => getPlanLabel(item).name)).toEqual(['symptoms ended']);
-  expect([getStatusName(incident), await countEscalations()]).toEqual(['waiting', 0]);
-  expect((await server.get('incidents?status=escalated')).items).toEqual([]);
+test.for(['its checks end', 'the other has ended'])(
+  'an incident that only waits for another is escalated once %s',
+  async (end) => {
+    let isReadable = true;
+    const server = await start(undefined, undefined, { isReadable: () => isReadable });
+    // A user's report never resolves, so nothing else ends the wait.
+    const body = { title: 'The cart is down', cluster: 'demo', namespace: 'shop', workload: 'cart' };
+    await server.send('POST', '/api/v1/incidents', { as: 'bob', body });
+    await server.fire(search);
+    await server.pass(60);
+    const { incident, remediations } = await server.fix('cart');
+    const countEscalations = async () =>
+      (await server.log(incident.id)).filter(({ event }) => event === 'incident_escalated').length;
+    expect(remediations.map((item) => getPlanLabel(item).name)).toEqual(['symptoms ended']);
+    expect([getStatusName(incident), await countEscalations()]).toEqual(['waiting', 0]);
+    expect((await server.get('incidents?status=escalated')).items).toEqual([]);
 
-  server.advance(6 * 3600);
-  await server.until('the end of the checks', async () => (await countEscalations()) > 0 || undefined);
-});
+    const isOtherOver = end === 'the other has ended';
+    const countNotifications = () => server.announced().filter((event) => event?.includes('Escalated')).length;
+    const notifications = countNotifications();
+    // Otherwise, the incident would recover once the other has ended.
+    isReadable = !isOtherOver;
+    if (isOtherOver) await server.resolve(search);
+    else server.advance(6 * 3600);
+    await server.pass(120);
+    await server.pass(900);
+    expect(await countEscalations()).toBe(1);
+    if (isOtherOver) expect(countNotifications()).toBe(notifications + 1);
+  },
+);
 
 test('of two rollouts that one release left stuck, neither fix is called a mitigation', async () => {
   const server = await start(['checkout', 'web'], scenarios['demo-healthy']);

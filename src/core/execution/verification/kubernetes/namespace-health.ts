@@ -1,4 +1,4 @@
-import { type Instant, parseInstant, toMillis } from '../../../../contracts/common/time.ts';
+import { type Instant, parseInstant, secondsBetween, toMillis } from '../../../../contracts/common/time.ts';
 import { EndpointSlice, type Pod } from '../../../../contracts/kubernetes/core.ts';
 import type { Target } from '../../../../contracts/remediation/plan.ts';
 import { findCondition, isActivePod, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
@@ -103,17 +103,23 @@ export function getNamespaceHealth(
 
 const isServing = (pod: Pod): boolean => isActivePod(pod) && isReady(pod);
 
+/** A pod that became ready later than this after its creation may have lost its readiness in between. */
+const startSeconds = 30;
+
 /**
  * Lists since when the ready pods of a workload have been ready, oldest first. Autoscalers and node drains replace pods
- * often, so a pod that is newer than the plan counts from `ranAt`, unless it has restarted or another has failed.
+ * often, so a pod that is newer than the plan counts from `ranAt`, if it became ready at once, has not restarted, and
+ * no other has failed.
  */
 export function listReadyTimes(pods: readonly Pod[], ranAt: Instant): Instant[] {
   const hasFailedPod = pods.some(({ status }) => status?.phase === 'Failed');
   const getReadyTime = ({ metadata, status }: Pod) => {
-    const isNew = (parseInstant(metadata.creationTimestamp) ?? '') > ranAt;
+    const createdAt = parseInstant(metadata.creationTimestamp);
+    const isNew = (createdAt ?? '') > ranAt;
     const hasRestarted = status?.containerStatuses?.some(({ restartCount }) => restartCount);
-    if (isNew && !hasRestarted && !hasFailedPod) return ranAt;
-    return parseInstant(findCondition(status?.conditions, 'Ready')?.lastTransitionTime) ?? [];
+    const readyAt = parseInstant(findCondition(status?.conditions, 'Ready')?.lastTransitionTime);
+    const isFirstReadiness = createdAt && readyAt && secondsBetween(createdAt, readyAt) <= startSeconds;
+    return isNew && isFirstReadiness && !hasRestarted && !hasFailedPod ? ranAt : (readyAt ?? []);
   };
   return pods.filter(isServing).flatMap(getReadyTime).sort();
 }

@@ -92,8 +92,8 @@ export async function checkSymptoms(
   const statuses = [...check.statuses, ...assessFlapping(incident, [...monitors, ...stopped], context.now)];
   // A `delayed_failure` is only a period to wait for. Healthy pods have one too.
   const hadSymptom = check.record?.symptoms.some(({ type }) => type !== 'delayed_failure');
-  if (monitors.length > 0 || statuses.some(({ is }) => is !== 'ended' || hadSymptom || !needsSymptom))
-    return { ...check, statuses };
+  const informative = needsSymptom && !hadSymptom ? statuses.filter(({ is }) => is !== 'ended') : statuses;
+  if (monitors.length > 0 || informative.length > 0) return { ...check, statuses };
   if (check.record === undefined && plan.verification.type === 'aws' && plan.origin === 'llm')
     return {
       ...check,

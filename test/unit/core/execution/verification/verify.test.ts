@@ -714,6 +714,7 @@ test('a neighbor that lost a ready pod between two checks restarts the window', 
 test.each([
   ['was replaced', {}, false, 'recovered'],
   ['was replaced and has restarted since', { restarts: 1 }, false, 'verifying'],
+  ['was replaced and may have lost its readiness since', { created: 15 }, false, 'verifying'],
   ['was replaced after an eviction', {}, true, 'verifying'],
 ])('the window after the pod of a neighbor %s between two checks', (_, fields, isEvicted, verdict) => {
   const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'u-web-1', controller: true };
