@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import type { Policy } from '../../contracts/remediation/policy.ts';
 import { compilePredicate, estimateCompiledBytes, type Predicate } from '../platform/common/cel.ts';
 import type { PolicyFacts } from './facts.ts';
 
@@ -28,6 +29,21 @@ const compiled = new LRUCache<string, Predicate>({
 
 /** @throws MendgateError `InvalidInput` if the condition does not pass the type check. */
 export const compileCondition = (source: string): Predicate => compiled.memo(source);
+
+/** The most that all conditions of a policy may cost together. Evaluating them takes about 10 milliseconds. */
+export const maxPolicyCost = 2_000_000;
+
+/** Estimates the cost of evaluating each condition of a policy once. One that does not compile counts as the limit. */
+export function estimatePolicyCost({ conditions, freezes = [], limits = [] }: Policy): number {
+  try {
+    return [...conditions, ...freezes, ...limits].reduce(
+      (sum, { when = 'true' }) => sum + compileCondition(when).cost,
+      0,
+    );
+  } catch {
+    return maxPolicyCost;
+  }
+}
 
 /**
  * Evaluates a condition in the plan's own namespace.

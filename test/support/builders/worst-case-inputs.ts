@@ -123,6 +123,11 @@ function* createPolicies(): Generator<[string, object]> {
     yield [name, build(200, (n) => times(perCondition, (m) => call(n * 100 + m)).join('||'))];
   }
   yield ['loops', build(200, (n) => `${fill('[1,2,3,4,5,6,7,8].exists(x,', 27 * 12)}x==${n + 9}${fill(')', 12)}`)];
+  // These stay just within the limit for a whole policy, and no condition matches.
+  const loop = (body: string) => `[${times(300, (n) => n)}].exists(x,${body})`;
+  yield ['permitted loops', build(8, (n) => loop(`x<0&&x==${n}`))];
+  yield ['permitted patterns', build(9, (n) => `'${fill('a', 200)}'.matches('a[ab]{400}[c${n}]')`)];
+  yield ['permitted time zones', build(9, (n) => `timestamp(${n}).getHours('Europe/Berlin')==24`)];
   yield ['long expressions', build(60, (n) => `${n} in [${fill('1,', 1900)}1]`)];
 }
 

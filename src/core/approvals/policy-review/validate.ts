@@ -15,7 +15,7 @@ import { probeCauses } from '../../diagnosis/causes/services/causes.ts';
 import { listKnownCauses } from '../../planning/cause-catalog.ts';
 import { createPatternBudget } from '../../platform/common/patterns.ts';
 import type { Store } from '../../platform/ports/storage.ts';
-import { compileCondition, conditionVariables } from '../../policy/conditions.ts';
+import { compileCondition, conditionVariables, estimatePolicyCost, maxPolicyCost } from '../../policy/conditions.ts';
 import { evaluatePolicy } from '../../policy/evaluate.ts';
 import { listApprovers } from '../approvers.ts';
 
@@ -89,6 +89,8 @@ function* findProblems(policy: Policy): Generator<string> {
   for (const list of ['conditions', 'freezes', 'limits'] as const)
     for (const [index, { when = 'true' }] of (policy[list] ?? []).entries())
       for (const problem of checkCondition(when, countPatterns)) if (problem) yield `${list}.${index}.when: ${problem}`;
+  if (estimatePolicyCost(policy) > maxPolicyCost)
+    yield 'the conditions are too complex together; use "in" instead of a loop, and shorter patterns';
   for (const [index, action] of (policy.irreversible_actions ?? []).entries()) {
     const problem = action !== 'runbook.*' && findUnknownValue('plan.action', action);
     if (problem) yield `irreversible_actions.${index}: ${problem}`;

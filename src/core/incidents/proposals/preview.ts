@@ -20,10 +20,14 @@ import type { Item, Store } from '../../platform/ports/storage.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { parseItem, schemas } from '../../platform/store/schemas.ts';
+import { estimatePolicyCost, maxPolicyCost } from '../../policy/conditions.ts';
 import { type Decision, decide } from '../../policy/decide.ts';
 import { listHourlyLimits } from '../../policy/limits.ts';
 import { type ApprovalRules, loadRules } from '../../policy/stage.ts';
 import { loadDecisionInput } from './decide.ts';
+
+/** Limits the evaluation of one page of a replay, during which the server does nothing else. */
+const maxPageCost = 4 * maxPolicyCost;
 
 function applyDraft(saved: ApprovalRules, { policy, autonomy }: RulesDraft): ApprovalRules {
   if (policy) assertValidPolicy(policy);
@@ -88,7 +92,8 @@ function listAssumedPlans(given: SimulationRequest['plan'] = {}) {
 
 /**
  * Decides on the plans of one page of incidents with the saved rules and with a draft. Each plan is decided at the time
- * that it was made, but with today's track record of its fix, because earlier records are not kept.
+ * that it was made, but with today's track record of its fix, because earlier records are not kept. A page has
+ * fewer incidents than `limit` if the conditions are complex.
  *
  * @throws MendgateError `InvalidInput` for an invalid draft.
  */
@@ -99,10 +104,11 @@ export async function replayPolicy(
 ): Promise<ReplayPage> {
   const saved = await loadRules(settings, tenant);
   const draft = applyDraft(saved, edits);
+  const costPerIncident = estimatePolicyCost(saved.policy) + estimatePolicyCost(draft.policy);
   const page = await store.queryIndex({
     list: indexes.incidents(tenant),
     newestFirst: true,
-    limit,
+    limit: Math.min(limit, Math.ceil(maxPageCost / costPerIncident)),
     ...(cursor && { cursor }),
   });
   const plans = (

@@ -14,11 +14,14 @@ const stepCost = 20;
 const errorCost = 500;
 /** Converts the cost of compiling a pattern to that of an evaluation. */
 const patternCost = 100;
+const loopMacros = ['all', 'exists', 'exists_one', 'filter', 'map'];
 /** The functions whose time is bounded by what the meter counts. Others, such as `lastIndexOf`, take far longer. */
 const meteredFunctions = [
-  ...['has', 'all', 'exists', 'exists_one', 'filter', 'map', 'orValue', 'hasValue', 'size', 'int', 'double', 'string'],
+  ...['has', ...loopMacros, 'orValue', 'hasValue', 'size', 'int', 'double', 'string'],
   ...['contains', 'startsWith', 'endsWith', 'lowerAscii', 'matches'],
 ];
+/** These also take linear time. */
+const textFunctions = ['split', 'substring', 'trim', 'upperAscii'];
 /** V8 searches for a longer string in quadratic time. */
 const maxSearchLength = 250;
 
@@ -72,6 +75,8 @@ export interface Predicate {
   comparisons: { field: string; value: string }[];
   /** Whether it uses `has` or optional selection, so that a missing field is not an error. */
   testsPresence: boolean;
+  /** The estimated cost of an evaluation that skips nothing, in the units of {@link CostMeter}. */
+  cost: number;
 }
 
 /**
@@ -94,6 +99,7 @@ export function compilePredicate(source: string, variables: Record<string, Recor
       testsPresence: listNodes(ast).some(
         (node) => node.op === '.?' || node.op === '[?]' || (node.op === 'call' && node.args[0] === 'has'),
       ),
+      cost: estimateCost(ast),
     };
   });
 }
@@ -175,6 +181,22 @@ const listPatternNodes = (ast: ASTNode): ASTNode[] =>
 function listStrings(node: ASTNode): string[] {
   if (node.op === 'list') return node.args.flatMap(listStrings);
   return node.op === 'value' && typeof node.args === 'string' ? [node.args] : [];
+}
+
+/** Estimates the cost of an expression whose variables hold no lists. Work that cannot be foreseen counts as the limit. */
+function estimateCost(node: ASTNode): number {
+  if (node.op === 'value') return 2 * stepCost + String(node.args).length;
+  const costs = listOperands(node).map(estimateCost);
+  const total = costs.reduce((sum, cost) => sum + cost, 2 * stepCost);
+  if (node.op !== 'rcall') return total;
+  const [name, receiver, [argument]] = node.args;
+  const [receiverCost = 0] = costs;
+  const isLoop = loopMacros.includes(name);
+  if (isLoop && receiver.op === 'list') return receiverCost + receiver.args.length * (total - receiverCost + errorCost);
+  if (name === 'matchesRE2' && argument?.op === 'value')
+    return total + receiverCost * estimatePatternCost(String(argument.args));
+  const isLinear = !isLoop && (meteredFunctions.includes(name) || textFunctions.includes(name));
+  return isLinear ? total : total + maxPredicateCost;
 }
 
 function listComparisons(node: ASTNode): Predicate['comparisons'] {

@@ -144,6 +144,32 @@ test('an hourly limit delays the second plan, and only one of many racing plans 
   expect(results.filter(Boolean)).toHaveLength(1);
 });
 
+test('a replay returns smaller pages for complex conditions, and refuses those that are too complex together', async () => {
+  const server = await start();
+  for (let index = 0; index < 5; index++) {
+    const scenario = { ...scenarios['demo-memory'], namespace: `outlet-${index}` };
+    server.demo.seed(scenario);
+    await server.deliver(server.demo.buildAlert(scenario, server.now()));
+  }
+  await server.waitFor('incident_opened', 4);
+  const replay = (count: number, when: string) => {
+    const conditions = Array.from({ length: count }, (_, index) => ({ id: `c${index}`, band: 'REVIEW', when }));
+    const policy = { ...server.policy, conditions, order: conditions.map(({ id }) => id) };
+    return server.send('POST', '/api/v1/settings/policy/replays', { as: 'owner', body: { policy } });
+  };
+  const readPage = async (count: number, when: string) => ReplayPage.parse((await replay(count, when)).body);
+  const ordinary = "['a-', 'b-'].exists(p, target.namespace.startsWith(p)) || target.cluster.matches('^prod-[a-z]+$')";
+  expect(await readPage(200, ordinary)).toMatchObject({ incidents: 5, cursor: null });
+
+  await server.save(only("target.namespace.split('').exists(c, c == '?')"));
+  const loop = `[${Array.from({ length: 300 }, (_, index) => index)}].exists(x, x < 0)`;
+  expect(await readPage(9, loop)).toMatchObject({ incidents: 4, cursor: expect.any(String) });
+  expect(await replay(20, loop)).toMatchObject({
+    status: 400,
+    body: { detail: expect.stringContaining('too complex together') },
+  });
+});
+
 test('a replay reports changes across pages, and the CLI prints replays and simulations', async () => {
   const server = await start();
   await server.alertTwice();
