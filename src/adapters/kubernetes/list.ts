@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { JsonMeter, parseJson } from '../../contracts/common/json.ts';
+import { compileSchema, JsonMeter, parseJson } from '../../contracts/common/json.ts';
 import { type Kind, type KubeObject, Metadata } from '../../contracts/kubernetes/core.ts';
 import type { ListOptions } from '../../core/platform/ports/cluster.ts';
 import { getApiPath, getApiVersion, getLegacyApiPath } from './api-paths.ts';
@@ -102,7 +102,7 @@ export async function listCollection(
     for (const item of items ?? []) {
       const object = toKubeObject(item, collection) ?? throwInvalidResponse(resource);
       // Dropped per page to keep peak memory low: managed fields are about a third of a pod list.
-      if (omitManagedFields) delete object.metadata.managedFields;
+      if (omitManagedFields) object.metadata = withoutManagedFields(object.metadata);
       objects.push(object);
     }
     const exceededLimit =
@@ -135,9 +135,12 @@ export async function listCollection(
  */
 function toKubeObject(item: unknown, { apiVersion, kind }: Collection): KubeObject | undefined {
   if (typeof item !== 'object' || item === null || !('metadata' in item)) return undefined;
-  if (!Metadata.safeParse(item.metadata).success) return undefined;
+  if (!z.validate(compileSchema(Metadata), item.metadata)) return undefined;
   return Object.assign(item, { apiVersion, kind }) as KubeObject;
 }
+
+/** `delete` would turn the object into a hash table in V8, which is larger and slower to read. */
+const withoutManagedFields = ({ managedFields: _, ...metadata }: KubeObject['metadata']) => metadata;
 
 function throwInvalidResponse(resource: string): never {
   throw invalidResponseError(resource);

@@ -96,7 +96,9 @@ export class JsonMeter {
     let { depth, isInString, isEscaped } = this;
     let values = 0;
     for (let index = 0; index < text.length && values <= limit && depth <= maxDepth; index++) {
-      const code = text.charCodeAt(index);
+      let code = text.charCodeAt(index);
+      // Most characters are ordinary ones in a string. A loop of their own skips them several times faster.
+      if (isInString && !isEscaped) while (code > quote && code !== backslash) code = text.charCodeAt(++index);
       // No string contains a line break, so a stray quote cannot hide the next message.
       if (code === lineFeed || code === carriageReturn) isInString = isEscaped = false;
       else if (isEscaped) isEscaped = false;
@@ -143,6 +145,14 @@ export function tryParseJson(text: string, meter?: JsonMeter): unknown {
  */
 export const matchResponse = <T>(schema: z.ZodType<T>, value: unknown): T | undefined =>
   z.validate(schema, value) ? schema.parse(value) : undefined;
+
+const compiledSchemas = new WeakMap<z.ZodType, z.ZodType>();
+
+/** Returns a faster equivalent of a schema that parses many values. Call it where it is used, to keep the start short. */
+export function compileSchema<T>(schema: z.ZodType<T>): z.ZodType<T> {
+  if (!compiledSchemas.has(schema)) compiledSchemas.set(schema, z.compile(schema));
+  return compiledSchemas.get(schema) as z.ZodType<T>;
+}
 
 /** Parses JSON without limits. It is only for text that Mendgate stored, or that its operator supplied. */
 export const parseTrustedJson: JSON['parse'] = JSON.parse;

@@ -46,6 +46,7 @@ export function createMasker(replace: Replacer): Masker {
     const end = entry.indexOf('\0');
     return mask(entry.slice(end + 1), (text) => findUnknownValues(text, entry.slice(0, end)));
   });
+  const isIdentifying = memoize((key) => identifyingField.test(key));
   const maskValue = (name: string, value: string) => maskEntry(`${name.replaceAll('\0', '')}\0${value}`);
 
   function visitConfiguration(value: unknown, key: string): unknown {
@@ -64,7 +65,7 @@ export function createMasker(replace: Replacer): Masker {
     if (isVariable(value))
       return mapChildren(value, (child, name) => (name === 'value' ? maskValue(value.name, value.value) : child));
     if (configurationFields.has(key)) return visitConfiguration(value, key);
-    if (identifyingField.test(key)) return value;
+    if (isIdentifying(key)) return value;
     return typeof value === 'string' ? maskText(value) : mapChildren(value, visit);
   }
 

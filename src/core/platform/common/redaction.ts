@@ -19,8 +19,12 @@ export type Replacer = (secret: string) => string;
 /** The default placeholder reveals nothing. Evidence uses pseudonyms instead; see `createEvidenceRedactor`. */
 export const hide: Replacer = () => 'secret:redacted';
 const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
-/** Words, object names, numbers and timestamps. They are most of a cluster's strings, so they are not scanned. */
-const harmlessText = /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20})$/;
+/**
+ * Words, numbers, timestamps and object names, to which an Event appends its time in 16 hexadecimal digits. They are
+ * most of a cluster's strings, so they are not scanned.
+ */
+const harmlessText =
+  /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20}(?:\.[\da-f]{16})?)$/;
 const maxPasses = 4;
 
 function replaceInText(original: string, replace: Replacer, isConfiguration = false): string {
@@ -49,8 +53,8 @@ const maxCachedTexts = 20_000;
 const innerSpace = '\ue001';
 
 /** Replicas share most of their strings, so each string is scanned only once. */
-export function memoize(scan: (text: string) => string): (text: string) => string {
-  const cache = new Map<string, string>();
+export function memoize<T>(scan: (text: string) => T): (text: string) => T {
+  const cache = new Map<string, T>();
   return (input) => {
     const cached = cache.get(input);
     if (cached !== undefined) return cached;
@@ -65,6 +69,7 @@ export function memoize(scan: (text: string) => string): (text: string) => strin
 export function createRedactor(replace: Replacer): Redactor {
   const text = memoize((input) => replaceInText(input, replace));
   const configuration = memoize((input) => replaceInText(input, replace, true));
+  const classifyField = memoize(classifyName);
   const cleanCommands = new Set<string>();
 
   function variable(name: string, value: string): string {
@@ -84,7 +89,7 @@ export function createRedactor(replace: Replacer): Redactor {
   }
 
   function field(name: string, value: string): string {
-    const nameClass = classifyName(name);
+    const nameClass = classifyField(name);
     if (nameClass === 'other' || isPlaceholder(value)) return generatedFields.has(name) ? value : text(value);
     // In Kubernetes objects, such fields hold the name of a Secret or of a key in it.
     const isName = name === 'key' || (/^(?:[^/]*\/.*)?secret$/i.test(name) && isPlain(value));
