@@ -41,15 +41,16 @@ export function editObject<T extends KubeObject>(
   return { verb: 'patch', object, changes: diffFields([], object, draft) };
 }
 
-/** Returns a copy of the object with the changes applied. */
+/** Returns the object with the changes applied. It copies only what lies on their paths, and modifies no argument. */
 export function applyChanges(object: KubeObject, changes: readonly FieldChange[]): KubeObject {
-  const copy = structuredClone(object);
+  const copy = { ...object };
   for (const { path, after } of changes) {
     const keys = parsePointer(path) ?? [];
     const field = keys.pop() ?? '';
     let parent: Record<string, unknown> = copy;
     for (const key of keys) {
-      if (!Object.hasOwn(parent, key)) parent[key] = {};
+      const child = Object.hasOwn(parent, key) ? parent[key] : {};
+      parent[key] = Array.isArray(child) ? child.slice() : { ...asRecord(child) };
       parent = parent[key] as Record<string, unknown>;
     }
     if (after === undefined) delete parent[field];

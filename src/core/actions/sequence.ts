@@ -11,6 +11,7 @@ import {
 import { isDerived, type ValueSource, type ValueSources } from '../../contracts/remediation/value-source.ts';
 import { listChangedFields, listFields, overwritesEdit } from '../evidence/changes/fields.ts';
 import { toObjectKey, toTargetKey } from '../evidence/format.ts';
+import { memoizeByObject } from '../evidence/state/list-cache.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { Action, ActionDraft, Write } from './action.ts';
 import { draftAction } from './draft.ts';
@@ -57,8 +58,9 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
 });
 
 /** Returns an object as a patch or creation leaves it. */
-export const getWrittenObject = (write: Write): KubeObject =>
-  write.verb === 'patch' ? applyChanges(write.object, structuredClone(write.changes)) : write.object;
+export const getWrittenObject = memoizeByObject(
+  (write: Write): KubeObject => (write.verb === 'patch' ? applyChanges(write.object, write.changes) : write.object),
+);
 
 /** Whether a write sets fields, other than to restart pods. */
 export const isEdit = ({ verb, isRestart }: Write): boolean => (verb === 'patch' || verb === 'create') && !isRestart;

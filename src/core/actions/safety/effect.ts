@@ -107,7 +107,7 @@ export function computeEffect({ plan, cluster, findings = [] }: PlanInIncident):
   const objects = [...Map.groupBy(patches, ({ ref }) => toTargetKey(ref)).values()].flatMap((group) => {
     const [before] = group.slice(0, 1).flatMap(({ ref }) => findObject(cluster, ref));
     const changes = group.flatMap((step) => step.changes);
-    return before ? [{ before, after: applyChanges(before, structuredClone(changes)), changes }] : [];
+    return before ? [{ before, after: applyChanges(before, changes), changes }] : [];
   });
   const written = new Map<string, KubeObject>([
     ...objects.map(({ after }) => [toObjectKey(after), after] as const),

@@ -1,3 +1,5 @@
+import { isContainer } from '../../../contracts/common/json.ts';
+import { memoizeByObject } from '../../evidence/state/list-cache.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 
 /** A single value that differs. `path` joins the keys with dots, and names list elements by their `name`. */
@@ -18,9 +20,13 @@ export function flattenValues(value: unknown, path = '', values = new Map<string
   return values;
 }
 
+/** Several rules compare the same two objects. */
+const flattenOnce = memoizeByObject((value: object) => flattenValues(value));
+const flatten = (value: unknown) => (isContainer(value) ? flattenOnce(value) : flattenValues(value));
+
 /** Lists the single values that differ, however a patch has grouped them. */
 export function listValueChanges(before: unknown, after: unknown): ValueChange[] {
-  const [old, updated] = [flattenValues(before), flattenValues(after)];
+  const [old, updated] = [flatten(before), flatten(after)];
   return [...new Set([...old.keys(), ...updated.keys()])]
     .map((path) => ({ path, before: old.get(path), after: updated.get(path) }))
     .filter((change) => change.before !== change.after);

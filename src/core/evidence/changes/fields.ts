@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { KubeObject } from '../../../contracts/kubernetes/core.ts';
+import { memoizeByObject } from '../state/list-cache.ts';
 import { asRecord } from '../state/parse.ts';
 
 /** A string, number or boolean in an object. */
@@ -25,7 +26,11 @@ const toFieldId = (path: readonly string[]): string =>
   path.map((key) => (/[."]/.test(key) ? JSON.stringify(key) : key)).join('.');
 
 /** Lists the fields that users set, by their ID. An empty map or list is a field without text. */
-export function listFields(object: KubeObject | undefined): Map<string, Field> {
+export const listFields = (object: KubeObject | undefined): ReadonlyMap<string, Field> =>
+  object === undefined ? new Map() : collectFields(object);
+
+/** Each plan for an object, and each check of a plan, compares with the same fields. */
+const collectFields = memoizeByObject((object: KubeObject): Map<string, Field> => {
   const fields = new Map<string, Field>();
   function visit(value: unknown, path: string[], schema: string, name: string): void {
     if (value === undefined || value === null) return;
@@ -48,11 +53,10 @@ export function listFields(object: KubeObject | undefined): Map<string, Field> {
       }
     }
   }
-  if (object === undefined) return fields;
   const { apiVersion: _version, kind: _kind, status: _status, metadata, ...body } = object;
   visit({ ...body, metadata: { labels: metadata.labels, annotations: metadata.annotations } }, [], '', '');
   return fields;
-}
+});
 
 /** A field that is changed, added or removed. */
 export interface ChangedField extends Omit<Field, 'text'> {

@@ -3,7 +3,7 @@ import { applyPatch } from 'rfc6902';
 import { expect, test } from 'vitest';
 import type { Json } from '../../../../src/contracts/common/json.ts';
 import type { KubeObject, PodTemplate } from '../../../../src/contracts/kubernetes/core.ts';
-import { diffFields } from '../../../../src/core/actions/edit.ts';
+import { applyChanges, diffFields } from '../../../../src/core/actions/edit.ts';
 import { buildPatchStep } from '../../../../src/core/actions/kubernetes-steps.ts';
 import { validateRollback } from '../../../../src/core/planning/dry-run.ts';
 import { isJsonEqual } from '../../../../src/core/platform/common/json.ts';
@@ -71,4 +71,19 @@ const normalize = (from: PodTemplate) => ({
   labels: from.metadata?.labels,
   annotations: from.metadata?.annotations,
   spec: from.spec,
+});
+
+test('applying changes modifies neither the object nor the value of an earlier change', () => {
+  const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } };
+  const changes = [
+    { path: '/spec/ports/0/port', after: 81 },
+    { path: '/spec/selector', after: { app: 'web' } },
+    { path: '/spec/selector/tier', after: 'front' },
+  ];
+  const originals = structuredClone({ object, changes });
+  expect(applyChanges(object, changes).spec).toEqual({
+    ports: [{ port: 81 }],
+    selector: { app: 'web', tier: 'front' },
+  });
+  expect({ object, changes }).toEqual(originals);
 });
