@@ -69,8 +69,8 @@ function findRevocation(records: readonly Strategy[]): string | undefined {
 /** A good record elsewhere does not outweigh what last happened on this resource. */
 function findLocalSetback(proposal: Proposal, records: readonly Strategy[]): string | undefined {
   const { fixes = [], results = [], recent = [] } = records.find(({ scope }) => scope.level === 'resource') ?? {};
-  const hash = hashFix(proposal.plan);
-  if (fixes.some((fix) => fix.hash === hash && fix.last?.worked === false)) return 'this fix failed here the last time';
+  if (fixes.some((fix) => fix.last?.worked === false && fix.hash === hashFix(proposal.plan)))
+    return 'this fix failed here the last time';
   if (results.at(-1) === false) return 'this strategy failed, recurred or was declined here the last time';
   if (recent[0]?.outcome === 'unknown') return 'the result of its last run here is unknown';
   const runs = recent.filter(({ at }) => secondsBetween(at, proposal.createdAt) < 86_400).length;

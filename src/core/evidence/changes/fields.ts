@@ -68,14 +68,10 @@ export interface ChangedField extends Omit<Field, 'text'> {
 /** Lists the fields in which two versions of an object differ. */
 export function listChangedFields(object: KubeObject | undefined, result: KubeObject): ChangedField[] {
   const [old, updated] = [listFields(object), listFields(result)];
-  return [...new Map([...old, ...updated])]
-    .map(([id, { text: _text, ...field }]) => ({
-      ...field,
-      id,
-      before: old.get(id)?.text,
-      after: updated.get(id)?.text,
-    }))
-    .filter(({ before, after }) => before !== after);
+  return [...new Map([...old, ...updated])].flatMap(([id, { path, schema, name }]) => {
+    const [before, after] = [old.get(id)?.text, updated.get(id)?.text];
+    return before === after ? [] : { path, schema, name, id, before, after };
+  });
 }
 
 /** Lists the keys and values of an object. List positions are left out, because removing an element moves the others. */

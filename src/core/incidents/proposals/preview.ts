@@ -16,7 +16,7 @@ import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
 import { assertValidPolicy, findUnknownValue, warnOfBroadApproval } from '../../approvals/policy-review/validate.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import type { Item, Store } from '../../platform/ports/storage.ts';
+import type { Item, Page, Store } from '../../platform/ports/storage.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { parseItem, schemas } from '../../platform/store/schemas.ts';
@@ -111,8 +111,9 @@ export async function replayPolicy(
     limit: Math.min(limit, Math.ceil(maxPageCost / costPerIncident)),
     ...(cursor && { cursor }),
   });
+  const shared = shareQueries(store);
   const plans = (
-    await pMap(page.items, (item) => loadDecidedPlans(store, item, clock.now()), { concurrency: 25 })
+    await pMap(page.items, (item) => loadDecidedPlans(shared, item, clock.now()), { concurrency: 25 })
   ).flat();
   const changes: ReplayPage['changes'] = [];
   const starts: ReplayPage['starts'] = [];
@@ -135,6 +136,20 @@ export async function replayPolicy(
     matched: [...matched],
     warnings: warnOfBroadApproval(draft.policy),
     cursor: page.cursor ?? null,
+  };
+}
+
+/** Returns a store that sends each query once, because the plans of a page share most of their strategies. */
+function shareQueries(store: Store): Store {
+  const pages = new Map<string, Promise<Page>>();
+  return {
+    ...store,
+    query(query) {
+      const key = JSON.stringify(query);
+      const page = pages.get(key) ?? store.query(query);
+      pages.set(key, page);
+      return page;
+    },
   };
 }
 

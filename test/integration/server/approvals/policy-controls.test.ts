@@ -161,9 +161,9 @@ test('a replay returns smaller pages for complex conditions, and refuses those t
   const ordinary = "['a-', 'b-'].exists(p, target.namespace.startsWith(p)) || target.cluster.matches('^prod-[a-z]+$')";
   expect(await readPage(200, ordinary)).toMatchObject({ incidents: 5, cursor: null });
 
-  await server.save(only("target.namespace.split('').exists(c, c == '?')"));
   const loop = `[${Array.from({ length: 300 }, (_, index) => index)}].exists(x, x < 0)`;
-  expect(await readPage(9, loop)).toMatchObject({ incidents: 4, cursor: expect.any(String) });
+  await server.save(only(loop));
+  expect(await readPage(8, loop)).toMatchObject({ incidents: 4, cursor: expect.any(String) });
   expect(await replay(20, loop)).toMatchObject({
     status: 400,
     body: { detail: expect.stringContaining('too complex together') },
