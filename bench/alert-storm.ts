@@ -1,5 +1,4 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { Incident } from '../src/contracts/incidents/incident.ts';
@@ -8,23 +7,11 @@ import { createKubeClient, startControlPlane, stopControlPlane } from '../tools/
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil, withTempDir } from './support/process.ts';
 import { measureRawLists } from './support/raw-lists.ts';
-import { type BenchServer, startServer } from './support/server.ts';
+import { type BenchServer, deliver, startServer, withServer } from './support/server.ts';
 
 /** `BENCH_SCALE=0.1` runs these benchmarks at a tenth of their size. */
 const scale = Number(process.env.BENCH_SCALE ?? 1);
 const timeoutMs = 900_000;
-
-/** Sends one Alertmanager delivery. */
-export async function deliver({ address, data }: BenchServer, alerts: readonly object[]): Promise<void> {
-  const secret = readFileSync(join(data, 'secrets', 'webhook.alertmanager'), 'utf8').trim();
-  const response = await fetch(`${address}/webhooks/alertmanager/alertmanager`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${secret}`, 'content-type': 'application/json' },
-    body: JSON.stringify({ version: '4', alerts: alerts.map((alert) => ({ ...alert, status: 'firing' })) }),
-  });
-  const text = await response.text();
-  if (response.status !== 202) throw new Error(`The webhook returned status ${response.status}: ${text}`);
-}
 
 /** Measures the time from a delivery until every workload has an approval request, and samples the server's memory. */
 export async function measurePlans(server: BenchServer, namespace: string, names: readonly string[]) {
@@ -48,14 +35,32 @@ export async function measurePlans(server: BenchServer, namespace: string, names
   }
 }
 
-/** Runs a server with a new data directory. */
-export const withServer = <T>(args: readonly string[], use: (server: BenchServer) => Promise<T>): Promise<T> =>
-  withTempDir(async (folder) => {
-    const server = await startServer(join(folder, 'data'), { args });
-    return use(server).finally(() => server.child.stop());
-  });
+/** Makes the server print its CPU time in milliseconds on a signal. `ps` has only whole seconds on Linux. */
+const cpuReporter = `data:text/javascript,process.on('SIGUSR2', () => {
+  const { user, system } = process.cpuUsage();
+  console.error('cpu=' + (user + system) / 1000);
+})`;
 
-/** Compares planning for 100 faults on a new server, without a group wait, with raw lists of their namespace. */
+function readCpuMs({ child }: BenchServer): Promise<number> {
+  const list = () => [...child.output().stderr.matchAll(/^cpu=(.+)\n/gm)].map(([, ms]) => Number(ms));
+  const index = list().length;
+  process.kill(child.pid, 'SIGUSR2');
+  return pollUntil('the CPU time', () => list()[index], { timeoutMs: 30_000, intervalMs: 5 });
+}
+
+/** Sends eight alerts one after another, and returns the server's mean CPU time for the last six. */
+async function measureAlertCpu(server: BenchServer, names: readonly string[]): Promise<number> {
+  for (const name of names.slice(0, 2)) await measurePlans(server, 'storm', [name]);
+  const measured = names.slice(2, 8);
+  const start = await readCpuMs(server);
+  for (const name of measured) await measurePlans(server, 'storm', [name]);
+  return ((await readCpuMs(server)) - start) / measured.length;
+}
+
+/**
+ * Compares planning for 100 faults on a new server, without a group wait, with raw lists of their namespace. It also
+ * measures the CPU time of a single alert in that namespace.
+ */
 export async function benchmarkConcurrentPlans(): Promise<Measurement[]> {
   const load = await sampleSystemLoad();
   const plane = await startControlPlane({ nodes: 3 });
@@ -65,6 +70,7 @@ export async function benchmarkConcurrentPlans(): Promise<Measurement[]> {
     let rawMs = 0;
     for (const _ of names) rawMs += (await measureRawLists(plane.kubeconfigs.reader, 'storm')).ms;
     const all = await withServer(args, (server) => measurePlans(server, 'storm', names));
+    const cpuMs = await withServer(args, (server) => measureAlertCpu(server, names), ['--import', cpuReporter]);
     return [
       createMeasurement({
         id: 'storm-plans',
@@ -81,6 +87,13 @@ export async function benchmarkConcurrentPlans(): Promise<Measurement[]> {
         unit: 'MB',
         values: [all.megabytes],
         target: { max: 500 },
+        load,
+      }),
+      createMeasurement({
+        id: 'alert-cpu',
+        description: `CPU time of one alert among ${names.length} failing workloads`,
+        unit: 'ms',
+        values: [cpuMs],
         load,
       }),
     ];

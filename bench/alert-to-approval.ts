@@ -1,143 +1,125 @@
+import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
+import { readLayerConfig } from '../src/adapters/filesystem/default-config.ts';
+import type { ListResponse } from '../src/contracts/api/common.ts';
+import { toMillis } from '../src/contracts/common/time.ts';
+import type { AuditEntry, EventName } from '../src/contracts/incidents/audit-log.ts';
+import type { Incident } from '../src/contracts/incidents/incident.ts';
 import { createDeploymentClient } from '../test/e2e/ministack/deployed/client.ts';
 import { startDeployment } from '../test/e2e/ministack/deployed/deploy.ts';
-import { createEmulatorClient } from '../test/e2e/ministack/deployed/emulator-client.ts';
+import { buildServerArgs } from '../test/e2e/storm/workloads.ts';
 import { faults } from '../test/support/cluster/faults.ts';
 import { buildAlertPayload, deployWithFault } from '../test/support/cluster/helpers.ts';
-import { account, region } from '../tools/stack/up.ts';
+import { createKubeClient, type KubeClient, startControlPlane, stopControlPlane } from '../tools/k8s/kube.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil } from './support/process.ts';
-
-const table = 'bare';
-const baselineTimeoutMs = 30_000;
-
-/**
- * Deploys a minimal pipeline on the emulator: HTTP API, Lambda, SQS, Lambda, DynamoDB.
- *
- * @returns A function that sends one request and waits until its item is readable.
- */
-async function deployBaselinePipeline(endpoint: string): Promise<(id: string) => Promise<void>> {
-  const aws = createEmulatorClient(endpoint);
-  const dynamo = (action: string, input: object) => aws.call('dynamodb', `DynamoDB_20120810.${action}`, input);
-  await dynamo('CreateTable', {
-    TableName: table,
-    BillingMode: 'PAY_PER_REQUEST',
-    KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
-    AttributeDefinitions: [{ AttributeName: 'pk', AttributeType: 'S' }],
-  });
-  const { QueueUrl } = await aws.call('sqs', 'AmazonSQS.CreateQueue', { QueueName: table });
-  const sendCode = renderServiceCall(
-    'sqs',
-    'AmazonSQS.SendMessage',
-    `{ QueueUrl: '${QueueUrl}', MessageBody: event.body }`,
-  );
-  await aws.createFunction(
-    'bare-receive',
-    `exports.handler = async (event) => { ${sendCode} return { statusCode: 202 }; };`,
-  );
-  const putCode = renderServiceCall(
-    'dynamodb',
-    'DynamoDB_20120810.PutItem',
-    `{ TableName: '${table}', Item: { pk: { S: body } } }`,
-  );
-  await aws.createFunction(
-    'bare-write',
-    `exports.handler = async ({ Records }) => { for (const { body } of Records) { ${putCode} } };`,
-  );
-  const arn = (service: string, name: string) => `arn:aws:${service}:${region}:${account}:${name}`;
-  await aws.post('lambda', '/2015-03-31/event-source-mappings', {
-    FunctionName: 'bare-write',
-    EventSourceArn: arn('sqs', table),
-  });
-  const api = await aws.post('apigateway', '/v2/apis', { name: table, protocolType: 'HTTP' });
-  const integration = await aws.post('apigateway', `/v2/apis/${api.apiId}/integrations`, {
-    integrationType: 'AWS_PROXY',
-    integrationUri: arn('lambda', 'function:bare-receive'),
-    payloadFormatVersion: '2.0',
-  });
-  const target = `integrations/${integration.integrationId}`;
-  await aws.post('apigateway', `/v2/apis/${api.apiId}/routes`, { routeKey: 'POST /', target });
-  await aws.post('apigateway', `/v2/apis/${api.apiId}/stages`, { stageName: '$default', autoDeploy: true });
-  return async (id) => {
-    const { status } = await fetch(`${endpoint}/_aws/execute-api/${api.apiId}/$default/`, { method: 'POST', body: id });
-    if (status !== 202) throw new Error(`The baseline pipeline returned status ${status}`);
-    const getItem = async () =>
-      (await dynamo('GetItem', { TableName: table, Key: { pk: { S: id } } })).Item as object | undefined;
-    await pollUntil(`the item ${id}`, getItem, { timeoutMs: baselineTimeoutMs, intervalMs: 25 });
-  };
-}
-
-/** Returns JavaScript source that calls an emulator service. `input` is a source expression. */
-const renderServiceCall = (service: string, target: string, input: string): string => `
-  await fetch(process.env.AWS_ENDPOINT_URL, {
-    method: 'POST',
-    headers: {
-      'content-type': 'application/x-amz-json-1.0',
-      'x-amz-target': '${target}',
-      authorization: 'AWS4-HMAC-SHA256 Credential=test/20260101/${region}/${service}/aws4_request, SignedHeaders=host, Signature=0',
-    },
-    body: JSON.stringify(${input}),
-  });`;
+import { deliver, root, withServer } from './support/server.ts';
 
 const runs = 5;
-const timeoutMs = 60_000;
+const { groupWaitSeconds } = readLayerConfig(join(root, 'layers', 'default-config')).workflow;
 
-/**
- * Measures the time from a webhook POST to its approval request, on the AWS emulator with a real control plane. Each
- * run uses a separate broken workload. The first run absorbs cold starts and is discarded.
- */
-export async function benchmarkAlertToApproval(): Promise<Measurement[]> {
-  const load = await sampleSystemLoad();
-  const { deployed, close } = await startDeployment({ workflow: { groupWaitSeconds: 0 } });
+/** An audit entry has the time at which its step started, so each stage ends at the entry of the next step. */
+const stages: readonly { id: string; description: string; endsAt: EventName[] }[] = [
+  { id: 'receive', description: 'receiving, starting the workflow and triage', endsAt: ['evidence_collected'] },
+  { id: 'collect', description: 'collecting evidence', endsAt: ['incident_diagnosed'] },
+  { id: 'diagnose', description: 'diagnosing and searching the knowledge base', endsAt: ['plan_created'] },
+  { id: 'plan', description: 'planning, dry run and policy', endsAt: ['approval_requested'] },
+  // The local server has no mail server, so it skips the email.
+  {
+    id: 'notify',
+    description: 'storing the request and starting its notifications',
+    endsAt: ['approvers_notified', 'notification_skipped'],
+  },
+];
+
+/** A running Mendgate and its cluster. */
+interface Deployment {
+  admin: KubeClient;
+  sendAlert(namespace: string): Promise<void>;
+  get<T>(path: string): Promise<T>;
+}
+
+/** Measures the time from an alert to its approval request in local mode, and its stages. */
+export async function benchmarkLocalApproval(): Promise<Measurement[]> {
+  const plane = await startControlPlane({ nodes: 3 });
   try {
-    const deployment = createDeploymentClient(deployed);
-    const sendAlert = await deployment.createWebhook('bench');
-    const token = await deployment.createUser('bench-viewer', 'viewer');
-    const runBaseline = await deployBaselinePipeline(deployed.endpoint);
-    const namespaces = Array.from({ length: runs + 1 }, (_, run) => `bench-${run}`);
-    await Promise.all(namespaces.map((namespace) => deployWithFault(deployment.admin, namespace, faults.pull, 'cart')));
-    const values: number[] = [];
-    const baseline: number[] = [];
-    for (const namespace of namespaces) {
-      baseline.push(await measureMs(() => runBaseline(namespace)));
-      values.push(
-        await measureMs(async () => {
-          const { status } = await sendAlert(buildAlertPayload(namespace, 'cart'));
-          if (status !== 202) throw new Error(`The webhook returned status ${status}`);
-          const findApprovalRequest = async () => {
-            const { items } = await deployment.get<{ items: { plan: { target: { namespace?: string } } }[] }>(
-              '/api/v1/approvals',
-              token,
-            );
-            return items.find((approvalRequest) => approvalRequest.plan.target.namespace === namespace);
-          };
-          await pollUntil(`an approval request in ${namespace}`, findApprovalRequest, { timeoutMs, intervalMs: 25 });
-        }),
-      );
-      // Let background work finish before the next run.
-      await wait(1000);
-    }
-    return [
-      createMeasurement({
-        id: 'alert-to-approval',
-        description: 'alert to approval request, AWS emulator',
-        unit: 'ms',
-        values: values.slice(1),
-        baseline: { description: 'HTTP API, SQS, Lambda and DynamoDB only', values: baseline.slice(1) },
-        load,
-        notes: [
-          'two executions, eight Task states and two stream deliveries; group wait is 0 s instead of 20 s',
-          'the emulator adds 150 ms per execution and polls queues and streams',
-        ],
+    return await withServer(buildServerArgs(plane, groupWaitSeconds), (server) =>
+      measure('local', 'local mode', {
+        admin: createKubeClient(plane.kubeconfigs.admin),
+        sendAlert: (namespace) => deliver(server, buildAlertPayload(namespace, 'cart').alerts),
+        get: server.get,
       }),
-    ];
+    );
+  } finally {
+    await stopControlPlane({ dir: plane.dir });
+  }
+}
+
+/** Like {@link benchmarkLocalApproval}, on the AWS emulator. */
+export async function benchmarkEmulatorApproval(): Promise<Measurement[]> {
+  const { deployed, close } = await startDeployment({ workflow: { groupWaitSeconds } });
+  try {
+    const client = createDeploymentClient(deployed);
+    const post = await client.createWebhook('bench');
+    const token = await client.createUser('bench-approver', 'approver');
+    return await measure('aws', 'AWS emulator', {
+      admin: client.admin,
+      async sendAlert(namespace) {
+        const { status } = await post(buildAlertPayload(namespace, 'cart'));
+        if (status !== 202) throw new Error(`The webhook returned status ${status}`);
+      },
+      get: (path) => client.get(path, token),
+    });
   } finally {
     await close();
   }
 }
 
-async function measureMs(work: () => Promise<unknown>): Promise<number> {
-  const startTime = performance.now();
-  await work();
-  return performance.now() - startTime;
+/** Each run has its own broken workload. The first run includes cold starts, so it is reported apart. */
+async function measure(id: string, name: string, deployment: Deployment): Promise<Measurement[]> {
+  const namespaces = Array.from({ length: runs + 1 }, (_, run) => `bench-${run}`);
+  await Promise.all(namespaces.map((namespace) => deployWithFault(deployment.admin, namespace, faults.pull, 'cart')));
+  const load = await sampleSystemLoad();
+  const samples: number[][] = [];
+  for (const namespace of namespaces) samples.push(await measureStages(deployment, namespace));
+  const [cold = [], ...warm] = samples;
+  const getTotal = (durations: number[]) => durations.reduce((sum, ms) => sum + ms, groupWaitSeconds * 1000);
+  const summarize = (part: string, description: string, values: number[], notes: string[] = []) =>
+    createMeasurement({ id: `approval-${id}-${part}`, description, unit: 'ms', values, load, notes });
+  return [
+    summarize('total', `${name}: alert to approval request`, warm.map(getTotal), [
+      `the total is the sum of the stages and the group wait of ${groupWaitSeconds} s`,
+      `the first alert after the start took ${getTotal(cold)} ms`,
+    ]),
+    ...stages.map((stage, index) =>
+      summarize(
+        stage.id,
+        `${name}: ${stage.description}`,
+        warm.map((durations) => durations[index] ?? 0),
+      ),
+    ),
+  ];
+}
+
+/** Sends an alert, and returns the milliseconds of each stage from the incident's audit log. */
+async function measureStages({ sendAlert, get }: Deployment, namespace: string): Promise<number[]> {
+  const sentAt = Date.now();
+  await sendAlert(namespace);
+  // Requests compete with the workflow for CPU time, so few are sent.
+  await wait(groupWaitSeconds * 1000);
+  async function readEndTimes(): Promise<number[]> {
+    const { items } = await get<ListResponse<Incident>>('/api/v1/incidents');
+    const incident = items.find((item) => item.namespace === namespace);
+    const log = await get<ListResponse<AuditEntry>>(`/api/v1/incidents/${incident?.id}/log`);
+    return stages.map(({ endsAt }) => {
+      const entry = log.items.find(({ event }) => endsAt.includes(event));
+      if (entry === undefined) throw new Error(`The log has only ${log.items.map(({ event }) => event).join(', ')}`);
+      return toMillis(entry.at);
+    });
+  }
+  const ends = await pollUntil(`the notification for ${namespace}`, readEndTimes, {
+    timeoutMs: 120_000,
+    intervalMs: 3000,
+  });
+  return ends.map((end, index) => end - (ends[index - 1] ?? sentAt + groupWaitSeconds * 1000));
 }

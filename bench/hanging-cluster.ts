@@ -7,10 +7,10 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { ApprovalList } from '../src/contracts/api/approvals.ts';
 import { buildPodAlert, buildServerArgs, deployOutOfMemory } from '../test/e2e/storm/workloads.ts';
 import { createKubeClient, type KubeClient, startControlPlane, stopControlPlane } from '../tools/k8s/kube.ts';
-import { deliver, measurePlans, withServer } from './alert-storm.ts';
+import { measurePlans } from './alert-storm.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
 import { pollUntil, withTempDir } from './support/process.ts';
-import type { BenchServer } from './support/server.ts';
+import { type BenchServer, deliver, withServer } from './support/server.ts';
 
 const rounds = 5;
 const stormSize = 200;

@@ -55,7 +55,7 @@ function hasPendingApproval(page: unknown): true | undefined {
 }
 
 /** Returns the resident memory of a process. */
-export function readRssMegabytes(pid: number): number {
+function readRssMegabytes(pid: number): number {
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
   if (kilobytes === undefined) throw new Error(`Cannot read VmRSS of process ${pid}. This benchmark requires Linux.`);
   return (Number(kilobytes) * 1024) / 1e6;

@@ -2,10 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import pMap from 'p-map';
 import { systemClock } from '../src/adapters/shared/system-clock.ts';
 import type { Service } from '../src/contracts/probes/manifest.ts';
-import { concurrency, runProbes } from '../src/core/probes/run-probes.ts';
+import { runProbes } from '../src/core/probes/run-probes.ts';
 import { openSettings } from '../src/runtime/local/probes/offline.ts';
 import { createProbePorts } from '../src/runtime/local/probes/ports.ts';
 import { createMeasurement, type Measurement, sampleSystemLoad } from './support/measurement.ts';
@@ -15,7 +14,7 @@ const serviceCount = 500;
 const runs = 5;
 const hungTimeoutMs = 2000;
 
-/** Compares HTTP probes with bare `fetch`. A child process keeps other benchmarks out of the peak memory. */
+/** Measures HTTP probes with and without a service that hangs. A child process keeps other benchmarks out of the peak memory. */
 export async function benchmarkProbes(): Promise<Measurement[]> {
   const load = await sampleSystemLoad();
   const output = execFileSync(process.execPath, [import.meta.filename], { encoding: 'utf8' });
@@ -26,10 +25,7 @@ export async function benchmarkProbes(): Promise<Measurement[]> {
       description: `${serviceCount} HTTP probes`,
       unit: 'ms',
       values: samples.map(({ probed }) => probed),
-      baseline: { description: 'fetch at the same concurrency', values: samples.map(({ fetched }) => fetched) },
-      target: { maxRatio: 2 },
       load,
-      notes: ['The baseline reuses connections; each probe opens its own.'],
     }),
     createMeasurement({
       id: 'probes-hung',
@@ -84,7 +80,6 @@ async function measure() {
   const samples = [];
   for (let run = 0; run < runs; run++)
     samples.push({
-      fetched: await time(() => pMap(healthy, async ({ url }) => (await fetch(url)).text(), { concurrency })),
       probed: await time(() => probe(healthy)),
       hung: await time(() => probe([...healthy.slice(0, serviceCount / 2), hung, ...healthy.slice(serviceCount / 2)])),
     });

@@ -1,81 +1,67 @@
-// Usage: npm run bench -- [NAME …] [--format json] [--no-cluster] [--before BUILT_CHECKOUT]
+// Usage: npm run bench -- [NAME …] [--format json] [--no-cluster]
 // Exits with 1 if a target is missed, or 3 if a benchmark fails to run.
 
-import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { benchmarkAlertCpu } from './alert-cpu.ts';
 import { benchmarkAlertIngestion } from './alert-ingestion.ts';
 import { benchmarkConcurrentPlans, benchmarkCrashRecovery } from './alert-storm.ts';
-import { benchmarkAlertToApproval } from './alert-to-approval.ts';
+import { benchmarkEmulatorApproval, benchmarkLocalApproval } from './alert-to-approval.ts';
 import { benchmarkAnalytics } from './analytics.ts';
 import { benchmarkApprovals } from './approvals.ts';
 import { benchmarkChangeHistory } from './change-history.ts';
-import { benchmarkConsoleScroll } from './console-scroll.ts';
-import { benchmarkConsoleSize } from './console-size.ts';
 import { benchmarkLargeCluster } from './diagnose-large-cluster.ts';
 import { benchmarkSmallCluster } from './diagnose-small-cluster.ts';
 import { benchmarkEvidenceSources } from './evidence-sources.ts';
-import { benchmarkGrowth } from './growth.ts';
-import { benchmarkGuard } from './guard.ts';
 import { benchmarkHangingCluster } from './hanging-cluster.ts';
 import { benchmarkIdleMemory } from './idle-memory.ts';
 import { benchmarkLogIngestion } from './knowledge-ingestion.ts';
 import { benchmarkLearning, benchmarkSelection } from './learning.ts';
-import { benchmarkPackageSize } from './package-size.ts';
-import { benchmarkPlanning } from './planning.ts';
 import { benchmarkPolicyReplay } from './policy-replay.ts';
 import { benchmarkProbes } from './probes.ts';
 import { benchmarkSearchLatency } from './retrieval/latency.ts';
 import { benchmarkRetrievalQuality } from './retrieval/quality.ts';
 import { benchmarkRunbookExecutions } from './runbook-executions.ts';
-import { benchmarkHelp, benchmarkStartup } from './startup.ts';
+import { benchmarkStartup } from './startup.ts';
 import type { Measurement } from './support/measurement.ts';
 import { createReport, formatReport } from './support/report.ts';
 import { benchmarkWorstCase } from './worst-case.ts';
 
 /** The benchmarks most sensitive to earlier load run first. */
 const benchmarks: Readonly<Record<string, () => Promise<readonly Measurement[]>>> = {
-  help: async () => [await benchmarkHelp()],
   ready: async () => [await benchmarkStartup()],
   memory: async () => [await benchmarkIdleMemory()],
-  growth: async () => benchmarkGrowth(resolve(values.before ?? '')),
   'evidence-sources': async () => [await benchmarkEvidenceSources()],
   alerts: benchmarkAlertIngestion,
   'small-cluster': benchmarkSmallCluster,
   'large-cluster': benchmarkLargeCluster,
   'change-history': benchmarkChangeHistory,
-  planning: async () => [await benchmarkPlanning()],
   approvals: benchmarkApprovals,
   'policy-replay': benchmarkPolicyReplay,
   analytics: benchmarkAnalytics,
   probes: benchmarkProbes,
-  guard: benchmarkGuard,
   'runbook-executions': async () => [await benchmarkRunbookExecutions()],
   learning: benchmarkLearning,
   'strategy-selection': benchmarkSelection,
-  'alert-cpu': () => benchmarkAlertCpu(resolve(values.before ?? '')),
   'storm-plans': benchmarkConcurrentPlans,
   'hanging-cluster': benchmarkHangingCluster,
   'storm-crashes': benchmarkCrashRecovery,
   'worst-case': benchmarkWorstCase,
-  size: benchmarkPackageSize,
-  console: async () => [...(await benchmarkConsoleSize()), ...(await benchmarkConsoleScroll())],
   retrieval: async () => [
     await benchmarkSearchLatency(),
     ...(await benchmarkRetrievalQuality()),
     await benchmarkLogIngestion(),
   ],
-  stack: benchmarkAlertToApproval,
+  'approval-local': benchmarkLocalApproval,
+  'approval-aws': benchmarkEmulatorApproval,
 };
 
 const needCluster = [
   'small-cluster',
   'large-cluster',
   'change-history',
-  'alert-cpu',
   'storm-plans',
   'hanging-cluster',
-  'stack',
+  'approval-local',
+  'approval-aws',
 ];
 
 const { values, positionals: names } = parseArgs({
@@ -83,7 +69,6 @@ const { values, positionals: names } = parseArgs({
   options: {
     format: { type: 'string', default: 'table' },
     'no-cluster': { type: 'boolean', default: false },
-    before: { type: 'string' },
   },
 });
 const unknown = names.find((name) => !(name in benchmarks));
@@ -99,10 +84,6 @@ const selected = Object.entries(benchmarks).filter(([name]) => names.length === 
 for (const [name, bench] of selected) {
   if (needCluster.includes(name) && values['no-cluster']) {
     skipped.push({ bench: name, reason: 'requires a control plane, but --no-cluster is set' });
-    continue;
-  }
-  if (['growth', 'alert-cpu'].includes(name) && values.before === undefined) {
-    skipped.push({ bench: name, reason: 'requires --before with another built checkout' });
     continue;
   }
   console.error(`bench: ${name}`);

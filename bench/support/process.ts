@@ -101,7 +101,7 @@ const tmpfsMagic = 0x01021994;
 /** Whether the temporary directory is on tmpfs, where durable writes are unrealistically fast. */
 export const isTempDirInMemory = (): boolean => statfsSync(tmpdir()).type === tmpfsMagic;
 
-/** Polls until `probe` returns a value. Errors are retried, and the last one becomes the cause of a timeout. */
+/** Polls until `probe` returns a value. Errors are retried, and a timeout reports the last one. */
 export async function pollUntil<T>(
   description: string,
   probe: () => Promise<T | undefined> | T | undefined,
@@ -116,7 +116,9 @@ export async function pollUntil<T>(
       lastError = error;
     }
     if (performance.now() > deadline)
-      throw new Error(`Timed out after ${timeoutMs / 1000} s waiting for ${description}`, { cause: lastError });
+      throw new Error(
+        `Timed out after ${timeoutMs / 1000} s waiting for ${description}${lastError ? `: ${lastError}` : ''}`,
+      );
     await wait(intervalMs);
   }
 }

@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ManagedProcess, pollUntil, spawnNode } from './process.ts';
+import { type ManagedProcess, pollUntil, spawnNode, withTempDir } from './process.ts';
 
 export const root = join(import.meta.dirname, '..', '..');
 export const launcher = join(root, 'bin', 'mendgate.js');
@@ -18,17 +18,12 @@ export interface BenchServer {
 /** Starts the bundled server on a free port, by default with the demo cluster. */
 export async function startServer(
   data: string,
-  {
-    args = ['--demo'],
-    nodeArgs = [],
-    env = {},
-    entry = launcher,
-  }: { entry?: string; args?: readonly string[]; nodeArgs?: readonly string[]; env?: Record<string, string> } = {},
+  { args = ['--demo'], nodeArgs = [] }: { args?: readonly string[]; nodeArgs?: readonly string[] } = {},
 ): Promise<BenchServer> {
   // A killed server leaves its old address behind.
   rmSync(join(data, 'server.json'), { force: true });
-  const command = [...nodeArgs, entry, 'start', ...args, '--data', data, '--port', '0'];
-  const child = spawnNode(command, { env: { ...process.env, MENDGATE_EMBEDDINGS: 'off', ...env } });
+  const command = [...nodeArgs, launcher, 'start', ...args, '--data', data, '--port', '0'];
+  const child = spawnNode(command, { env: { ...process.env, MENDGATE_EMBEDDINGS: 'off' } });
   try {
     // Read the address from the file. It is printed only after the demo alert has been accepted.
     const address = await pollUntil('the server address', () => readAddress(data), {
@@ -55,6 +50,29 @@ async function get<T>(data: string, address: string, path: string): Promise<T> {
   const response = await fetch(address + path, { headers: { authorization: `Bearer ${token}` } });
   if (!response.ok) throw new Error(`GET ${path}: ${response.status} ${await response.text()}`);
   return (await response.json()) as T;
+}
+
+/** Runs a server with a new data directory. */
+export const withServer = <T>(
+  args: readonly string[],
+  use: (server: BenchServer) => Promise<T>,
+  nodeArgs: readonly string[] = [],
+): Promise<T> =>
+  withTempDir(async (folder) => {
+    const server = await startServer(join(folder, 'data'), { args, nodeArgs });
+    return use(server).finally(() => server.child.stop());
+  });
+
+/** Sends one Alertmanager delivery. */
+export async function deliver({ address, data }: BenchServer, alerts: readonly object[]): Promise<void> {
+  const secret = readFileSync(join(data, 'secrets', 'webhook.alertmanager'), 'utf8').trim();
+  const response = await fetch(`${address}/webhooks/alertmanager/alertmanager`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${secret}`, 'content-type': 'application/json' },
+    body: JSON.stringify({ version: '4', alerts: alerts.map((alert) => ({ ...alert, status: 'firing' })) }),
+  });
+  const text = await response.text();
+  if (response.status !== 202) throw new Error(`The webhook returned status ${response.status}: ${text}`);
 }
 
 /** The baseline: a Node HTTP server that discards the request and responds. */

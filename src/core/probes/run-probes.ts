@@ -6,7 +6,7 @@ import { getServiceStatus } from './evaluate.ts';
 import { type ProbeContext, type ProbePorts, prepareProbes, runProbe } from './run-probe.ts';
 
 /** How many services are probed at once. */
-export const concurrency = 50;
+const concurrency = 50;
 
 /** A report and the files that it refers to by name. */
 export interface ProbeRun {

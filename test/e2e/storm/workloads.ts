@@ -19,14 +19,11 @@ import { writeFastConfig } from '../../support/process/fast-config.ts';
 export const patience = { timeoutMs: 240_000, intervalMs: 500 };
 
 /** Returns the `mendgate start` options for a control plane. */
-export function buildServerArgs({ kubeconfigs }: ControlPlane, groupWaitSeconds: number, defaults?: string): string[] {
-  const config = writeFastConfig(
-    {
-      workflow: { groupWaitSeconds },
-      diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
-    },
-    defaults,
-  );
+export function buildServerArgs({ kubeconfigs }: ControlPlane, groupWaitSeconds: number): string[] {
+  const config = writeFastConfig({
+    workflow: { groupWaitSeconds },
+    diagnosis: { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] },
+  });
   return [
     ...['--kubeconfig', kubeconfigs.mendgate, '--cluster', 'prod', '--default-config', config],
     ...['--context', 'reader', '--dry-run-context', 'dry-run', '--executor-context', 'executor'],

@@ -1,4 +1,4 @@
-// Checks what the CLI loads. `npm run bench -- help` measures the time.
+// Checks what the CLI loads.
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
