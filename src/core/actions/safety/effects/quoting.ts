@@ -33,7 +33,7 @@ const maskVersions = memoizeByObject(({ before, after }: ObjectVersions) => {
   // Only the present version has been masked so far.
   const present = new Map(pseudonyms);
   const updated = mask(after);
-  const countShown = (fields: Map<string, Field>, secret: string) =>
+  const countShown = (fields: ReadonlyMap<string, Field>, secret: string) =>
     [...fields.values()].reduce((sum, { text }) => sum + text.split(secret).length - 1, 0);
   return {
     before: old,
@@ -95,7 +95,7 @@ export function quoteCommand(
   // One list is masked, because a secret in `args` can follow its flag in `command`.
   const toObject = (args: string[]): KubeObject => ({ apiVersion: '', kind: '', metadata: { name: '' }, args });
   const masked = maskVersions({ before: toObject(before.words), after: toObject(after.words) });
-  const listTexts = (fields: Map<string, Field>) => [...fields.values()].map(({ text }) => text);
+  const listTexts = (fields: ReadonlyMap<string, Field>) => [...fields.values()].map(({ text }) => text);
   const shown = {
     before: formatCommand(before, listTexts(masked.before)),
     after: formatCommand(after, isRestore ? listTexts(masked.after) : after.words.map(masked.maskAuthored)),
@@ -114,7 +114,7 @@ interface CommandLine {
   usesEntrypoint: boolean;
 }
 
-function listCommandWords(fields: Map<string, Field>, owner: readonly string[]): CommandLine {
+function listCommandWords(fields: ReadonlyMap<string, Field>, owner: readonly string[]): CommandLine {
   const own = [...fields.values()].filter(
     (field) => isCommandWord(field) && isJsonEqual(field.path.slice(0, -2), owner),
   );
