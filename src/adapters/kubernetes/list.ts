@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { compileSchema, JsonMeter, parseJson } from '../../contracts/common/json.ts';
+import { JsonMeter, parseJson } from '../../contracts/common/json.ts';
 import { type Kind, type KubeObject, Metadata } from '../../contracts/kubernetes/core.ts';
 import type { ListOptions } from '../../core/platform/ports/cluster.ts';
 import { getApiPath, getApiVersion, getLegacyApiPath } from './api-paths.ts';
@@ -135,7 +135,7 @@ export async function listCollection(
  */
 function toKubeObject(item: unknown, { apiVersion, kind }: Collection): KubeObject | undefined {
   if (typeof item !== 'object' || item === null || !('metadata' in item)) return undefined;
-  if (!z.validate(compileSchema(Metadata), item.metadata)) return undefined;
+  if (!z.validate(Metadata, item.metadata)) return undefined;
   return Object.assign(item, { apiVersion, kind }) as KubeObject;
 }
 

@@ -24,8 +24,6 @@ export interface HttpResponse {
   body: Buffer;
   /** Time spent receiving the body. */
   durationMs: number;
-  /** The part of that time in which this process had nothing to do but wait. */
-  idleMs: number;
 }
 /** The result of one attempt. `retryable` marks transient network errors. */
 export type RequestOutcome =
@@ -107,7 +105,6 @@ async function readBody(response: IncomingMessage, { maxBytes }: HttpRequest): P
     stream = gunzip;
   }
   const startedAt = performance.now();
-  const loopAtStart = performance.eventLoopUtilization();
   const chunks: Buffer[] = [];
   let bytes = 0;
   try {
@@ -123,11 +120,7 @@ async function readBody(response: IncomingMessage, { maxBytes }: HttpRequest): P
     if (!response.complete) response.destroy();
   }
   const { statusCode: status = 0, headers } = response;
-  const times = {
-    durationMs: performance.now() - startedAt,
-    idleMs: performance.eventLoopUtilization(loopAtStart).idle,
-  };
-  return { is: 'reply', status, headers, body: Buffer.concat(chunks), ...times };
+  return { is: 'reply', status, headers, body: Buffer.concat(chunks), durationMs: performance.now() - startedAt };
 }
 
 function toFailure(cause: unknown): RequestOutcome {

@@ -47,8 +47,7 @@ export function createTransport(connection: Connection, limits: RequestLimits): 
   let compress = !local;
   const recordThroughput = (outcome: RequestOutcome): void => {
     if (outcome.is !== 'reply' || outcome.body.length < minThroughputSampleBytes) return;
-    // Time spent on other responses says nothing about the network.
-    compress ||= outcome.body.length / (outcome.idleMs / 1000) <= limits.slowBytesPerSecond;
+    compress ||= outcome.body.length < (outcome.durationMs / 1000) * limits.slowBytesPerSecond;
   };
 
   let clockSkewMs = 0;

@@ -146,14 +146,6 @@ export function tryParseJson(text: string, meter?: JsonMeter): unknown {
 export const matchResponse = <T>(schema: z.ZodType<T>, value: unknown): T | undefined =>
   z.validate(schema, value) ? schema.parse(value) : undefined;
 
-const compiledSchemas = new WeakMap<z.ZodType, z.ZodType>();
-
-/** Returns a faster equivalent of a schema that parses many values. Call it where it is used, to keep the start short. */
-export function compileSchema<T>(schema: z.ZodType<T>): z.ZodType<T> {
-  if (!compiledSchemas.has(schema)) compiledSchemas.set(schema, z.compile(schema));
-  return compiledSchemas.get(schema) as z.ZodType<T>;
-}
-
 /** Parses JSON without limits. It is only for text that Mendgate stored, or that its operator supplied. */
 export const parseTrustedJson: JSON['parse'] = JSON.parse;
 

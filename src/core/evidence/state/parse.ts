@@ -1,6 +1,5 @@
 import type * as z from 'zod';
 import { formatIssues } from '../../../contracts/common/errors.ts';
-import { compileSchema } from '../../../contracts/common/json.ts';
 import { Lease, Node } from '../../../contracts/kubernetes/cluster.ts';
 import {
   Deployment,
@@ -61,7 +60,7 @@ function createObjectParser<T>(schema: z.ZodType<T>): (object: KubeObject) => Pa
   return (object) => {
     const cached = cache.get(object);
     if (cached !== undefined) return cached;
-    const result = parseObject(compileSchema(schema), object);
+    const result = parseObject(schema, object);
     cache.set(object, result);
     return result;
   };

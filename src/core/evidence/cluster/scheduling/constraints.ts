@@ -1,4 +1,3 @@
-import { compileSchema } from '../../../../contracts/common/json.ts';
 import type { Node } from '../../../../contracts/kubernetes/cluster.ts';
 import type { Pod, SelectorRequirement } from '../../../../contracts/kubernetes/core.ts';
 import { type NodeSelectorTerm, PodSchedulingSpec } from '../../../../contracts/kubernetes/scheduling.ts';
@@ -9,7 +8,7 @@ const constraintsCache = new WeakMap<object, PodSchedulingSpec | undefined>();
 /** Parses and caches a pod's scheduling constraints. Returns undefined if they are malformed. */
 export function getPodConstraints(pod: Pick<Pod, 'spec'>): PodSchedulingSpec | undefined {
   if (constraintsCache.has(pod.spec)) return constraintsCache.get(pod.spec);
-  const parsed = compileSchema(PodSchedulingSpec).safeParse(pod.spec);
+  const parsed = PodSchedulingSpec.safeParse(pod.spec);
   const constraints = parsed.success ? parsed.data : undefined;
   constraintsCache.set(pod.spec, constraints);
   return constraints;
