@@ -19,10 +19,7 @@ export type Replacer = (secret: string) => string;
 /** The default placeholder reveals nothing. Evidence uses pseudonyms instead; see `createEvidenceRedactor`. */
 export const hide: Replacer = () => 'secret:redacted';
 const isPlaceholder = (text: string): boolean => /^(?:secret:(?:[\da-f]{8}|redacted)|<secret-\d+>)$/.test(text);
-/**
- * Words, numbers, timestamps and object names, to which an Event appends its time in 16 hexadecimal digits. They are
- * most of a cluster's strings, so they are not scanned.
- */
+/** Words, numbers, times and names, including an Event's hexadecimal suffix. They are too common to scan. */
 const harmlessText =
   /^(?:[\w./]{0,11}|[\d:.TZ-]{1,40}|(?!xox|sk-|glpat)[a-z\d]{0,15}(?:[./-][a-z\d]{0,15}){0,20}(?:\.[\da-f]{16})?)$/;
 const maxPasses = 4;
