@@ -96,7 +96,9 @@ export class JsonMeter {
     let { depth, isInString, isEscaped } = this;
     let values = 0;
     for (let index = 0; index < text.length && values <= limit && depth <= maxDepth; index++) {
-      const code = text.charCodeAt(index);
+      let code = text.charCodeAt(index);
+      // Most characters are ordinary ones in a string. A loop of their own skips them several times faster.
+      if (isInString && !isEscaped) while (code > quote && code !== backslash) code = text.charCodeAt(++index);
       // No string contains a line break, so a stray quote cannot hide the next message.
       if (code === lineFeed || code === carriageReturn) isInString = isEscaped = false;
       else if (isEscaped) isEscaped = false;

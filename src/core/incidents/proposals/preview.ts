@@ -17,14 +17,18 @@ import { redactAlert } from '../../alerts/parse-delivery.ts';
 import { triageAlerts } from '../../alerts/triage/triage.ts';
 import { assertValidPolicy, findUnknownValue, reviewPolicy } from '../../approvals/policy-review/validate.ts';
 import type { Ports } from '../../platform/ports/ports.ts';
-import type { Item, Store } from '../../platform/ports/storage.ts';
+import type { Item, Page, Store } from '../../platform/ports/storage.ts';
 import { indexes, prefixes } from '../../platform/store/keys.ts';
 import { loadItems } from '../../platform/store/read.ts';
 import { parseItem, schemas } from '../../platform/store/schemas.ts';
+import { estimatePolicyCost, maxPolicyCost } from '../../policy/conditions.ts';
 import { type Decision, decide } from '../../policy/decide.ts';
 import { listHourlyLimits } from '../../policy/limits.ts';
 import { type ApprovalRules, loadRules } from '../../policy/stage.ts';
 import { loadDecisionInput } from './decide.ts';
+
+/** Limits the evaluation of one page of a replay, during which the server does nothing else. */
+const maxPageCost = 4 * maxPolicyCost;
 
 function applyDraft(saved: ApprovalRules, { policy, autonomy }: RulesDraft): ApprovalRules {
   if (policy) assertValidPolicy(policy);
@@ -89,7 +93,8 @@ function listAssumedPlans(given: SimulationRequest['plan'] = {}) {
 
 /**
  * Decides on the plans of one page of incidents with the saved rules and with a draft. Each plan is decided at the time
- * that it was made, but with today's track record of its fix, because earlier records are not kept.
+ * that it was made, but with today's track record of its fix, because earlier records are not kept. A page has
+ * fewer incidents than `limit` if the conditions are complex.
  *
  * @throws MendgateError `InvalidInput` for an invalid draft.
  */
@@ -100,14 +105,16 @@ export async function replayPolicy(
 ): Promise<ReplayPage> {
   const saved = await loadRules(settings, tenant);
   const draft = applyDraft(saved, edits);
+  const costPerIncident = estimatePolicyCost(saved.policy) + estimatePolicyCost(draft.policy);
   const page = await store.queryIndex({
     list: indexes.incidents(tenant),
     newestFirst: true,
-    limit,
+    limit: Math.min(limit, Math.ceil(maxPageCost / costPerIncident)),
     ...(cursor && { cursor }),
   });
+  const shared = shareQueries(store);
   const plans = (
-    await pMap(page.items, (item) => loadDecidedPlans(store, item, clock.now()), { concurrency: 25 })
+    await pMap(page.items, (item) => loadDecidedPlans(shared, item, clock.now()), { concurrency: 25 })
   ).flat();
   const changes: ReplayPage['changes'] = [];
   const starts: ReplayPage['starts'] = [];
@@ -130,6 +137,20 @@ export async function replayPolicy(
     matched: [...matched],
     warnings: await reviewPolicy({ store, inventory }, tenant, draft.policy),
     cursor: page.cursor ?? null,
+  };
+}
+
+/** Returns a store that sends each query once, because the plans of a page share most of their strategies. */
+function shareQueries(store: Store): Store {
+  const pages = new Map<string, Promise<Page>>();
+  return {
+    ...store,
+    query(query) {
+      const key = JSON.stringify(query);
+      const page = pages.get(key) ?? store.query(query);
+      pages.set(key, page);
+      return page;
+    },
   };
 }
 
