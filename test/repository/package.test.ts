@@ -31,7 +31,6 @@ const shipped = [
   /^dist\/THIRD-PARTY-LICENSES\.txt$/,
   /^dist\/console\/(index\.html|docs\.html|first-paint\.js|icon\.svg|THIRD-PARTY-LICENSES\.txt)$/,
   /^dist\/console\/assets\/[\w.-]+\.(js|css|woff2)$/,
-  /^dist\/console\/\.vite\/manifest\.json$/,
   /^dist\/(console\/)?sbom\.cdx\.json$/,
   /^layers\/default-config\/[\w-]+\.json$/,
   /^layers\/default-config\/prompts\/[\w-]+\.md$/,

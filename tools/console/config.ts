@@ -76,7 +76,6 @@ export const consoleConfig: InlineConfig = {
     outDir: consoleDist,
     emptyOutDir: false,
     write: false,
-    manifest: true,
     rolldownOptions: { input: ['index.html', 'docs.html'].map((page) => join(root, 'console', page)) },
     target: 'baseline-widely-available',
     // The Content Security Policy allows data: URLs only for images.
