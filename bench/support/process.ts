@@ -28,7 +28,7 @@ export const spawnNode = (args: readonly string[], options: SpawnOptions = {}): 
   spawnProcess(process.execPath, args, options);
 
 /** Spawns a command and captures its output. */
-export function spawnProcess(command: string, args: readonly string[], options: SpawnOptions = {}): ManagedProcess {
+function spawnProcess(command: string, args: readonly string[], options: SpawnOptions = {}): ManagedProcess {
   const spawnedAt = performance.now();
   const child = spawn(command, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
   running.add(child);

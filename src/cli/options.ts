@@ -49,19 +49,27 @@ export const readInputText = (file: string): string => readInputBytes(file).toSt
  * Reads a setting's document from a file that has the document itself, or the output of `config get`. Invalid JSON is
  * returned as it is, for the caller's validation to report.
  *
- * @throws MendgateError `InvalidInput` if the output is that of another setting.
+ * @param version - The stored version that the document would replace.
+ * @throws MendgateError `InvalidInput` if the output is that of another setting, or `Conflict` if it is of another version.
  */
-export function readSettingText(name: string, file: string): string {
+export function readSettingText(name: string, file: string, version?: number): string {
   const text = readInputText(file);
-  let output: { name?: unknown; document?: unknown } | null;
+  let output: { name?: unknown; version?: unknown; document?: unknown } | null;
   try {
     output = JSON.parse(text);
   } catch {
     return text;
   }
   if (typeof output?.name !== 'string' || output.document === undefined) return text;
-  if (output.name === name) return JSON.stringify(output.document);
-  throw new MendgateError('InvalidInput', `${file} contains another setting than ${name}`, 'Check its `name` field.');
+  if (output.name !== name)
+    throw new MendgateError('InvalidInput', `${file} contains another setting than ${name}`, 'Check its `name` field.');
+  if (version !== undefined && typeof output.version === 'number' && output.version !== version)
+    throw new MendgateError(
+      'Conflict',
+      `${file} has version ${output.version} of ${name}, but the server has version ${version}`,
+      'Get the setting again and repeat your edit. To discard the changes in between, remove `version` from the file.',
+    );
+  return JSON.stringify(output.document);
 }
 
 /** Commander option parser that collects the values of a repeatable option. */

@@ -31,7 +31,7 @@ export const configCommand = defineCommand({
         const [first = ''] = values;
         const text =
           values.length === 1 && !assignment.test(first)
-            ? readSettingText(name, first)
+            ? readSettingText(name, first, version)
             : JSON.stringify(values.reduce<unknown>(assign, document));
         const saved = await client.call('put-setting', {
           params: { name },

@@ -31,6 +31,12 @@ export function evaluatePolicy(policy: Policy, facts: PolicyFacts, by: SettingRe
   return excess === undefined ? decision : { ...decision, ...conclude('refuse', excess) };
 }
 
+/** Whether the policy auto-approves a plan at its incident's severity, but not at every severity. */
+export function isAllowedBySeverity(policy: Policy, facts: PolicyFacts, by: SettingRef): boolean {
+  const isAllowed = (severity: Severity) => evaluatePolicy(policy, { ...facts, severity }, by).verdict === 'allow';
+  return isAllowed(facts.severity) && !Severity.options.every(isAllowed);
+}
+
 /**
  * Evaluates a plan in the band that a user selected. An override replaces an approval only if one approval is all that
  * the plan needs. The user did not select it for a runbook that a caller requests.

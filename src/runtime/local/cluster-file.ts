@@ -32,18 +32,15 @@ const ClusterFile = z.strictObject({ clusters: z.array(ListedCluster).max(200) }
 export const reservedClusterIds: readonly string[] = ['demo'];
 
 /** Reads a list of clusters, or throws `InvalidInput` with the file and key. */
-export const readClusterFile = (file: string): LocalCluster[] => readYaml(file, ClusterFile).clusters;
+export const readClusterFile = (file: string): LocalCluster[] =>
+  readYaml(file, ClusterFile, locateDocs('docs/guides/connect-clusters.md')).clusters;
 
-function readYaml<T>(file: string, schema: z.ZodType<T>): T {
+function readYaml<T>(file: string, schema: z.ZodType<T>, guide: string): T {
   try {
     return schema.parse(parse(readFileSync(file, 'utf8'), { prettyErrors: false }));
   } catch (error) {
     const reason = error instanceof z.ZodError ? formatIssues(error) : (error as Error).message;
-    throw new MendgateError(
-      'InvalidInput',
-      `${file}: ${reason}`,
-      `See ${locateDocs('docs/guides/connect-clusters.md')} for the format.`,
-    );
+    throw new MendgateError('InvalidInput', `${file}: ${reason}`, `See ${guide} for the format.`);
   }
 }
 
@@ -100,7 +97,10 @@ export interface EvidenceOptions {
  * @throws MendgateError `InvalidInput` for an invalid file or URL, or a token without a URL.
  */
 export function readEvidenceOptions({ evidence, prometheus: url, prometheusToken }: EvidenceOptions): Evidence {
-  const listed = evidence === undefined ? [] : resolveCredentials(readYaml(evidence, Evidence), evidence);
+  const listed =
+    evidence === undefined
+      ? []
+      : resolveCredentials(readYaml(evidence, Evidence, locateDocs('docs/guides/evidence-sources.md')), evidence);
   if (url === undefined && prometheusToken === undefined) return listed;
   const { data } = Evidence.safeParse([{ type: 'prometheus', url, credentialFile: prometheusToken }]);
   if (data !== undefined) return [...data, ...listed];

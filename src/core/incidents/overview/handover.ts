@@ -59,7 +59,7 @@ export function describeHandover(facts: OverviewFacts) {
       state: 'escalated' as const,
       label: 'Alerts not read',
       text: 'Alerts may have been missed. Read the rejected deliveries, correct the sender or the mapping, and replay them.',
-      commands: ['mendgate alerts dead-letters'],
+      commands: ['mendgate alerts dead-letters list'],
     };
   const unverified = plans.find(({ remediation }) => remediation.outcome === 'unverified');
   if (plans.some(({ remediation }) => isFailedUndo(remediation))) {

@@ -91,11 +91,12 @@ function describeWaiting(facts: OverviewFacts, { remediation, proposal }: Curren
   const approved = facts.approvalRequests.find(
     (item) => item.proposal === proposal.id && item.status === 'approved' && remediation.status === 'waiting',
   );
+  if (remediation.blockedSince && !remediation.quietSince)
+    return pending('Queued', toSentence(`the plan is ${remediation.reason}`));
   if (approved?.schedule)
     return pending('Scheduled', `Wait for the plan to start ${formatSchedule(approved.schedule)}, or cancel it.`);
   if (remediation.quietSince)
     return pending('Queued', 'Wait: the target is healthy at the moment, and the plan starts if it fails again.');
-  if (remediation.blockedSince) return pending('Queued', 'Wait for another change to the same resource to end.');
   if (approved || (proposal.policy?.verdict === 'allow' && !facts.verifications.has(proposal.id)))
     return pending('Approved', 'Wait for the plan, which starts as soon as no freeze blocks it.');
   return { state: 'investigating', label: 'Preparing a fix', text: 'Wait while Mendgate checks a plan.' };

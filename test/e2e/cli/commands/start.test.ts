@@ -111,6 +111,8 @@ describe('with a running server', () => {
       detection: { ...document.detection, forSeconds: 240 },
       customResources: document.customResources.with(0, 'widgets.example.com'),
     });
+    expect((await runLocal('config', 'set', 'history', saved)).stderr).toMatch(/the server has version 1/);
+    writeFileSync(saved, JSON.stringify({ name: 'history', document }));
     await runLocal('config', 'set', 'history', saved);
     expect(await readHistory()).toMatchObject({ version: 2, document });
     expectCliError(await runLocal('config', 'set', 'policy', saved), 2, /another setting than policy/);

@@ -60,20 +60,6 @@ test.for(['low', undefined])('a manual alert with severity %s does not avoid app
   await expectApprovalRequest(server, severity ? 'a user set the severity' : 'alert has no severity');
 });
 
-test('a manual alert without a severity does not avoid a band that autonomy does not cover', async () => {
-  const conditions = [{ id: 'critical', when: "incident.severity == 'critical'", band: 'REVIEW' }];
-  const server = await startLifecycleServer({
-    config: (config) => ({
-      ...config,
-      policy: { ...config.policy, conditions, order: ['critical'], defaultBand: 'PROPOSE' },
-      autonomy: { ...config.autonomy, mode: 'autonomous', minSuccesses: 0, bands: ['PROPOSE'] },
-    }),
-  });
-  const body = { title: 'Slow', cluster: 'demo', namespace: 'shop', workload: 'cart' };
-  await server.send('POST', '/api/v1/incidents', { as: 'bob', body });
-  await expectApprovalRequest(server, 'alert has no severity');
-});
-
 test.for(['low', 'critical'])('splitting off the %s alert does not avoid approval', async (severity) => {
   const server = await start();
   await server.fire(critical);

@@ -103,6 +103,9 @@ test('a freeze suspends auto-approval, and holds the approved plan until it ends
   expect(JSON.stringify(await server.call('GET', 'approvals'))).toContain('cannot start while freeze');
   await server.answer(request);
   await server.waitFor('execution_blocked');
+  expect(JSON.stringify(await server.call('GET', `incidents/${request.incident}`))).toContain(
+    'The plan is waiting, because freeze',
+  );
   expect((await server.waitFor('execution_started')).at >= end).toBe(true);
 });
 

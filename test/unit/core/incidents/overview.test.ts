@@ -211,7 +211,7 @@ test.for<[string, Parts, object]>([
     { ...recovered, incident: { status: 'open', remediations: [] } },
     { done: [expect.stringMatching(/^Applied "Fix".* Its checks passed at the time\.$/)] },
   ],
-  ['deliveries that could not be read', escalated({ webhook: 'w' }), commands('mendgate alerts dead-letters')],
+  ['deliveries that could not be read', escalated({ webhook: 'w' }), commands('mendgate alerts dead-letters list')],
   [
     'pods that are still starting',
     escalated({ diagnosis: { evidenceGaps: [], findings: [], starting: [{}] } }),
