@@ -16,7 +16,7 @@ const id = 'run-final-steps';
 
 /**
  * Runs one of the steps that a plan has for after a recovery or an escalation. The workflow repeats this until none is
- * left. Their results do not change the incident's status, and nobody is asked about them. Approvers are told of one
+ * left. Their results do not change the incident's status, and nobody is asked about them. Approvers are notified of one
  * that did not succeed.
  */
 export const runFinalSteps = defineStep({
