@@ -25,8 +25,14 @@ export async function writePackage(directory: string, { hasConstruct = true } = 
   // It is imported lazily, because the image is built without lib/.
   if (hasConstruct) await (await import('./construct/package.ts')).writeConstruct(directory);
   const checkoutKeys = ['private', 'scripts', 'devDependencies', 'allowScripts', 'scarfSettings'];
+  const serverEntryPoints = {
+    bin: { mendgate: manifest.bin.mendgate },
+    exports: { './package.json': manifest.exports['./package.json'] },
+    typesVersions: undefined,
+  };
   const published = {
     ...Object.fromEntries(Object.entries(manifest).filter(([key]) => !checkoutKeys.includes(key))),
+    ...(!hasConstruct && serverEntryPoints),
     engines: { node: `>=${minimumNodeMajor}` },
     dependencies: Object.fromEntries(bundleOptions.external.map((name) => [name, manifest.dependencies[name]])),
     // Only users of the construct install these.

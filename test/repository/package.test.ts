@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, normalize } from 'node:path';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
@@ -68,6 +68,12 @@ describe('npm package', () => {
     expect(Object.keys(published).filter((key) => /^(private|scripts|(dev|optional)Dependencies)$/.test(key))).toEqual(
       [],
     );
+  });
+
+  test('declares only the entry points that it contains', () => {
+    const { bin, exports } = JSON.parse(readPackaged('package.json'));
+    const entryPoints = Object.values<string>({ ...bin, ...exports }).map((path) => normalize(path));
+    expect(files).toEqual(expect.arrayContaining(entryPoints));
   });
 
   test('does not make users of the CLI install the CDK', () => {
