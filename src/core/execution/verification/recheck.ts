@@ -4,8 +4,7 @@ import type { Verification } from '../../../contracts/remediation/remediation.ts
 import type { Observation } from './verifier.ts';
 import { updateVerification } from './verify.ts';
 
-/** For how long a fix that is not verified is checked again. */
-/** How long the checks of a fix go on after its remediation has ended. */
+/** How long a fix that is not verified is checked again after its remediation has ended. */
 export const recheckSeconds = 6 * 3600;
 /** The interval grows with the time since the verdict, which makes about 100 checks. */
 const backoffShare = 0.1;

@@ -156,6 +156,38 @@ test.each([
   expect(body.items).toMatchObject([{ outcome }]);
 });
 
+test('an edit that leaves out the AWS action of a runbook also changes how it is verified', async () => {
+  const server = await start(createDatabase());
+  const post = async (path: string, body: object) => {
+    server.advance(1);
+    const { status, bytes } = await server.send('POST', `/api/v1/${path}`, { as: 'owner', body });
+    expect(status, bytes.toString()).toBeLessThan(300);
+  };
+  async function readRequest() {
+    const request = await server.until('an approval request', () => findPendingApproval(server));
+    const path = `approvals/${formatApprovalName(request)}`;
+    const { plan } = (await server.send('GET', `/api/v1/${path}`, { as: 'ada' })).body as ApprovalDetails;
+    return { ...request, path, plan };
+  }
+  const parameters = { remedy: { default: 'grow', pattern: 'grow|delete' } };
+  const steps = [
+    { name: 'Grow', if: "params.remedy == 'grow'", uses: 'rds.grow-storage', with: { storageGiB: 150 } },
+    { name: 'Delete', if: "params.remedy == 'delete'", manual: 'Delete the old orders.' },
+  ];
+  await post('runbooks', { source: JSON.stringify({ name: 'space', title: 'Free space', parameters, steps }) });
+  await post('runbooks/space/active', { version: 1 });
+  await post('executions', { runbook: 'space', incident: (await readRequest()).incident });
+  await server.drain();
+  const original = await readRequest();
+  await post(`${original.path}/edit`, {
+    planHash: original.planHash,
+    params: { remedy: 'delete' },
+    notes: 'No budget',
+  });
+  const edited = await readRequest();
+  expect([original, edited].map(({ plan }) => plan.verification.type)).toEqual(['aws', 'runbook']);
+});
+
 test('a request says that AWS has no dry run', async () => {
   const server = await start(createDatabase());
   const { code } = await server.until('an approval request', () => findPendingApproval(server));
