@@ -1,4 +1,5 @@
 import type Dockerode from 'dockerode';
+import pRetry from 'p-retry';
 import * as z from 'zod';
 import { MendgateError, NoResponseError } from '../../contracts/common/errors.ts';
 import { parseJson } from '../../contracts/common/json.ts';
@@ -59,10 +60,12 @@ export function createDocker(host: string | undefined): Docker {
         const container = client.getContainer(id);
         const { Memory = 0, MemorySwap = 0 } = (await container.inspect(options)).HostConfig;
         // MemorySwap includes the memory, and Docker refuses a limit above it.
-        await container.update({
-          ...options,
-          Memory: bytes,
-          ...(MemorySwap > 0 && { MemorySwap: MemorySwap - Memory + bytes }),
+        const limits = { Memory: bytes, ...(MemorySwap > 0 && { MemorySwap: MemorySwap - Memory + bytes }) };
+        // If a container exits during the update, as one in a crash loop may, Docker keeps the old limits and answers 500.
+        await pRetry(() => container.update({ ...options, ...limits }), {
+          retries: 3,
+          minTimeout: 500,
+          shouldRetry: ({ error }) => 'statusCode' in error && error.statusCode === 500,
         });
       });
     },

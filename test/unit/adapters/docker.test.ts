@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { createDocker } from '../../../src/adapters/docker/docker.ts';
+import { serve } from '../../support/connectors/helpers.ts';
+
+/** Starts a Docker API that answers the first update with `status`, and accepts later ones. */
+async function startDocker(status: number, message: string) {
+  const listUpdates = () => requests.filter(({ method }) => method === 'POST').map(({ body }) => JSON.parse(body));
+  const { url, requests } = await serve(({ method }, response) => {
+    if (method === 'GET') response.end(JSON.stringify({ HostConfig: { Memory: 64, MemorySwap: 96 } }));
+    else if (listUpdates().length === 1) response.writeHead(status).end(JSON.stringify({ message }));
+    else response.end('{}');
+  });
+  return { docker: createDocker(url.replace('http:', 'tcp:')), listUpdates };
+}
+
+test('sets a memory limit again if the container exited during the update', async () => {
+  // This is the answer of Docker Engine 20.10.
+  const message = 'Cannot update container web: cannot update a stopped container: unknown';
+  const { docker, listUpdates } = await startDocker(500, message);
+  await docker.setMemoryLimit('web', 128);
+  const limits = { Memory: 128, MemorySwap: 160 };
+  expect(listUpdates()).toEqual([limits, limits]);
+});
+
+test('does not repeat an update that is forbidden', async () => {
+  const { docker, listUpdates } = await startDocker(403, 'Forbidden by the proxy');
+  await expect(docker.setMemoryLimit('web', 128)).rejects.toMatchObject({ code: 'Forbidden' });
+  expect(listUpdates()).toHaveLength(1);
+});
