@@ -212,7 +212,7 @@ npx mendgate config set history detection.enabled=true retentionDays=30    # sin
 npx mendgate config set history history.json                               # the whole document
 \`\`\`
 
-A saved version takes precedence over a document in the server's \`--default-config\` directory, and that over
+A saved version takes precedence over a document in the server's \`--default-config\` directory or the Helm chart's \`settings\`, and that over
 [the default files](../../layers/default-config). In a field's name, \`[]\` stands for each item of a list and \`*\` for each key of a map.`;
 
 function renderSettings(): string {

@@ -100,7 +100,7 @@ function parseDocument(name: SettingName, text: string): unknown {
     throw new MendgateError(
       'Unprocessable',
       `${name}.json: ${formatIssues(document.error)}`,
-      'Correct these fields and start or deploy again.',
+      'The file replaces the whole default document, so start from a copy of that. Then start or deploy again.',
     );
   return document.data;
 }

@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
+import { quoteShellWord } from '../../contracts/common/text.ts';
 import { SettingName } from '../../contracts/config/settings.ts';
 import type { AwsOptions } from '../../runtime/local/aws.ts';
 import {
@@ -194,6 +196,11 @@ async function runServer(options: StartOptions, session: Session, entries: Confi
   for (const { key, value, source } of entries)
     if (source !== 'default' && !source.startsWith('--')) printLine(`  config    ${key}: ${value} (from ${source})`);
   printDocumentSources(options, server.defaulted);
+  for (const name of server.overridden) {
+    const file = join(options.defaultConfig ?? '', `${name}.json`);
+    printStderr(`  Warning: ${file} is not in force, because a different version was saved.`);
+    printStderr(`  To use the file, run: ${session.commandPrefix} config set ${name} ${quoteShellWord(file)}`);
+  }
   printLine('  stop      Ctrl+C (state is saved, and work resumes on the next start)');
   printLine();
   await signaled;

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { openDemoCluster } from '../../adapters/demo/index.ts';
 import type { DemoMonitor } from '../../adapters/demo/monitor.ts';
 import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
@@ -18,7 +19,7 @@ import { createSocketRegistry } from '../../adapters/websocket/local.ts';
 import type { SiteConfig } from '../../contracts/api/system.ts';
 import type { Installation } from '../../contracts/api/users.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { SettingName } from '../../contracts/config/settings.ts';
+import { type DefaultConfig, SettingName } from '../../contracts/config/settings.ts';
 import { getIdentityName, redactionSecretName } from '../../contracts/deployment/clusters.ts';
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import { linkSecretName } from '../../core/approvals/link.ts';
@@ -33,6 +34,7 @@ import { forEachTenant } from '../../core/platform/access/tenancy/tenants.ts';
 import { readRedactionKey, withRedactionKey } from '../../core/platform/common/evidence-redactor.ts';
 import { assertValidPatterns, withOwnPatterns } from '../../core/platform/common/secrets/own-patterns.ts';
 import type { Ports } from '../../core/platform/ports/ports.ts';
+import type { Store } from '../../core/platform/ports/storage.ts';
 import type { Clock } from '../../core/platform/ports/time.ts';
 import { withPriority } from '../../core/platform/store/commit.ts';
 import { assertCompatible, currentVersions } from '../../core/platform/store/compatibility.ts';
@@ -118,7 +120,10 @@ export interface ServerHandle {
   address: string;
   /** Single-use console sign-in link for the owner. */
   signInUrl: string;
+  /** The settings that have no document in the `defaultConfig` directory. */
   defaulted: string[];
+  /** The documents of that directory that are not in force, because the default tenant has saved a different version. */
+  overridden: SettingName[];
   /** The configured LLM models, if any. */
   models: string[];
   stop(): Promise<void>;
@@ -320,6 +325,7 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
       address: server.address,
       signInUrl,
       defaulted,
+      overridden: options.defaultConfig === undefined ? [] : await listOverridden(ports.store, config, defaulted),
       models: [...new Set(Object.values(llm.models ?? {}))],
       stop: () => closeAll(cleanups),
     };
@@ -327,6 +333,16 @@ export async function startServer(options: StartOptions): Promise<ServerHandle> 
     await closeAll(cleanups);
     throw error;
   }
+}
+
+async function listOverridden(store: Store, config: DefaultConfig, defaulted: string[]): Promise<SettingName[]> {
+  const overridden: SettingName[] = [];
+  for (const name of SettingName.options) {
+    if (name === 'prompts' || defaulted.includes(name)) continue;
+    const saved = await loadStoredSetting(store, defaultTenant, name);
+    if (saved !== undefined && !isDeepStrictEqual(saved.value, config[name])) overridden.push(name);
+  }
+  return overridden;
 }
 
 /** Opens the server's clock, and keeps it in step with the host's until the server stops. */
