@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'esbuild';
+import { minimumNodeMajor } from '../../bin/node24.js';
 import { assetPaths } from '../../lib/paths.ts';
 import { bundleOptions } from '../build.ts';
 import { peerPackages, sharedBundleOptions } from '../bundler.ts';
@@ -11,6 +12,9 @@ import { describeThirdParties } from '../third-party.ts';
 import { buildDeclarations } from './declarations.ts';
 
 const { root } = assetPaths;
+
+/** A statement that ends a pipeline on an older Node.js with the reason, instead of with a missing function. */
+const requireNode = `if (parseInt(process.versions.node, 10) < ${minimumNodeMajor}) throw new Error('Mendgate needs Node ${minimumNodeMajor} or newer, but this is Node ' + process.version + '.');`;
 
 /** The options' schema names the evidence sources, whose clients are imported lazily and never during synthesis. */
 const omitLazyImports: Plugin = {
@@ -35,7 +39,7 @@ export async function writeConstruct(directory: string): Promise<void> {
     // Every CDK app can load CommonJS, whereas the Jest that `cdk init` sets up cannot load an ES module.
     format: 'cjs',
     outExtension: { '.js': '.cjs' },
-    banner: {},
+    banner: { js: `'use strict';\n${requireNode}` },
     define: { 'import.meta.dirname': '__dirname', 'import.meta.url': '__filename' },
     splitting: false,
     plugins: [omitLazyImports],
@@ -46,12 +50,14 @@ export async function writeConstruct(directory: string): Promise<void> {
   rmSync(join(outdir, 'aws'), { recursive: true, force: true });
   const program = await build({
     ...bundleOptions,
-    entryPoints: { aws: 'tools/aws/main.ts' },
+    entryPoints: { 'aws-main': 'tools/aws/main.ts' },
     chunkNames: 'aws/[name]-[hash]',
-    banner: { js: `#!/usr/bin/env node\n${bundleOptions.banner.js}` },
     outdir,
     metafile: true,
   });
+  // An older Node.js would fail on the program's imports before it reached the check.
+  const launcher = `#!/usr/bin/env node\n${requireNode}\nawait import('./aws-main.js');\n`;
+  writeFileSync(join(outdir, 'aws.js'), launcher, { mode: 0o755 });
   const inputs = [construct, program].flatMap(({ metafile }) => Object.keys(metafile.inputs));
   for (const [name, text] of Object.entries(describeThirdParties(inputs)))
     writeFileSync(join(outdir, 'aws', name), text);
