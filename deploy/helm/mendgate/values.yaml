@@ -12,7 +12,7 @@ cluster:
   # The namespaces to read. Empty means all. Secrets are never readable.
   namespaces: []
   # The action groups that approved plans may use, each with its namespaces, such as {workloads: [shop]}.
-  # ["*"] means the whole cluster. Without any, Mendgate is read-only.
+  # The namespaces must exist. ["*"] means the whole cluster. Without any, Mendgate is read-only.
   allow: {}
   # Evidence sources, such as [{type: prometheus, url: "http://prometheus.monitoring:9090"}]. See docs/reference/catalog.md.
   evidence: []
@@ -24,7 +24,9 @@ extraClusters: []
 config:
   logFormat: json
   shutdownTimeout: 20
-# Complete documents that replace those in layers/default-config, by name.
+  # The server downloads a 23 MB search model from Hugging Face. Without internet access, add `embeddings: "off"`.
+# Complete documents that replace those in layers/default-config, by name. Start from a copy of the default.
+# A version that a user has saved in the console or with `mendgate config set` takes precedence.
 settings: {}
 # A Secret with environment variables, such as LLM_API_KEY.
 existingSecret: ""

@@ -41,4 +41,5 @@ test.for<[object, string]>([
   [{ cluster: { allow: { workloads: [] } } }, 'workloads'],
   [{ cluster: { allow: { workload: ['shop'] } } }, 'not an action group'],
   [{ cluster: { allow: { workloads: ['*'] }, namespaces: ['shop'] } }, 'outside cluster.namespaces'],
+  [{ ingress: { host: 'https://mendgate.example.com' } }, 'host'],
 ])('rejects %j', ([values, message]) => expect(render(values)).rejects.toThrow(message));
