@@ -24,7 +24,8 @@ type Node = {
 /** Lists the `import()` calls with a fixed specifier in a directory's bundled files. Paths become file URLs. */
 export function listLazyImports(directory: string): LazyImport[] {
   const found: LazyImport[] = [];
-  for (const file of globSync(['*.{js,mjs}', 'chunks/*.{js,mjs}'], { cwd: directory })) {
+  // aws.js only checks the version of Node.js, and what it imports would run the program.
+  for (const file of globSync(['*.{js,mjs}', 'chunks/*.{js,mjs}'], { cwd: directory, exclude: ['aws.js'] })) {
     const code = readFileSync(join(directory, file), 'utf8');
     if (!code.includes('import(')) continue;
     walk(parseAst(code), [], (node, ancestors) => {
