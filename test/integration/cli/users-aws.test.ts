@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { CreateUserResponse, UserList } from '../../../src/contracts/api/users.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // What the emulators cannot show. test/support/self-test.ts breaks each hop of a deployed stack.
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocketTicket } from '../../../src/contracts/api/auth.ts';
 import { MendgateError } from '../../../src/contracts/common/errors.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // Runs each provider's official SDK against a scripted HTTP server.
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,3 +1,4 @@
+// @module-tag slow
 // Checks what the CLI loads.
 
 import { execFile } from 'node:child_process';

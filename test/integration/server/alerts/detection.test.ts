@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';
 import type { Kind, KubeObject } from '../../../../src/contracts/kubernetes/core.ts';

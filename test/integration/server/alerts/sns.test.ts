@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, test } from 'vitest';
 import { createSnsTopics } from '../../../../src/adapters/queue/sns/topics.ts';
 import type { Webhook } from '../../../../src/contracts/alerts/webhook.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { MendgateError } from '../../../../src/contracts/common/errors.ts';

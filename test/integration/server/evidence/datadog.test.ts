@@ -1,3 +1,4 @@
+// @module-tag slow
 // Every pod is ready and the cluster has no metrics of its own, so only Datadog can explain the alert.
 
 import { expect, test } from 'vitest';

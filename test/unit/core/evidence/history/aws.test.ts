@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { createAws } from '../../../../../src/adapters/aws-resources/accounts.ts';
 import type { AwsDescription, AwsSettings } from '../../../../../src/contracts/aws/evidence.ts';
