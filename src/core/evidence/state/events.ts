@@ -111,6 +111,9 @@ function parseReportedTime(text: unknown): Instant | undefined {
   return isClockSet(millis) ? toInstant(millis) : undefined;
 }
 
+/** The Kubernetes API declares both counts of an event as `int32`. Sums of such counts stay exact. */
+const maxEventCount = 2 ** 31 - 1;
+
 /** Reads the count and time range of an event in either format. */
 export function normalizeEvent(event: KubeEvent): NormalizedEvent {
   const series = event.series as { count?: unknown; lastObservedTime?: unknown } | undefined | null;
@@ -122,7 +125,7 @@ export function normalizeEvent(event: KubeEvent): NormalizedEvent {
     reason: event.reason ?? '',
     message: event.message ?? '',
     container: /\{(.+)\}/.exec(event.involvedObject?.fieldPath ?? '')?.[1],
-    count: count !== undefined && count >= 1 ? Math.floor(count) : 1,
+    count: count !== undefined && count >= 1 ? Math.min(Math.floor(count), maxEventCount) : 1,
     first: parseReportedTime(event.firstTimestamp) ?? eventTime,
     last: parseReportedTime(series?.lastObservedTime) ?? parseReportedTime(event.lastTimestamp) ?? eventTime,
   };

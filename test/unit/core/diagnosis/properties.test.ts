@@ -126,6 +126,11 @@ describe('arbitrary cluster data', () => {
     );
   });
 
+  test.for([{ count: 1e30 }, { series: { count: 1e30 } }])('an event with %j gives a valid result', (fields) => {
+    const objects = validObjects.map((object) => (object.kind === 'Event' ? { ...object, ...fields } : object));
+    expect(Diagnosis.safeParse(toDiagnosis(diagnose(toRecord(objects, ''), shop))).error).toBeUndefined();
+  });
+
   test('object order does not affect the output', () => {
     fc.assert(
       fc.property(arbitraryInput, fc.nat(), ([objects, text], seed) => {
