@@ -6,7 +6,7 @@ import { Case, healthySettings, Settings } from './cases.ts';
 export const Trial = z.object({
   subject: Case,
   faultAt: z.number(),
-  /** The longest time for which the run got no CPU. After a few seconds, healthy functions time out. */
+  /** The longest time for which the run or the emulator stalled. After a few seconds, healthy functions time out. */
   stallMs: z.number().optional(),
   orders: z.array(z.object({ at: z.number(), isAccepted: z.boolean(), isComplete: z.boolean() })),
   alarms: z.array(z.object({ at: z.number(), id: z.string() })),

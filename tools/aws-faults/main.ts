@@ -42,6 +42,7 @@ const directory = resolve(
 const trialFolder = join(directory, 'trials');
 const tickMs = 12_000;
 const stalls = monitorEventLoopDelay({ resolution: 200 });
+let emulatorStallMs = 0;
 const log = (text: string) => process.stderr.write(`${new Date().toISOString().slice(11, 19)} ${text}\n`);
 
 /** Sends two orders at once in every tick, so that a concurrency of one is too low. */
@@ -49,6 +50,15 @@ function sendTraffic(application: Application, orders: Trial['orders']): Disposa
   // An order has no result if the emulator has stopped before its deadline.
   const send = async () => orders.push(await application.sendOrder());
   return setInterval(() => Promise.allSettled([send(), send()]), tickMs);
+}
+
+/** Records the emulator's slowest answer. It has one thread for all requests, so it can stall on an idle machine. */
+function watchEmulator(endpoint: string): Disposable {
+  return setInterval(async () => {
+    const start = Date.now();
+    await fetch(`${endpoint}/_ministack/health`, { method: 'HEAD' }).catch(() => undefined);
+    emulatorStallMs = Math.max(emulatorStallMs, Date.now() - start);
+  }, 1000);
 }
 
 async function runTrial(trial: Trial, application: Application, endpoint: string, responder: Responder): Promise<void> {
@@ -80,7 +90,7 @@ async function runTrial(trial: Trial, application: Application, endpoint: string
     const hasSettled = Date.now() > (plans.at(-1)?.at ?? Infinity) + settleMs && isHealthy(trial);
     isOver = (isIdle && hasSettled) || Date.now() > lastApproval + settleMs;
   }
-  writeJson(trialFolder, app, { ...trial, stallMs: stalls.max / 1e6 });
+  writeJson(trialFolder, app, { ...trial, stallMs: Math.max(stalls.max / 1e6, emulatorStallMs) });
   log(`${app} (${subject.kind}) has ended`);
 }
 
@@ -126,6 +136,7 @@ async function run(cases: readonly Case[]): Promise<void> {
   await fetch(`${endpoint}/backfill`, { method: 'POST' });
   log('The releases begin');
   stalls.enable();
+  cleanups.use(watchEmulator(endpoint));
   const trials = running.map(async ({ trial, application, traffic }, index) => {
     using _ = traffic;
     await setTimeout(index * 2000);

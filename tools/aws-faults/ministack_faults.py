@@ -38,6 +38,8 @@ def refuse(kind, message):
 
 # MiniStack's alarms ignore dimensions, and it counts only direct invocations.
 cloudwatch._evaluate_all_alarms = cloudwatch._evaluate_alarm = lambda_svc._emit_lambda_metrics = lambda *_, **__: None
+# MiniStack scans every datapoint for expiry in each CloudWatch request, which blocks all services. None expires during a run.
+cloudwatch._evict_old_metrics = lambda: None
 lambda_svc._probe_peak_memory_mb = lambda func: min(NEEDED_MB, func["config"]["MemorySize"])
 # A reservation also applies to published versions.
 wrap(lambda_svc, "_reserved_concurrency")(lambda read, _, config: read(lambda_svc._functions[config["FunctionName"]], config))
