@@ -144,6 +144,7 @@ function* createRunbooks(): Generator<WorstCase> {
     });
   const commands = {
     substitutions: `${fill('$(', 1200)}ls${fill(')', 600)}`,
+    'unclosed substitutions': fill('$(', 2000),
     braces: `echo ${fill('{a,b}', 2000)}`,
     pipes: `${fill('ls|', 2000)}ls`,
     wrappers: `${fill('sudo env ', 2000)}ls`,

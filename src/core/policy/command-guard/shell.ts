@@ -49,12 +49,16 @@ export interface ShellContext {
 /** Bounds the work for nested loops. Each character that a variable expands to counts as a node. */
 const maxNodes = 20_000;
 const maxValueLength = 1024;
+/** In nodes, of which a command substitution has five. The parser reads the text again at each level of nesting. */
+const maxDepth = 100;
 
+const tooComplex = refuse('too-complex', 'The script is too complex to check. Split it.');
 const continuesWord = review('syntax', 'A word continues on the next line. Write it on one line.');
 
 /** Parses a Bash script and classifies every command, redirection and assignment in it. */
 export function checkShell(source: string, context: ShellContext): GuardResult {
   const script = parse(source);
+  if (isTooDeep(script)) return tooComplex;
   // An unset variable joins the text around it, as in `-del${X}ete`, so both possibilities are checked.
   const environmentValues = /[$`]/.test(source) ? [identifier, ''] : [identifier];
   const results = environmentValues.map((value) => new ScriptChecker(value, context).check(script));
@@ -93,7 +97,7 @@ class ScriptChecker {
   check(script: ReturnType<typeof parse>): GuardResult {
     for (const { command, background } of script.commands) if (!background) this.#unconditional.add(command);
     this.#visit(script);
-    if (this.#nodeCount > maxNodes) return refuse('too-complex', 'The script is too complex to check. Split it.');
+    if (this.#nodeCount > maxNodes) return tooComplex;
     return pickStrictest(this.#results);
   }
 
@@ -284,6 +288,15 @@ function checkRedirect({ operator, target }: Redirect, read: ReadVariable): Guar
   if (path.includes(unknownText)) return review('dynamic', 'The redirection target is known only at run time.');
   if (operator.endsWith('&') && /^(\d+|-)$/.test(target?.text ?? '')) return allowed;
   return operator === '<' ? checkReadPath(path) : checkWritePath(path);
+}
+
+function isTooDeep(node: SyntaxNode, depth = 0): boolean {
+  if (depth > maxDepth) return true;
+  let found = false;
+  forEachChild(node, (child) => {
+    found ||= isTooDeep(child, depth + 1);
+  });
+  return found;
 }
 
 function calls(node: SyntaxNode, name: string): boolean {

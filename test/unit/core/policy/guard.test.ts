@@ -102,6 +102,13 @@ test.each([
   expect(guard({ command }).verdict).not.toBe('allow');
 });
 
+test('refuses substitutions that are nested too deeply to check, also in the condition of a loop', () => {
+  const nest = (depth: number) => `echo ${'$(echo '.repeat(depth)}a${')'.repeat(depth)}`;
+  expect(guard({ command: nest(8) }).verdict).toBe('allow');
+  for (const command of [nest(30), `while ${nest(1000)}; do sleep 1; done`])
+    expect(guard({ command })).toMatchObject({ verdict: 'refuse', rule: 'too-complex' });
+});
+
 test('a destructive first line is refused whatever follows it', () => {
   const word = fc.constantFrom(...readCommands('review').flatMap((command) => command.split(' ')));
   fc.assert(
