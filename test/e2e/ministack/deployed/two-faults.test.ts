@@ -24,7 +24,8 @@ test('keeps the fix of one fault, and then fixes the fault that it hid', { timeo
   for (const field of ['replicas', 'image']) {
     const { name, planHash, plan } = await deployment.waitForApprovalRequest(namespace, token);
     expect(plan.diff).toMatch(new RegExp(`^\\+.*${field}:`, 'm'));
-    const body = { verdict: 'approved', planHash };
+    // If the scheduled recorder saw `cart` before it was stopped, the stop may be deliberate, which needs a confirmation.
+    const body = { verdict: 'approved', planHash, confirm: field === 'replicas' };
     expect((await deployment.request('POST', `/api/v1/approvals/${name}/decision`, { token, body })).status).toBe(200);
   }
 
