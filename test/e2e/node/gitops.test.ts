@@ -142,6 +142,13 @@ async function startServers(): Promise<void> {
   );
 }
 
+/** Returns what the CLI shows about a namespace's incidents. A failure must quote it, because the server's data is deleted. */
+async function describeIncidents(namespace: string): Promise<string> {
+  const { items } = await api.call('list-incidents', { query: {} });
+  const incidents = items.filter((incident) => incident.namespace === namespace);
+  return (await Promise.all(incidents.map(({ id }) => mendgate('incidents', 'show', id)))).join('\n');
+}
+
 /** Deploys a source, commits a bad mode, and sends an alert once the pod crashes. */
 async function releaseBadCommit(
   namespace: string,
@@ -183,7 +190,11 @@ async function releaseBadCommit(
     body: JSON.stringify({ version: '4', alerts: [{ status: 'firing', labels, startsAt: new Date().toISOString() }] }),
   });
   const mergeNext = async () => {
-    const { number } = await waitFor('a pull request', async () => (await repository.listPullRequests())[0]);
+    const { number } = await waitFor('a pull request', async () => (await repository.listPullRequests())[0]).catch(
+      async (cause: unknown) => {
+        throw new Error(`No pull request was opened.\n${await describeIncidents(namespace)}`, { cause });
+      },
+    );
     await argo.refresh(namespace, await repository.merge(number));
   };
   return { repository, good, bad, mergeNext };
