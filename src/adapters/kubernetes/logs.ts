@@ -59,8 +59,16 @@ const isContainerNotStarted = (response: HttpResponse): boolean =>
     getStatusMessage(parseStatus(response), response),
   );
 
-// The kubelet returns 200 even if the container runtime has removed the log file.
-const isLogFileMissing = (text: string): boolean => /^unable to retrieve container logs for \S+$/.test(text.trimEnd());
+/**
+ * If a container or its log file has been removed, the kubelet still returns 200, with an error in place of the log.
+ *
+ * @see `GetContainerLogs` in kubernetes/pkg/kubelet/kuberuntime, and `ReadLogs` in kubernetes/cri-client.
+ */
+const missingLogErrors = [
+  /^unable to retrieve container logs for \S+$/,
+  /^failed to (?:try resolving symlinks in path|open log file) "\S+\.log": \w+ \S+: no such file or directory$/,
+];
+const isLogFileMissing = (text: string): boolean => missingLogErrors.some((error) => error.test(text.trimEnd()));
 
 /** Returns the complete lines that were written before a time. */
 function takeUntil(text: string, untilMillis: number, isLimited: boolean, request: LogRequest): string {

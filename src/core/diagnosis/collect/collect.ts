@@ -144,7 +144,7 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
   const completed = new Set(queries.map(formatQuery));
   // A snapshot stores current and previous logs in separate files, which may differ.
   const resolveEquivalent = options.cluster.hasLocalLogs
-    ? (query: EvidenceQuery) => query
+    ? (query: EvidenceQuery) => ({ query })
     : createLogQueryResolver(reads);
   let budget = settings.maxFollowUpQueries;
   async function followUp(focus: readonly Resource[]): Promise<void> {

@@ -55,7 +55,7 @@ export async function addLogHistory(
   if (short.length === 0) return [...reads];
 
   const resolve = cluster.hasLocalLogs ? undefined : createLogQueryResolver(reads);
-  const toKey = (log: LogQuery) => formatQuery(resolve?.({ verb: 'logs', ...log }) ?? { verb: 'logs', ...log });
+  const toKey = (log: LogQuery) => formatQuery(resolve?.({ verb: 'logs', ...log }).query ?? { verb: 'logs', ...log });
   // Of two queries with the same result, the one for the previous run still has it after the container restarts.
   const previousLast = short.toSorted((a, b) => Number(a.query.previous) - Number(b.query.previous));
   const byKey = new Map(previousLast.map((log) => [toKey(log.query), log]));

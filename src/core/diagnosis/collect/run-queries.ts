@@ -80,8 +80,14 @@ export interface QueryContext {
 
 interface RunQueriesOptions {
   priority?: (query: EvidenceQuery) => number;
-  /** Maps a query to one with the same result, so that both share a request. */
-  resolveEquivalent?: (query: EvidenceQuery) => EvidenceQuery;
+  /** Lets queries with the same result share a request. */
+  resolveEquivalent?: (query: EvidenceQuery) => QuerySource;
+}
+
+/** The query to run in place of another, and the one to run if the result of the first is absent. */
+interface QuerySource {
+  query: EvidenceQuery;
+  fallback?: EvidenceQuery;
 }
 
 /**
@@ -92,18 +98,22 @@ interface RunQueriesOptions {
 export async function runQueries(
   context: QueryContext,
   queries: readonly EvidenceQuery[],
-  { priority = () => 0, resolveEquivalent = (query) => query }: RunQueriesOptions,
+  { priority = () => 0, resolveEquivalent = (query) => ({ query }) }: RunQueriesOptions,
 ): Promise<RecordedQuery[]> {
   const results = new Array<QueryResult>(queries.length);
   const queue = [...queries.entries()].sort(([, a], [, b]) => priority(a) - priority(b));
   const cached = new Map<string, Promise<QueryResult>>();
+  function runOnce(query: EvidenceQuery): Promise<QueryResult> {
+    const pending = cached.get(formatQuery(query)) ?? runQuery(context, query);
+    cached.set(formatQuery(query), pending);
+    return pending;
+  }
   await pMap(
     queue,
     async ([index, query]) => {
       const source = resolveEquivalent(query);
-      const pending = cached.get(formatQuery(source)) ?? runQuery(context, source);
-      cached.set(formatQuery(source), pending);
-      results[index] = await pending;
+      const result = await runOnce(source.query);
+      results[index] = result.is === 'absent' && source.fallback ? await runOnce(source.fallback) : result;
     },
     { concurrency },
   );
@@ -233,12 +243,13 @@ async function runQuery(context: QueryContext, query: EvidenceQuery): Promise<Qu
 }
 
 /**
- * Creates a function that maps a waiting container's current log query to its previous log query. The kubelet returns
- * the last terminated instance's log for both, so one request is enough.
+ * Creates a function that maps both log queries of a waiting container to the one for its previous log. The kubelet
+ * returns the last terminated instance's log for both, so one request is enough. If the container has crashed again since
+ * its pod was listed, the kubelet has removed the previous log, and the current log shows the latest crash.
  *
  * @see `validateContainerLogStatus` in kubernetes/pkg/kubelet.
  */
-export function createLogQueryResolver(reads: readonly RecordedQuery[]): (query: EvidenceQuery) => EvidenceQuery {
+export function createLogQueryResolver(reads: readonly RecordedQuery[]): (query: EvidenceQuery) => QuerySource {
   const waiting = new Set<string>();
   const toKey = (...names: readonly string[]): string => names.join('/');
   for (const { query, result } of reads) {
@@ -249,7 +260,7 @@ export function createLogQueryResolver(reads: readonly RecordedQuery[]): (query:
           waiting.add(toKey(pod.metadata.namespace ?? '', pod.metadata.name, spec.name));
   }
   return (query) =>
-    query.verb === 'logs' && !query.previous && waiting.has(toKey(query.namespace, query.pod, query.container))
-      ? { ...query, previous: true }
-      : query;
+    query.verb === 'logs' && waiting.has(toKey(query.namespace, query.pod, query.container))
+      ? { query: { ...query, previous: true }, fallback: { ...query, previous: false } }
+      : { query };
 }

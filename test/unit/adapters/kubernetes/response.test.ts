@@ -199,8 +199,18 @@ test('returns undefined for logs that do not exist', async () => {
   );
   for (const _text of texts) expect(await calls.logs(cluster)).toBeUndefined();
   expect((await captureError(calls.logs(cluster))).code).toBe('Unavailable');
-  const lost = await connectToFakeServer(() => ({ body: 'unable to retrieve container logs for containerd://1a2b\n' }));
-  expect(await calls.logs(lost.cluster)).toBeUndefined();
+});
+
+const logFile = '/var/log/pods/shop_cart-1_32c8de3b/app/1.log';
+test.each([
+  'unable to retrieve container logs for containerd://1a2b\n',
+  `failed to try resolving symlinks in path "${logFile}": lstat ${logFile}: no such file or directory`,
+  `failed to open log file "${logFile}": open ${logFile}: no such file or directory`,
+])("does not take the kubelet's error for a log, unless the application logged it: %s", async (error) => {
+  const logged = `2026-01-01T00:00:00.000000000Z ${error}`;
+  const { cluster } = await connectToFakeServer((_request, count) => ({ body: count === 1 ? error : logged }));
+  expect(await calls.logs(cluster)).toBeUndefined();
+  expect(await calls.logs(cluster)).toBe(logged);
 });
 
 test.each(['..', 'a/b', '', 'x?y', 'é'])('rejects the name %j without a request', async (name) => {

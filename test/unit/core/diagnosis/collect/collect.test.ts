@@ -185,6 +185,13 @@ describe('collectClusterState', () => {
     ]);
   });
 
+  test('reads the latest crash of a waiting container that has crashed again since its pod was listed', async () => {
+    const logs = async ({ previous }: { previous: boolean }) => (previous ? undefined : 'fatal\n');
+    const record = await collect({ ...fakeCluster(objects), logs });
+    for (const which of ['previous logs', 'logs'])
+      expect(findResult(record, `${which} of pod/shop/cart-b app`)).toMatchObject({ is: 'text', text: 'fatal\n' });
+  });
+
   test.each([
     ['Forbidden', new MendgateError('Forbidden', 'pods is forbidden', 'x'), 'forbidden'],
     ['Unavailable', new MendgateError('Unavailable', 'connect ECONNREFUSED', 'x'), 'unavailable: connect ECONNREFUSED'],
