@@ -5,7 +5,15 @@ import { type DemoServer, signInToConsole } from '../../support/browser/demo-ser
 import type { TestSmtpServer } from '../../support/fakes/smtp-server.ts';
 import { startOidcProvider } from '../../support/server/oidc-provider.ts';
 import { sendApprovalEmail } from './approval-email.ts';
-import { findAccessibilityViolations, getScreenshotDir, isOnScreen, phone, setUpBrowser } from './browser.ts';
+import {
+  allowPageErrors,
+  failedRequest,
+  findAccessibilityViolations,
+  getScreenshotDir,
+  isOnScreen,
+  phone,
+  setUpBrowser,
+} from './browser.ts';
 
 const browser = setUpBrowser();
 
@@ -199,6 +207,8 @@ test('a signed-out link scanner that clicks everything neither decides nor uses 
 test('the same clicks record a decision for the signed-in recipient (positive control)', async () => {
   const { server, address } = await sendApprovalEmail();
   const { page } = await browser.open(phone);
+  // The clicks can submit a second decision before the page shows the first, and the server refuses it.
+  allowPageErrors(page, failedRequest(409));
   await page.clock.install();
   await signInToConsole(page, server, 'ada');
   await page.goto(address);
