@@ -191,7 +191,6 @@ const settingGuides: Record<SettingName, string> = {
   diagnosis: '../concepts/diagnosis.md',
   history: '../guides/change-history.md',
   masking: '../concepts/security.md#your-own-patterns',
-  rules: '../guides/diagnose-cluster.md#add-your-own-rules',
   guardrails: '../guides/actions.md#set-guardrails',
   guard: '../guides/command-guard.md#add-rules',
   probes: '../guides/service-probes.md',

@@ -39,7 +39,6 @@ const shipped = [
   /^examples\/knowledge\/[\w/-]+\.(md|html|txt|csv|json|log)$/,
   /^examples\/incidents\/([a-z-]+\.tar\.gz|incidents\.json|README\.md)$/,
   /^examples\/proposals\.yaml$/,
-  /^examples\/control-plane\/rules\.json$/,
   /^examples\/runbooks\/[\w-]+\.yaml$/,
   /^docs\/[\w/.-]+\.(md|json|png|gif|svg)$/,
   /^((README|CHANGELOG|SECURITY)\.md|LICENSE|package\.json)$/,

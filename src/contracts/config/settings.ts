@@ -3,7 +3,6 @@ import { SuppressionSettings } from '../alerts/suppression.ts';
 import { HistorySettings } from '../changes/history.ts';
 import { nameSchema } from '../common/schema-names.ts';
 import { WeeklyWindow } from '../common/time.ts';
-import { RuleSettings } from '../diagnosis/user-rules.ts';
 import { KnowledgeSettings } from '../knowledge/settings.ts';
 import { AutonomySettings, LearningSettings } from '../learning/settings.ts';
 import { ProbeSettings } from '../probes/settings.ts';
@@ -198,7 +197,6 @@ export const settingSchemas = {
   diagnosis: DiagnosisSettings,
   history: HistorySettings,
   masking: MaskingSettings,
-  rules: RuleSettings,
   guardrails: Guardrails,
   guard: GuardSettings,
   probes: ProbeSettings,
@@ -225,7 +223,6 @@ export const settingDescriptions: Readonly<Record<SettingName, string>> = {
   autonomy: 'Operating modes and always-safe actions.',
   recovery: 'Recovery criteria and verification periods.',
   diagnosis: 'Scope and limits of evidence collection.',
-  rules: 'Your own causes: patterns for logs and events, and conditions on objects.',
   guardrails: 'Limits on the changes that actions can make.',
   probes: 'Limits of service probes, and probes that verify plans.',
   guard: 'The command denylist, and rules for your own programs and SQL functions.',

@@ -10,7 +10,6 @@ import { AddressCheck } from './address-check.ts';
 import { DatabaseRead } from './databases.ts';
 import { FailedRead, LogStore } from './evidence.ts';
 import { ExternalCheck, MetricSeries, SignalType, TraceEdge } from './signals.ts';
-import { UserRule } from './user-rules.ts';
 
 /** A read request against a cluster: a list, a single object, container logs, custom resources or signals. */
 export const EvidenceQuery = z.discriminatedUnion('verb', [
@@ -133,8 +132,6 @@ export const ClusterStateRecord = z.strictObject({
   databases: z.array(DatabaseRead).optional(),
   /** The commits in the releases of the workloads that the incident is about. No rule reads them. */
   commits: z.array(CommitRange).optional(),
-  /** The user's rules at the time of collection. */
-  rules: z.array(UserRule).optional(),
   /** Set if the subject is an AWS resource, or if the objects in `reads` lead to any. A record can have both. */
   aws: AwsEvidence.optional(),
   /** Set instead of `reads` if the subject is a probed service. */

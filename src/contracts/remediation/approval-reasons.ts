@@ -5,7 +5,6 @@ export const planReasons = {
   submitted: 'the plan was submitted through the API',
   llm: 'an LLM wrote the plan',
   opinion: 'an LLM took part in the choice',
-  userRule: 'one of your own diagnosis rules proposed the plan',
   undo: 'the plan undoes an earlier fix',
   revert: 'the plan reverts a change that may have been deliberate',
   statedReason: 'the plan reverses a change whose author stated a reason',

@@ -14,7 +14,7 @@ import { repeatChange } from '../actions/workloads/repeat-change.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import { redactJson, redactText } from '../platform/common/redaction.ts';
 import { hashJson } from '../platform/store/hash.ts';
-import { isFromLlm, isFromUserRule } from '../policy/facts.ts';
+import { isFromLlm } from '../policy/facts.ts';
 
 /** Whether an incident is about a simulated cluster. AWS resources are real, whichever webhook reported them. */
 export const isSimulatedIncident = ({ cluster, resource }: Pick<Incident, 'cluster' | 'resource'>): boolean =>
@@ -66,7 +66,6 @@ export const canEarnAutonomy = ({ plan, hasSuppliedInputs }: Pick<Proposal, 'pla
   plan.strategy.reason !== 'remembered' &&
   plan.strategy.reason !== 'fallback' &&
   !isFromLlm(plan) &&
-  !isFromUserRule(plan) &&
   !isRevertAction(plan.action.id) &&
   !hasSuppliedInputs &&
   plan.inputs === undefined &&

@@ -2,7 +2,6 @@
 
 import { isAwsResource } from '../../contracts/common/resource.ts';
 import type { Finding, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
-import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import { getCause } from '../diagnosis/causes/registry.ts';
 import { isDecisive } from '../diagnosis/result.ts';
 import { isSameTarget, toTargetKey } from '../evidence/format.ts';
@@ -83,8 +82,7 @@ function combine(own: Finding, rules: readonly Finding[]): Finding {
 function omitDisputed(rule: Finding, own: Finding): Finding {
   // An LLM whose plan was rejected has no advice that could replace the rule's.
   const isDisputed = isOpposed(rule) || (rule.cause.id !== own.cause.id && own.resolution !== undefined);
-  // Users expect the advice of their own rules.
-  const stands = !isDisputed || isRecommended(rule) || isRuleCause(rule.cause.id);
+  const stands = !isDisputed || isRecommended(rule);
   // A rule that names no specific cause advises how to find one, which is obsolete even if its fix is right.
   const isVague = ['unknown', 'inferred'].includes(getCause(rule.cause.id)?.category ?? '');
   if (stands && !(own.resolution && isVague)) return rule;

@@ -5,7 +5,6 @@ import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { ClusterStateRecord } from '../../contracts/diagnosis/cluster-state.ts';
 import type { AnalysisResult, SuggestedAction } from '../../contracts/diagnosis/diagnosis.ts';
 import { type RecommendedActionId, recommendedActions } from '../../contracts/diagnosis/recommended-actions.ts';
-import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord } from '../../contracts/incidents/incident.ts';
 import { ProbeFacts } from '../../contracts/probes/evidence.ts';
 import type { Risk, SourcedCall, Target } from '../../contracts/remediation/plan.ts';
@@ -224,10 +223,8 @@ export const toCall = ({
 /** Returns the record that plans for a finding are built from. */
 export function toFindingRecord(finding: AnalyzedFinding): Omit<FindingRecord, 'id'> {
   const { rank, analysis, cause, actions, affected, otherFaults } = finding;
-  // This becomes the reason of an escalation, which is where a user expects the advice of their own rule.
-  const advice = isRuleCause(cause.id) ? `${cause.title}: ${actions[0]?.message}` : undefined;
   const onRequest = actions.filter((action) => action.onRequest).map(toCall);
-  const refusal = advice ?? actions.find((action) => action.refusal !== undefined)?.refusal;
+  const refusal = actions.find((action) => action.refusal !== undefined)?.refusal;
   return {
     rank,
     analysis: { ...analysis, cause },

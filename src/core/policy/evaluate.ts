@@ -144,7 +144,6 @@ export function findNeedForApproval(policy: Policy, facts: PolicyFacts): string 
     submitted: facts.origin === 'external',
     llm: facts.origin === 'llm',
     opinion: facts.hasOpinion,
-    userRule: facts.isFromUserRule,
     undo: facts.action === undoActionId,
     revert: isRevertAction(facts.action),
     statedReason: facts.overridesReason,

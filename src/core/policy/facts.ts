@@ -1,7 +1,6 @@
 import type { Severity } from '../../contracts/alerts/alert.ts';
 import { formatAwsLocation } from '../../contracts/common/resource.ts';
 import { hasSimulationFlag } from '../../contracts/deployment/simulation.ts';
-import { isRuleCause } from '../../contracts/diagnosis/user-rules.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
 import {
   type DryRunResult,
@@ -46,8 +45,6 @@ export interface PolicyFacts {
   dryRunPassed: boolean;
   /** Set if the plan asks an approver for values, or was built from them. */
   inputs?: 'missing' | 'supplied';
-  /** Set if a user's rule selected the plan. */
-  isFromUserRule?: true;
   chosen?: ChosenFacts | undefined;
   /** The warnings of the safety check that need no confirmation, if it has any. */
   warnings?: string[];
@@ -63,9 +60,6 @@ export interface PolicyFacts {
 
 /** The severity of a plan without a triaged alert. */
 export const defaultSeverity: Severity = 'high';
-
-/** Whether a user's rule selected the plan. Such a plan always needs approval. */
-export const isFromUserRule = (plan: Plan): boolean => plan.preconditions.some(({ cause }) => isRuleCause(cause));
 
 /** Whether a model chose the plan or found its cause. The plan hash covers the preconditions but not `origin`. */
 export const isFromLlm = (plan: Plan): boolean =>
@@ -118,7 +112,6 @@ export function buildPolicyFacts(input: {
     hasRollback: hasNothingToUndo || (plan.rollback !== undefined && dryRun?.rollback.ok === true),
     ...(plan.inputs !== undefined && { inputs: 'missing' }),
     ...(input.hasSuppliedInputs && { inputs: 'supplied' }),
-    ...(isFromUserRule(plan) && { isFromUserRule: true }),
     ...(plan.reverses?.reason !== undefined && { overridesReason: true }),
     ...(plan.opinion && plan.opinion.verdict !== 'missing' && { hasOpinion: true }),
     ...(warnings.length > 0 && { warnings }),

@@ -57,7 +57,6 @@ export const diagnosisHandlers = defineHandlers('diagnoses', {
         at,
         scope,
         settings: diagnosisSettings,
-        rules: (await settings.read(tenant, 'rules')).value.rules,
         mayFollow: isVisibleToProject(store, { tenant, project }, source),
         useClusterClock: true,
       },

@@ -3,9 +3,8 @@ import { Setting } from '../../contracts/api/settings.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
 import { parseSetting } from '../../contracts/config/retired-fields.ts';
-import { SettingName, type SettingValue, settingSchemas } from '../../contracts/config/settings.ts';
+import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
-import { RunbookName } from '../../contracts/runbooks/definition.ts';
 import type { SettingVersion } from '../../contracts/store/items.ts';
 import { assertEscalationChain } from '../approvals/follow-ups.ts';
 import {
@@ -14,13 +13,10 @@ import {
   assertValidPolicy,
   reviewPolicy,
 } from '../approvals/policy-review/validate.ts';
-import { assertValidRules } from '../diagnosis/causes/user-rules/validate.ts';
 import { replayPolicy, simulatePolicy } from '../incidents/proposals/preview.ts';
 import { assertChainChannels } from '../notifications/channels/channels.ts';
-import { listRunbooks } from '../planning/runbooks/store.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import { assertValidPatterns } from '../platform/common/secrets/own-patterns.ts';
-import type { Store } from '../platform/ports/storage.ts';
 import { describeChanges } from '../platform/store/audit/record-change.ts';
 import { commit } from '../platform/store/commit.ts';
 import { hashJson } from '../platform/store/hash.ts';
@@ -40,14 +36,6 @@ function getSettingName(request: UserRequest<'name'>): SettingName {
       `Available settings: ${SettingName.options.join(', ')}.`,
     );
   return name.data;
-}
-
-/** A rule may also name a page, or a runbook that is added later, so this is no error. */
-async function listUnknownRunbooks(store: Store, tenant: string, { rules }: SettingValue<'rules'>): Promise<string[]> {
-  const names = new Set((await listRunbooks(store, tenant)).map(({ name }) => name));
-  return rules
-    .filter(({ runbook = '' }) => RunbookName.safeParse(runbook).success && !names.has(runbook))
-    .map(({ id, runbook }) => `Rule ${id} names the runbook ${runbook}, which does not exist.`);
 }
 
 /** Handlers for reading and replacing settings, and for trying out a policy. */
@@ -83,7 +71,6 @@ export const settingHandlers = defineHandlers('settings', {
       );
     if (name === 'policy') assertValidPolicy(settingSchemas.policy.parse(document));
     if (name === 'guardrails') assertValidGuardrails(settingSchemas.guardrails.parse(document));
-    if (name === 'rules') assertValidRules(settingSchemas.rules.parse(document));
     if (name === 'masking') assertValidPatterns(settingSchemas.masking.parse(document));
     if (name === 'workflow') {
       const workflow = settingSchemas.workflow.parse(document);
@@ -133,9 +120,7 @@ export const settingHandlers = defineHandlers('settings', {
       };
     });
     const warnings =
-      name === 'rules' ? await listUnknownRunbooks(store, tenant, settingSchemas.rules.parse(document)) : [];
-    if (name === 'policy')
-      warnings.push(...(await reviewPolicy({ store, inventory }, tenant, settingSchemas.policy.parse(document))));
+      name === 'policy' ? await reviewPolicy({ store, inventory }, tenant, settingSchemas.policy.parse(document)) : [];
     return ok({ ...saved, ...(warnings.length > 0 && { warnings }) }, { etag: `"${saved.version}"` });
   },
 });

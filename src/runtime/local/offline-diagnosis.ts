@@ -13,7 +13,6 @@ import type { Diagnosis, EvidenceGap } from '../../contracts/diagnosis/diagnosis
 import { parseGapReason } from '../../contracts/diagnosis/gaps.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { ExhaustedFix } from '../../contracts/learning/exhausted-fix.ts';
-import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
 import { collectClusterState, listRequiredLogs, type Scope } from '../../core/diagnosis/collect/collect.ts';
 import { readDatabases } from '../../core/diagnosis/collect/databases.ts';
 import {
@@ -145,7 +144,6 @@ export async function diagnoseOffline(
   options: OfflineOptions,
 ): Promise<OfflineResult> {
   const config = loadConfig(options.defaultConfig);
-  assertValidRules(config.rules);
   assertValidPatterns(config.masking);
   return withOwnPatterns(config.masking.patterns, () => diagnoseTarget(target, scope, options, config));
 }
@@ -253,10 +251,10 @@ async function collectEvidence(
   { cluster, at, source, unreadable }: OpenedTarget,
   scope: Scope,
   alerts: readonly SuppliedAlert[] | undefined,
-  { diagnosis: settings, rules: { rules }, guardrails }: DefaultConfig,
+  { diagnosis: settings, guardrails }: DefaultConfig,
 ): Promise<OfflineEvidence> {
   const clusterState = await collectForAlerts(
-    { cluster, source, at, scope, settings, rules, mayFollow: () => true, useClusterClock: true },
+    { cluster, source, at, scope, settings, mayFollow: () => true, useClusterClock: true },
     alerts,
   );
   return { clusterState, symptoms: { ...scope, alerts }, guardrails, cluster, unreadable };

@@ -24,7 +24,6 @@ import { getIdentityName, redactionSecretName } from '../../contracts/deployment
 import { AuditEntry } from '../../contracts/incidents/audit-log.ts';
 import { linkSecretName } from '../../core/approvals/link.ts';
 import { assertValidPolicy } from '../../core/approvals/policy-review/validate.ts';
-import { assertValidRules } from '../../core/diagnosis/causes/user-rules/validate.ts';
 import { loadApprovalDetails } from '../../core/incidents/approval-details.ts';
 import { loadOverview } from '../../core/incidents/details.ts';
 import { requestEmbedding } from '../../core/knowledge/ingestion/embedding.ts';
@@ -136,7 +135,6 @@ async function resolveOptions(options: StartOptions) {
   if (options.defaultConfig !== undefined) assertConfigDirectory(options.defaultConfig);
   const defaults = readDefaultConfig(options.defaultConfig ?? bundledDir, bundledDir);
   assertValidPolicy(defaults.config.policy);
-  assertValidRules(defaults.config.rules);
   assertValidPatterns(defaults.config.masking);
   // Simulated pods fail within 25 seconds or never. A server with real targets keeps the full window.
   const hasRealTargets = (options.clusters ?? []).length > 0 || options.aws?.awsRegion !== undefined;

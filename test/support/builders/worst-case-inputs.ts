@@ -230,11 +230,6 @@ export const specificCases: Partial<Record<RouteId, () => Iterable<WorstCase>>> 
   },
   *'put-setting'() {
     for (const [name, policy] of createPolicies()) yield { name, params: { name: 'policy' }, body: json(policy) };
-    for (const [name, pattern] of Object.entries(slowPatterns)) {
-      const rule = { title: 'a', advice: 'a', examples: ['a'], counterexamples: ['b'] };
-      const rules = times(50, (n) => ({ ...rule, id: `r${n}`, log: `a|${pattern(n)}` }));
-      yield { name: `rules: ${name}`, params: { name: 'rules' }, body: json({ rules }) };
-    }
     for (const [setting, type] of Object.entries(settingSchemas))
       for (const { name, body } of fromSchema(
         type,

@@ -111,7 +111,7 @@ function blameFromAlerts(graph: Graph, linked: readonly Hypothesis[], alerting: 
   return isShown ? blame : { ...blame, finding: undefined };
 }
 
-/** A revert needs a built-in cause that the cluster can confirm before it runs. */
+/** A revert needs a known cause that the cluster can confirm before it runs. */
 const canHaveSuspects = ({ analysis }: Hypothesis): boolean =>
   getCause(analysis.analyzer) !== undefined && !isAwsResource(analysis.object) && !(deletedPodFact in analysis.facts);
 

@@ -7,19 +7,15 @@ import {
   type RecordedQuery,
 } from '../../../contracts/diagnosis/cluster-state.ts';
 import { SignalType } from '../../../contracts/diagnosis/signals.ts';
-import { maxAdviceLength, UserRule } from '../../../contracts/diagnosis/user-rules.ts';
 import { type Kind, type KubeObject, kinds as kindInfo } from '../../../contracts/kubernetes/core.ts';
 import { verificationKinds, workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { toTarget } from '../../evidence/finding.ts';
-import { toObjectKey, toTargetKey } from '../../evidence/format.ts';
 import { createClusterState } from '../../evidence/state/cluster-state.ts';
 import type { LogQuery } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
-import { redactText } from '../../platform/common/redaction.ts';
 import type { Cluster } from '../../platform/ports/cluster.ts';
 import { findCandidates } from '../candidates.ts';
 import { causes } from '../causes/registry.ts';
-import { listRuleQueries } from '../causes/user-rules/evaluate.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 import { addStoredLogs, hasLogStore } from '../stored-logs/read.ts';
 import { listMissingLogs } from '../stored-logs/requests.ts';
@@ -54,8 +50,6 @@ type CollectOptions = Omit<QueryContext, 'onChange' | 'cluster' | 'redactor'> & 
   cluster: QueryContext['cluster'] & Pick<Cluster, 'toClusterTime' | 'evidenceSources'>;
   source: string;
   scope: Scope;
-  /** The user's rules. Their evidence is collected too, and they are evaluated whenever the record is diagnosed. */
-  rules?: readonly UserRule[];
   /** What the alerts are about. Workloads off their path get follow-up queries only if nothing on it explains them. */
   alerting?: readonly Resource[] | undefined;
   /** Whether a namespace that the workloads in scope depend on may be read too. Without it, none is. */
@@ -78,7 +72,7 @@ export async function collectClusterState(options: CollectOptions): Promise<Clus
   async function follow(called: string): Promise<void> {
     namespaces.add(called);
     const known = new Set(record.reads.map(({ query }) => formatQuery(query)));
-    const { reads } = await collectScope({ ...options, rules: [], alerting: [], scope: { namespace: called } });
+    const { reads } = await collectScope({ ...options, alerting: [], scope: { namespace: called } });
     const added = reads.filter(({ query }) => !known.has(formatQuery(query)));
     record = { ...record, reads: [...record.reads, ...added], calledNamespaces: [...namespaces].slice(1) };
   }
@@ -99,13 +93,9 @@ async function probeSystem(options: CollectOptions, record: ClusterStateRecord):
 
 async function collectScope(options: CollectOptions): Promise<ClusterStateRecord> {
   const { source, scope, settings, alerting = [] } = options;
-  // The record can be exported, so examples are left out and advice is redacted.
-  const rules = (options.rules ?? [])
-    .map((rule) => UserRule.strip().parse(rule))
-    .map((rule) => ({ ...rule, advice: redactText(rule.advice).slice(0, maxAdviceLength) }));
   const namespace = getScopeNamespace(scope);
   // Sorted so that the record does not depend on the order of the analyzer registry.
-  const kinds = [...new Set([...collectedKinds, ...rules.flatMap(({ kind }) => kind ?? [])])].sort();
+  const kinds = [...collectedKinds].sort();
   const queries = [
     ...kinds.map(
       (kind): EvidenceQuery => ({
@@ -162,13 +152,7 @@ async function collectScope(options: CollectOptions): Promise<ClusterStateRecord
   }
   await followUp(alerting);
   if (skipped.length > 0 && !isExplainedOnPath(createClusterState(record()), scope, alerting)) await followUp([]);
-  if (rules.length === 0) return completeLogs({ ...options, redactor, at }, record());
-  // Rules have their own budget, so that they never displace the evidence for built-in causes.
-  const next = planRuleQueries(record(), rules, scope)
-    .filter((query) => !completed.has(formatQuery(query)))
-    .slice(0, settings.maxFollowUpQueries);
-  reads.push(...(await runQueries({ ...options, redactor, at }, next, { resolveEquivalent })));
-  return completeLogs({ ...options, redactor, at }, { ...record(), rules });
+  return completeLogs({ ...options, redactor, at }, record());
 }
 
 /** Reads the long logs of failing pods by time, or all if there are few, and asks log stores for the missing ones. */
@@ -183,16 +167,6 @@ async function completeLogs(context: CollectOptions & QueryContext, first: Clust
   if (!hasLogStore(context.cluster.evidenceSources)) return record;
   const requests = listMissingLogs(createClusterState(record), context.scope);
   return addStoredLogs(context, record, requests);
-}
-
-function planRuleQueries(record: ClusterStateRecord, rules: readonly UserRule[], scope: Scope): EvidenceQuery[] {
-  const cluster = createClusterState(record);
-  const skipped = new Set(record.skippedWorkloads?.map(toTargetKey));
-  const { requested = [], others = [] } = Object.groupBy(
-    findCandidates(cluster, scope, []).candidates.filter((object) => !skipped.has(toObjectKey(object))),
-    ({ metadata }) => (metadata.name === scope.object?.name ? 'requested' : 'others'),
-  );
-  return listRuleQueries(cluster, rules, requested.length > 0 ? requested : others);
 }
 
 /**

@@ -14,7 +14,6 @@ import type { Hypothesis, SourceResult } from '../hypothesis.ts';
 import { getScopeNamespace, type Scope } from '../scope.ts';
 import { analyzeCluster } from '../sources/cluster.ts';
 import { analyzeDeletedPods } from '../sources/deleted-pods.ts';
-import { analyzeRules } from '../sources/user-rules.ts';
 import { observeAws } from './aws.ts';
 import { buildClusterComponent } from './cluster.ts';
 import type { Component } from './component.ts';
@@ -38,7 +37,7 @@ export interface Graph {
   awsResources: readonly Target[];
   /** If the alerts are about AWS resources themselves: those resources, and what their alarms say about the start of the failure. */
   alarmed: { resources: readonly Target[]; onset: AlertOnset } | undefined;
-  /** The results of users' rules, of deleted pods and of probes, which say themselves where the fault is. */
+  /** The results of deleted pods and of probes, which say themselves where the fault is. */
   otherResults: readonly Hypothesis[];
   starting: readonly StartingWorkload[];
   evidenceGaps: readonly EvidenceGap[];
@@ -57,7 +56,7 @@ export function buildGraph(record: ClusterStateRecord, scope: Scope): Graph {
 }
 
 function createGraph(record: ClusterStateRecord, scope: Scope): Graph {
-  const { probes, rules: userRules = [], notExamined, source } = record;
+  const { probes, notExamined, source } = record;
   const cluster = getClusterState(record);
   const inCluster = hasCluster(record) && !probes && !notExamined ? analyzeCluster(record, scope) : undefined;
   const aws = record.aws && !notExamined ? observeAws(record.aws, record) : undefined;
@@ -76,7 +75,6 @@ function createGraph(record: ClusterStateRecord, scope: Scope): Graph {
   }
   const others: (SourceResult | undefined)[] = [
     inCluster && analyzeDeletedPods(record, cluster, inCluster),
-    inCluster && analyzeRules(cluster, userRules, { scope, isWanted: inCluster.isExamined }),
     probes && !notExamined ? { hypotheses: probes.issues, evidenceGaps: probes.gaps } : undefined,
   ];
   const workloads = inCluster?.workloads ?? [];

@@ -20,7 +20,7 @@ import { systemNamespace } from '../collect/called-namespaces.ts';
 import { createScopeFilter, getScopeNamespace, type Scope } from '../scope.ts';
 import { describeStarting } from '../starting.ts';
 
-/** What the built-in causes make of a cluster, and the scope as it was resolved there. */
+/** What the known causes make of a cluster, and the scope as it was resolved there. */
 export interface ClusterAnalysis {
   reports: readonly CandidateReport[];
   /** Lists what could not be read, with the gaps of some objects whose failure is unexplained. */
@@ -30,12 +30,10 @@ export interface ClusterAnalysis {
   /** Unavailable ones first. */
   starting: StartingWorkload[];
   isInScope(object: Target): boolean;
-  /** Whether an object is in scope and its logs were not left out. */
-  isExamined(object: Target): boolean;
   isGapInScope(gap: EvidenceGap): boolean;
 }
 
-/** Tests every object for the built-in causes. */
+/** Tests every object for the known causes. */
 export function analyzeCluster(record: ClusterStateRecord, scope: Scope): ClusterAnalysis {
   const cluster = getClusterState(record);
   const { candidates, evidenceGaps: listGaps } = findCandidates(cluster, scope, analyzedKinds);
@@ -73,7 +71,6 @@ export function analyzeCluster(record: ClusterStateRecord, scope: Scope): Cluste
       .flatMap((report) => describeStarting(report, cluster.at) ?? [])
       .sort((a, b) => Number(b.unavailable) - Number(a.unavailable)),
     isInScope,
-    isExamined,
     isGapInScope: filter.hasGap,
   };
 }

@@ -12,7 +12,7 @@ import { requireCluster } from '../../platform/access/tenancy/clusters.ts';
 import type { LogPeriod } from '../../platform/ports/cluster.ts';
 import { awsChecker, awsVerifier, listPlanResources } from './aws.ts';
 import { getPlanNamespace } from './kubernetes/plan-scope.ts';
-import { analyzerChecker, changeChecker, kubernetesVerifier, ruleChecker } from './kubernetes/verifier.ts';
+import { analyzerChecker, changeChecker, kubernetesVerifier } from './kubernetes/verifier.ts';
 import { probeChecker, probeVerifier, withConfiguredProbes } from './probes.ts';
 import { runbookVerifier } from './runbook.ts';
 import type { CheckContext, PreconditionChecker, Verifier } from './verifier.ts';
@@ -27,13 +27,7 @@ const verifiers: { [S in VerificationSpec as S['type']]: Verifier<S> } = {
   },
 };
 
-const checkers: readonly PreconditionChecker[] = [
-  probeChecker,
-  ruleChecker,
-  changeChecker,
-  analyzerChecker,
-  awsChecker,
-];
+const checkers: readonly PreconditionChecker[] = [probeChecker, changeChecker, analyzerChecker, awsChecker];
 
 /** Returns the verifier for a plan's type of verification. */
 export const getVerifier = (spec: VerificationSpec): Verifier<VerificationSpec> =>

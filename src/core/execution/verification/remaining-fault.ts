@@ -12,7 +12,7 @@ import { findDependencyPath } from '../../evidence/graph/dependency-path.ts';
 import { getServingObject, listServingWorkloads } from '../../evidence/metrics/serving-workloads.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { isSameObject } from '../executors/kubernetes/client.ts';
-import { loadPlanScope } from './kubernetes/plan-scope.ts';
+import { getPlanScope } from './kubernetes/plan-scope.ts';
 import { listAffected, listPlanObjects } from './kubernetes/subjects.ts';
 import { hasReadyPods } from './symptoms/observe.ts';
 import type { CheckContext } from './verifier.ts';
@@ -30,7 +30,7 @@ export async function findRemainingFault(
   const { plan } = context.proposal;
   const own = [...listPlanObjects(plan), ...listAffected(plan)];
   const starts = [...watched, ...splitFindings(diagnosis?.findings)].map(({ object }) => object);
-  const { mayFollow } = await loadPlanScope(context);
+  const { mayFollow } = getPlanScope(context);
   const maxSeconds = maxLeadSeconds + secondsBetween(openedAt, context.now);
   for (const namespace of new Set(watched.map(({ object }) => object.namespace))) {
     const failing = await context.cluster.evaluate({ namespace, logsOf: [], mayFollow }, (cluster) =>

@@ -9,7 +9,7 @@ import { findSubject, revalidatePrecondition } from '../../diagnosis/revalidate.
 import { getWorkloadView } from '../../evidence/cluster/workloads/workload-view.ts';
 import type { ClusterState } from '../../evidence/types.ts';
 import { isSameObject } from '../executors/kubernetes/client.ts';
-import { loadPlanScope } from './kubernetes/plan-scope.ts';
+import { getPlanScope } from './kubernetes/plan-scope.ts';
 import { createSymptomReader } from './symptoms/evidence.ts';
 import { observeSymptoms } from './symptoms/observe.ts';
 import type { CheckContext } from './verifier.ts';
@@ -54,7 +54,7 @@ export const hasProblemAgain = async (
   withAllLogs = false,
   recoveredAt = context.now,
 ): Promise<boolean> =>
-  context.cluster.evaluate({ ...(await loadPlanScope(context)), withAllLogs }, (cluster) =>
+  context.cluster.evaluate({ ...getPlanScope(context), withAllLogs }, (cluster) =>
     listWatched(context.proposal.plan).some((precondition) => {
       if (precondition.analyzer === suspectChange.id) return failsAgain(precondition, cluster);
       // The alerts show such a failure again.

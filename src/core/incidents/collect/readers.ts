@@ -3,7 +3,6 @@ import { toMendgateError } from '../../../contracts/common/errors.ts';
 import { isAwsResource, type Resource } from '../../../contracts/common/resource.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../contracts/diagnosis/cluster-state.ts';
-import type { UserRule } from '../../../contracts/diagnosis/user-rules.ts';
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import { type Kind, type KubeObject, kinds } from '../../../contracts/kubernetes/core.ts';
 import { collectAwsState } from '../../diagnosis/aws/collect.ts';
@@ -35,14 +34,10 @@ export interface TargetReader {
   /**
    * Collects the evidence for a new diagnosis.
    *
-   * @param options - `budgets` is how many investigations' budgets of follow-up queries it may spend (default 1). `rules`
-   * are the user's. A replan passes none, because their findings have no fix and would displace a symptom that has one.
+   * @param options - `budgets` is how many investigations' budgets of follow-up queries it may spend (default 1).
    * Logs are read along the path of the `alerting` resources first.
    */
-  collect(
-    scope: Scope,
-    options?: { budgets?: number; rules?: readonly UserRule[]; alerting?: readonly Resource[] },
-  ): Promise<ClusterStateRecord>;
+  collect(scope: Scope, options?: { budgets?: number; alerting?: readonly Resource[] }): Promise<ClusterStateRecord>;
   /** Reads the live state that the findings' actions need. */
   readLive(findings: readonly FindingRecord[]): Promise<ClusterState>;
 }
@@ -115,7 +110,7 @@ async function openCluster(
   const client = await ports.clusters.open(source, 'reader', { session });
   return {
     isSimulated: client.isSimulated,
-    async collect(scope, { budgets = 1, rules = [], alerting } = {}) {
+    async collect(scope, { budgets = 1, alerting } = {}) {
       const shared = shareLists(client, getScopeNamespace(scope));
       const refresh = createRefresh?.(shared);
       const cluster = attachHistory(ports.store, { tenant, cluster: source, client: shared }, { at, project, refresh });
@@ -129,7 +124,6 @@ async function openCluster(
         at,
         scope,
         settings,
-        rules,
         alerting,
         mayFollow,
       });

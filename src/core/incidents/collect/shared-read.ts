@@ -190,7 +190,6 @@ async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, a
     newestFirst: true,
     limit: maxPooledBudgets,
   });
-  const { rules } = (await ports.settings.read(incident.tenant, 'rules')).value;
   const others = active.items
     .map((item) => parseItem(schemas.active, item).value.incident)
     .filter((id) => id !== incident.id);
@@ -199,7 +198,7 @@ async function readCluster(ports: ReadPorts, incident: Incident, scope: Scope, a
       ? []
       : await listAlertingResources(ports.store, incident);
   const budgets = Math.max(Math.min(sharedBy, maxPooledBudgets), active.items.length);
-  return target.collect(scope, { budgets, rules, alerting });
+  return target.collect(scope, { budgets, alerting });
 }
 
 /** Whether one of the other incidents is about to need the same read, as in a storm. A wrong answer only costs requests. */

@@ -8,7 +8,6 @@ import {
   getRiskRank,
   type Plan,
   type PlanRunbook,
-  Precondition,
   type SourcedCall,
 } from '../../../contracts/remediation/plan.ts';
 import type { FinalStep, PlanStep } from '../../../contracts/remediation/step.ts';
@@ -277,7 +276,7 @@ function assemblePlan(
     sources: values.sources,
     runbook,
     target: actions[0]?.target ?? target,
-    preconditions: runbook.variables.rule === undefined ? [] : [Precondition.parse(runbook.variables.rule)],
+    preconditions: [],
     steps,
     verification: { type: 'runbook', checks: [] },
     diff: actions.map(({ diff }) => diff).join(''),

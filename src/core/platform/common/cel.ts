@@ -19,11 +19,8 @@ const loopMacros = ['all', 'exists', 'exists_one', 'filter', 'map'];
 const meteredFunctions = [
   ...['has', ...loopMacros, 'orValue', 'hasValue', 'size', 'int', 'double', 'string'],
   ...['contains', 'startsWith', 'endsWith', 'lowerAscii', 'matches'],
+  ...['split', 'substring', 'trim', 'upperAscii'],
 ];
-/** These also take linear time. */
-const textFunctions = ['split', 'substring', 'trim', 'upperAscii'];
-/** V8 searches for a longer string in quadratic time. */
-const maxSearchLength = 250;
 
 /**
  * Evaluates an expression. JSON numbers are CEL doubles. In the result, timestamps are RFC 3339 strings.
@@ -104,38 +101,6 @@ export function compilePredicate(source: string, variables: Record<string, Recor
   });
 }
 
-/**
- * Compiles a condition on JSON values that charges its work to the caller's meter, so that evaluations share a budget.
- *
- * @returns `test`, which throws like an {@link Expression}, and the regular expressions that the condition uses.
- * @throws MendgateError `InvalidInput` for a syntax or type error, or a call whose cost cannot be counted.
- */
-export function compileMeteredCondition(source: string, variables: readonly string[]) {
-  return translateErrors(() => {
-    const { run, ast, patterns } = parse(source, maxCost, (environment) => {
-      for (const name of variables) environment.registerVariable(name, 'dyn');
-    });
-    listNodes(ast).forEach(assertMetered);
-    const test = (values: Readonly<Record<string, unknown>>, meter: CostMeter): boolean =>
-      translateErrors(() => {
-        const result = run(values, meter);
-        if (typeof result !== 'boolean') throw new Error('the result must be true or false');
-        return result;
-      });
-    return { test, patterns };
-  });
-}
-
-function assertMetered(node: ASTNode): void {
-  if (node.op !== 'call' && node.op !== 'rcall') return;
-  const name = node.args[0].replace('matchesRE2', 'matches');
-  if (!meteredFunctions.includes(name)) throw new Error(`${name}() is not allowed; use ${meteredFunctions.join(', ')}`);
-  if (node.op !== 'rcall' || (name !== 'matches' && name !== 'contains')) return;
-  const [argument] = node.args[2];
-  if (argument?.op !== 'value' || String(argument.args).length > maxSearchLength)
-    throw new Error(`the argument of ${name}() must be a string literal of up to ${maxSearchLength} characters`);
-}
-
 function parse(source: string, budget: number, declare: (environment: Environment) => void) {
   if (source.length > maxSourceLength) throw new Error(`longer than ${maxSourceLength} characters`);
   const meter = new CostMeter(budget);
@@ -157,13 +122,9 @@ function parse(source: string, budget: number, declare: (environment: Environmen
   createPatternBudget()(literals);
   const { valid, error, type } = program.check();
   if (!valid) throw error;
-  function run(values: Readonly<Record<string, unknown>>, shared?: CostMeter): unknown {
-    meter.remaining = shared?.remaining ?? budget;
-    try {
-      return program(values);
-    } finally {
-      if (shared) shared.remaining = meter.remaining;
-    }
+  function run(values: Readonly<Record<string, unknown>>): unknown {
+    meter.remaining = budget;
+    return program(values);
   }
   return { run, type, ast: program.ast, patterns: literals };
 }
@@ -195,7 +156,7 @@ function estimateCost(node: ASTNode): number {
   if (isLoop && receiver.op === 'list') return receiverCost + receiver.args.length * (total - receiverCost + errorCost);
   if (name === 'matchesRE2' && argument?.op === 'value')
     return total + receiverCost * estimatePatternCost(String(argument.args));
-  const isLinear = !isLoop && (meteredFunctions.includes(name) || textFunctions.includes(name));
+  const isLinear = !isLoop && meteredFunctions.includes(name);
   return isLinear ? total : total + maxPredicateCost;
 }
 
@@ -212,7 +173,7 @@ function listComparisons(node: ASTNode): Predicate['comparisons'] {
 }
 
 /** Limits work by counting it, so that a result does not depend on the machine's speed. */
-export class CostMeter {
+class CostMeter {
   /** Negative once the limit is exceeded. */
   remaining: number;
   // Created once, because `all` and `exists` continue after an error.

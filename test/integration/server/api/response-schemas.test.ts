@@ -296,7 +296,6 @@ test('every route returns its declared response, and every change is audited', a
     'workflow',
     'recovery',
     'diagnosis',
-    'rules',
     'guardrails',
     'triage',
     'history',

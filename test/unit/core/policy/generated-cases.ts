@@ -115,7 +115,7 @@ function drawPlan({ pick, chance }: Random): Plan {
         }),
   });
   const action = chance(0.95) ? pick(actions) : pick(['change.revert', 'fix.undo']);
-  const cause = chance(0.98) ? 'pod.stuck' : 'rule.own';
+  const cause = chance(0.98) ? 'pod.stuck' : 'pod.other';
   return {
     title: 'Fix web',
     pattern: cause,

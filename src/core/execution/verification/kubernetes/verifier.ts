@@ -3,7 +3,6 @@ import { includesRevert } from '../../../../contracts/changes/revert.ts';
 import type { Json } from '../../../../contracts/common/json.ts';
 import { isAwsResource } from '../../../../contracts/common/resource.ts';
 import type { Instant } from '../../../../contracts/common/time.ts';
-import { isRuleCause, type UserRule } from '../../../../contracts/diagnosis/user-rules.ts';
 import { Kind } from '../../../../contracts/kubernetes/core.ts';
 import { Usage } from '../../../../contracts/learning/episode.ts';
 import { getOrigin, type KubernetesVerification, type Plan, Target } from '../../../../contracts/remediation/plan.ts';
@@ -20,7 +19,6 @@ import {
   type RevalidationResult,
   revalidatePrecondition,
 } from '../../../diagnosis/revalidate.ts';
-import { revalidateRule } from '../../../diagnosis/sources/user-rules.ts';
 import { isLongRunning } from '../../../evidence/cluster/workloads/kinds.ts';
 import { toTargetKey } from '../../../evidence/format.ts';
 import type { ClusterState } from '../../../evidence/types.ts';
@@ -33,7 +31,7 @@ import type { CheckContext, PreconditionChecker, RecoveryCheck, RecoveryContext,
 import { Baseline, captureBaseline, measureUsage, scaleBaseline } from './baseline.ts';
 import { describeDegradedNeighbors, getNamespaceHealth, listReadyTimes, wasDeployedSince } from './namespace-health.ts';
 import { checkObject } from './objects.ts';
-import { loadPlanScope } from './plan-scope.ts';
+import { getPlanScope } from './plan-scope.ts';
 import { changesSelector, createsRevision, findPlannedValue, listPlanObjects, listSubjects } from './subjects.ts';
 import { checkWorkload, describeUnresolved, isSince } from './workload.ts';
 
@@ -59,7 +57,7 @@ const maxSubjects = 500;
 export const analyzerChecker: PreconditionChecker = {
   handles: (precondition) => getOrigin(precondition) === 'llm' || getCause(precondition.analyzer) !== undefined,
   async check(precondition, context) {
-    const scope = await loadPlanScope(context);
+    const scope = getPlanScope(context);
     const revalidate = (cluster: ClusterState) => revalidatePrecondition(precondition, cluster);
     const result = await context.cluster.evaluate(scope, revalidate);
     // The diagnosis may have used the logs of unrelated workloads, so they count before a plan is withdrawn.
@@ -82,26 +80,17 @@ export const changeChecker: PreconditionChecker = {
   },
 };
 
-/** Revalidates the finding of a user's rule. It is in the cluster even if its runbook changes an AWS resource. */
-export const ruleChecker: PreconditionChecker = {
-  handles: ({ cause }) => isRuleCause(cause),
-  async check(precondition, context) {
-    const scope = await loadPlanScope(context);
-    return context.cluster.evaluate(scope, (cluster) => revalidateRule(precondition, cluster, scope.rules));
-  },
-};
-
 /** Verifies that the findings are gone, that each object works and that no other workload in the namespace is degraded. */
 export const kubernetesVerifier: Verifier<KubernetesVerification> = {
   captureBaseline: async (spec, context) =>
-    context.cluster.evaluate(await loadPlanScope(context), (cluster) => capturePlanBaseline(spec, context, cluster)),
+    context.cluster.evaluate(getPlanScope(context), (cluster) => capturePlanBaseline(spec, context, cluster)),
 
   async check(_spec, context) {
     const baseline = PlanBaseline.parse(context.baseline);
-    const scope = await loadPlanScope(context);
+    const scope = getPlanScope(context);
     const withAllLogs = baseline.needsAllLogs && !context.isInterim;
     return context.cluster.evaluate({ ...scope, withAllLogs }, (clusterState) =>
-      checkPlan(baseline, { ...context, clusterState, rules: scope.rules }),
+      checkPlan(baseline, { ...context, clusterState }),
     );
   },
 };
@@ -166,7 +155,7 @@ function captureSubject(plan: Plan, clusterState: ClusterState, object: Target):
   return { object, baseline: typeof replicas === 'number' ? scaleBaseline(baseline, replicas) : baseline };
 }
 
-type SubjectContext = RecoveryContext & { clusterState: ClusterState; rules: readonly UserRule[] };
+type SubjectContext = RecoveryContext & { clusterState: ClusterState };
 
 function checkSubject({ object: target, baseline }: Subject, context: SubjectContext): RecoveryCheck {
   const { clusterState, startedAt, proposal, isInterim, symptoms = [] } = context;
@@ -177,13 +166,7 @@ function checkSubject({ object: target, baseline }: Subject, context: SubjectCon
     // That a change has been undone, or a pod restarted, shows nothing: the affected objects and the symptoms do.
     .filter((precondition) => isSameObject(precondition.object, target) && !needsSymptom(precondition))
     .filter((precondition) => getOrigin(precondition) !== 'llm')
-    .flatMap((precondition) => {
-      if (!isRuleCause(precondition.cause))
-        return revalidatePrecondition(precondition, clusterState, { skipOtherCauses });
-      // Earlier lines stay in a log after a fix, so only a new match counts.
-      const result = revalidateRule(precondition, clusterState, context.rules, startedAt);
-      return result.is === 'gone' ? [] : result;
-    })
+    .map((precondition) => revalidatePrecondition(precondition, clusterState, { skipOtherCauses }))
     .concat(checkReverted(target, context), checkLlmFix(target, context))
     .find((result) => result.is !== 'gone' || result.state !== 'healthy');
   const options = { clusterState, startedAt, hasNewRevision: createsRevision(proposal.plan, target) };

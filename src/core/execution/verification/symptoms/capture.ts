@@ -1,7 +1,6 @@
 import type { Alert } from '../../../../contracts/alerts/alert.ts';
 import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
 import { type Instant, secondsBetween } from '../../../../contracts/common/time.ts';
-import { isRuleCause } from '../../../../contracts/diagnosis/user-rules.ts';
 import { parseQuantity, quantityToNumber } from '../../../../contracts/kubernetes/quantity.ts';
 import type { Plan } from '../../../../contracts/remediation/plan.ts';
 import { listPatches } from '../../../../contracts/remediation/step.ts';
@@ -248,9 +247,7 @@ function getRecurrenceSeconds(view: WorkloadView, { plan, since, gapFactor }: Sy
 function isAlreadyHealthy(plan: Plan, workloads: readonly WorkloadView[]): boolean {
   const hasOwnChecks = plan.verification.type === 'runbook' && plan.verification.checks.length > 0;
   if (plan.preconditions.some(isLlmFixOfHealthyPods)) return !hasOwnChecks;
-  // A user's rule is itself the symptom.
-  const hasFinding = plan.preconditions.some(({ cause }) => !isRuleCause(cause));
-  if (plan.verification.type !== 'kubernetes' || !hasFinding) return false;
+  if (plan.verification.type !== 'kubernetes' || plan.preconditions.length === 0) return false;
   if (plan.preconditions.some(hasHealthyPods)) return true;
   return listRunningObjects(plan).every((object) => {
     const view = workloads.find((item) => toTargetKey(item) === toTargetKey(object));

@@ -7,7 +7,7 @@ import { getProblem } from '../../../learning/fixes.ts';
 import { loadHistory } from '../../../learning/history.ts';
 import { loadEpisodes } from '../../../learning/memory.ts';
 import { rankPlans } from '../../../learning/rank.ts';
-import { getIncidentVariables, matchRuleRunbooks, matchRunbooks } from '../../../planning/runbooks/match.ts';
+import { getIncidentVariables, matchRunbooks } from '../../../planning/runbooks/match.ts';
 import { listRunbooks } from '../../../planning/runbooks/store.ts';
 import type { Store } from '../../../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../../../platform/store/keys.ts';
@@ -134,21 +134,12 @@ async function listCandidates(
       },
     ];
   }
-  const named = matchRuleRunbooks(incident, firing[0])
-    .filter((match) => runbooks.some(({ name }) => name === match.name))
-    // A rule has seen evidence, so it is more specific than any conditions on the alert.
-    .map((match) => ({ ...match, conditions: Number.MAX_SAFE_INTEGER }));
-  const matched = matches
-    .filter((match) => !named.some(({ name }) => name === match.name))
-    .map(({ name, alert, conditions }) => ({
-      conditions,
-      name,
-      reason: `The alert "${alert.title}" matches runbook ${name}`,
-      variables: getIncidentVariables(incident, alert),
-    }));
-  return [...named, ...matched].map((candidate) => ({
-    ...candidate,
+  return matches.map(({ name, alert, conditions }) => ({
+    conditions,
+    name,
+    reason: `The alert "${alert.title}" matches runbook ${name}`,
+    variables: getIncidentVariables(incident, alert),
     given: {},
-    activeVersion: runbooks.find(({ name }) => name === candidate.name)?.active?.version,
+    activeVersion: runbooks.find((runbook) => runbook.name === name)?.active?.version,
   }));
 }
