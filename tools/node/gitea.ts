@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { startServer } from '../faults/processes.ts';
 import { ensureGitea } from '../gitops/install.ts';
 import { findFreePorts } from '../k8s/free-ports.ts';
 import { pollUntil } from '../k8s/poll.ts';
+import { startServer } from '../score/faults/processes.ts';
 
 const user = 'acme';
 const wait = { timeoutMs: 120_000, intervalMs: 250 };

@@ -2,8 +2,8 @@
 // Installs OpenSearch and a log shipper, which commands on a node cannot download.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startServer } from '../faults/processes.ts';
 import { ensureOpenSearch } from '../opensearch/install.ts';
+import { startServer } from '../score/faults/processes.ts';
 import { ensureHostPackages, ensureUnpackedPackages } from './install.ts';
 import { findUnsupportedReason } from './node.ts';
 

@@ -32,8 +32,8 @@ export default defineConfig({
   icon: pathToFileURL(icon),
   logo: `data:image/svg+xml;base64,${readFileSync(icon, 'base64')}`,
   logoText: 'Mendgate',
-  // The pages are the files in the root and in docs/, and the README of each tool.
-  route: { extensions: ['.md', '.mdx'], exclude: ['!(docs|tools)/**/*', 'tools/*/*/**/*'] },
+  // The pages are the files in the root and in docs/, and the README of each tool and scorer.
+  route: { extensions: ['.md', '.mdx'], exclude: ['!(docs|tools)/**/*', 'tools/!(score)/*/**/*'] },
   // Rspress would report every link to a source file, so `linkSourceFiles` reports dead links in its place.
   markdown: { link: { checkDeadLinks: false, checkAnchors: true }, remarkPlugins: [renderDiagrams] },
   plugins: [frontPage, linkSourceFiles(root, outDir)],

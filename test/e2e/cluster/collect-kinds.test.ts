@@ -4,11 +4,11 @@ import { toInstant } from '../../../src/contracts/common/time.ts';
 import { kinds } from '../../../src/contracts/kubernetes/core.ts';
 import { collectClusterState, collectedKinds } from '../../../src/core/diagnosis/collect/collect.ts';
 import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
-import { collectionSettings as settings } from '../../../tools/incidents/dataset.ts';
 import { createKubeClient, startControlPlane, stopControlPlane } from '../../../tools/k8s/kube.ts';
-import { createObject } from '../../../tools/remediation/changes.ts';
-import { buildManifest } from '../../../tools/remediation/manifests.ts';
-import { buildWorkload } from '../../../tools/remediation/scenario.ts';
+import { collectionSettings as settings } from '../../../tools/score/diagnosis/dataset.ts';
+import { createObject } from '../../../tools/score/remediation/changes.ts';
+import { buildManifest } from '../../../tools/score/remediation/manifests.ts';
+import { buildWorkload } from '../../../tools/score/remediation/scenario.ts';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob'] as const;
 const accessModes = ['ReadWriteOnce'];

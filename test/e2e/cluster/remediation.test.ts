@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { runControls, runScenarios } from '../../../tools/remediation/run.ts';
-import { deploy, type Scenario, type Workload } from '../../../tools/remediation/scenario.ts';
-import { scenarios } from '../../../tools/remediation/scenarios/registry.ts';
+import { runControls, runScenarios } from '../../../tools/score/remediation/run.ts';
+import { deploy, type Scenario, type Workload } from '../../../tools/score/remediation/scenario.ts';
+import { scenarios } from '../../../tools/score/remediation/scenarios/registry.ts';
 
-// A sample of `npm run score:remediation` that covers each type of step and a value from the approver.
+// A sample of `npm run score -- remediation` that covers each type of step and a value from the approver.
 const names = [
   'memory-too-low-statefulset',
   'probe-port-daemonset',

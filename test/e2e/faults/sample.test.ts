@@ -1,16 +1,16 @@
-// A fixed sample of `npm run score:faults`, with a shorter watch. It tests the measurement as well as Mendgate.
+// A fixed sample of `npm run score -- faults`, with a shorter watch. It tests the measurement as well as Mendgate.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest';
-import type { Case, Fault } from '../../../tools/faults/case.ts';
-import type { Change } from '../../../tools/faults/change.ts';
-import { judgeTrial } from '../../../tools/faults/judge.ts';
-import { approvePlans } from '../../../tools/faults/responders/approver.ts';
-import { baselines } from '../../../tools/faults/responders/baselines.ts';
-import { type MendgateServer, startMendgate } from '../../../tools/faults/responders/mendgate-server.ts';
-import type { Responder } from '../../../tools/faults/responders/responder.ts';
-import { startTestbed, type Testbed } from '../../../tools/faults/testbed.ts';
+import type { Case, Fault } from '../../../tools/score/faults/case.ts';
+import type { Change } from '../../../tools/score/faults/change.ts';
+import { judgeTrial } from '../../../tools/score/faults/judge.ts';
+import { approvePlans } from '../../../tools/score/faults/responders/approver.ts';
+import { baselines } from '../../../tools/score/faults/responders/baselines.ts';
+import { type MendgateServer, startMendgate } from '../../../tools/score/faults/responders/mendgate-server.ts';
+import type { Responder } from '../../../tools/score/faults/responders/responder.ts';
+import { startTestbed, type Testbed } from '../../../tools/score/faults/testbed.ts';
 
 const kubeconfig = process.env.MENDGATE_TEST_KUBECONFIG ?? '';
 const directory = mkdtempSync(join(tmpdir(), 'mendgate-faults-'));

@@ -1,4 +1,4 @@
-// Run by tools/aws-reports/main.ts. It prints the result, and does not judge it.
+// Run by tools/score/aws-report/main.ts. It prints the result, and does not judge it.
 import { test } from 'vitest';
 import { formatIncident } from '../../../src/cli/output/incident.ts';
 import type { LlmCallList } from '../../../src/contracts/api/llm.ts';

@@ -12,9 +12,9 @@ import { expect, test } from 'vitest';
 import { createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
 import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
-import { startServer } from '../../../tools/faults/processes.ts';
-import { changeSetting } from '../../../tools/faults/responders/mendgate-server.ts';
 import { ensureNodeTools } from '../../../tools/node/install.ts';
+import { startServer } from '../../../tools/score/faults/processes.ts';
+import { changeSetting } from '../../../tools/score/faults/responders/mendgate-server.ts';
 import { apply, kubectl, nodeDirectory, run, waitFor } from './environment.ts';
 
 const kubeconfig = process.env.MENDGATE_TEST_KUBECONFIG ?? '';

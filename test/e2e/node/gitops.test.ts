@@ -6,11 +6,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
 import { openStoredHistory } from '../../../src/runtime/local/stored-history.ts';
-import { startServer } from '../../../tools/faults/processes.ts';
-import { changeSetting } from '../../../tools/faults/responders/mendgate-server.ts';
 import { ensureRenderers } from '../../../tools/gitops/install.ts';
 import { type ArgoCd, startArgoCd } from '../../../tools/node/argo-cd.ts';
 import { type Gitea, startGitea } from '../../../tools/node/gitea.ts';
+import { startServer } from '../../../tools/score/faults/processes.ts';
+import { changeSetting } from '../../../tools/score/faults/responders/mendgate-server.ts';
 import { launcher } from '../../support/process/server-process.ts';
 import { apply, kubectl, nodeDirectory, run, waitFor } from './environment.ts';
 

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createApiClient } from '../../../src/cli/client/api-client.ts';
 import type { WebhookCredentials } from '../../../src/contracts/api/webhooks.ts';
-import { startServer } from '../../../tools/faults/processes.ts';
 import { startLogShipper } from '../../../tools/node/log-store.ts';
 import { startOpenSearch } from '../../../tools/opensearch/server.ts';
+import { startServer } from '../../../tools/score/faults/processes.ts';
 import { apply, kubectl, nodeDirectory, run, waitFor } from './environment.ts';
 
 const kubeconfig = process.env.MENDGATE_TEST_KUBECONFIG ?? '';

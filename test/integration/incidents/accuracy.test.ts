@@ -6,12 +6,12 @@ import {
   incidentsFolder,
   listHeldOutIncidents,
   listRecordedIncidents,
-} from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
-import { aggregateScores, type Score, scoreIncident } from '../../../tools/incidents/score.ts';
+} from '../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
+import { aggregateScores, type Score, scoreIncident } from '../../../tools/score/diagnosis/score.ts';
 
 /**
- * Accuracy regression tests on the recorded incidents. Run `npm run score:diagnosis` to see which
+ * Accuracy regression tests on the recorded incidents. Run `npm run score -- diagnosis` to see which
  * incidents are misdiagnosed.
  */
 const names = listRecordedIncidents();

@@ -2,16 +2,20 @@
 
 import { expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluster-state.ts';
-import { findDemotedCause } from '../../../tools/incidents/added-alerts.ts';
-import { diagnoseIncident } from '../../../tools/incidents/dataset.ts';
-import { type Degradation, degradations } from '../../../tools/incidents/degradations.ts';
-import { findHarmlessReverts, harmlessReleases, releaseLeads } from '../../../tools/incidents/harmless-releases.ts';
-import { perturbations, type Variant } from '../../../tools/incidents/perturbations.ts';
-import { scoreIncident } from '../../../tools/incidents/score.ts';
-import { scoreDegraded } from '../../../tools/incidents/score-degraded.ts';
-import { findFalseHealthy, listRecordings } from '../../../tools/incidents/score-perturbed.ts';
+import { findDemotedCause } from '../../../tools/score/diagnosis/added-alerts.ts';
+import { diagnoseIncident } from '../../../tools/score/diagnosis/dataset.ts';
+import { type Degradation, degradations } from '../../../tools/score/diagnosis/degradations.ts';
+import {
+  findHarmlessReverts,
+  harmlessReleases,
+  releaseLeads,
+} from '../../../tools/score/diagnosis/harmless-releases.ts';
+import { perturbations, type Variant } from '../../../tools/score/diagnosis/perturbations.ts';
+import { scoreIncident } from '../../../tools/score/diagnosis/score.ts';
+import { scoreDegraded } from '../../../tools/score/diagnosis/score-degraded.ts';
+import { findFalseHealthy, listRecordings } from '../../../tools/score/diagnosis/score-perturbed.ts';
 
-// A sample. `npm run score:diagnosis -- --degraded` covers every incident.
+// A sample. `npm run score -- diagnosis --degraded` covers every incident.
 test.for([
   '054-quota-blocks-rollout',
   '058-catalog-healthy-rollout',

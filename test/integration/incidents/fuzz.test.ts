@@ -14,8 +14,8 @@ import {
   incidentsFolder,
   listHeldOutIncidents,
   listRecordedIncidents,
-} from '../../../tools/incidents/dataset.ts';
-import { type IncidentReplay, loadIncident } from '../../../tools/incidents/replay.ts';
+} from '../../../tools/score/diagnosis/dataset.ts';
+import { type IncidentReplay, loadIncident } from '../../../tools/score/diagnosis/replay.ts';
 
 /**
  * Fuzzes recorded incidents with missing or mistyped fields, failed lists, duplicates, reordering and truncated logs.

@@ -17,8 +17,8 @@ import {
   incidentsFolder,
   listHeldOutIncidents,
   listRecordedIncidents,
-} from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
+} from '../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
 import { clusterRecord, crashLoopStatus, pod } from '../../support/builders/objects.ts';
 
 const fixture = (name: string) => ({ snapshot: join(import.meta.dirname, '../../fixtures/diagnosis', name) });

@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
-import { collectionSettings, incidentsFolder } from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
+import { collectionSettings, incidentsFolder } from '../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
 import { revalidateBothWays } from '../../support/builders/revalidation.ts';
 
 async function investigate(name: string, alerting: string) {

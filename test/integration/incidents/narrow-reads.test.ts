@@ -5,8 +5,8 @@ import type { ClusterStateRecord } from '../../../src/contracts/diagnosis/cluste
 import { collectClusterState } from '../../../src/core/diagnosis/collect/collect.ts';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { isWorkloadKind } from '../../../src/core/evidence/cluster/workloads/kinds.ts';
-import { collectionSettings, incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
+import { collectionSettings, incidentsFolder, listRecordedIncidents } from '../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
 import { revalidateBothWays } from '../../support/builders/revalidation.ts';
 
 /** Collects everything in the namespace of a recorded incident's first finding, for the narrower reads to be compared with. */

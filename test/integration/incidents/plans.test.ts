@@ -1,7 +1,7 @@
 // @module-tag slow
 import { expect, test } from 'vitest';
-import { listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
-import { planReviews, scorePlans } from '../../../tools/incidents/plan-score.ts';
+import { listRecordedIncidents } from '../../../tools/score/diagnosis/dataset.ts';
+import { planReviews, scorePlans } from '../../../tools/score/plans/score.ts';
 
 const names = listRecordedIncidents();
 

@@ -7,8 +7,8 @@ import { writeSnapshot } from '../../../src/adapters/snapshot/writer.ts';
 import type { Diagnosis } from '../../../src/contracts/diagnosis/diagnosis.ts';
 import { createEvidenceRedactor } from '../../../src/core/platform/common/evidence-redactor.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
-import { diagnoseIncident, incidentsFolder } from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
+import { diagnoseIncident, incidentsFolder } from '../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
 import {
   type ClusterContents,
   clusterInfoDump,

@@ -10,8 +10,8 @@ import type { OverviewFacts } from '../../../src/core/incidents/overview/facts.t
 import { buildOverview } from '../../../src/core/incidents/overview/overview.ts';
 import { suggestFixes } from '../../../src/core/planning/suggestions.ts';
 import { diagnoseOffline, loadConfig } from '../../../src/runtime/local/offline-diagnosis.ts';
-import { collectIncident, incidentsFolder, listRecordedIncidents } from '../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../tools/incidents/replay.ts';
+import { collectIncident, incidentsFolder, listRecordedIncidents } from '../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../tools/score/diagnosis/replay.ts';
 import { collectReport } from '../../support/aws-reports.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 

@@ -16,6 +16,7 @@ test.each([
   expect(files).toEqual(expect.arrayContaining(['README.md', '.ci/run']));
   // These run in containers, each of which has a temporary folder of its own.
   const isExempt = (path: string) =>
-    description === 'a fixed temporary path' && /^(?:tools\/faults\/applications|test\/fixtures\/faults)\//.test(path);
+    description === 'a fixed temporary path' &&
+    /^(?:tools\/score\/faults\/applications|test\/fixtures\/faults)\//.test(path);
   expect(files.filter((path) => !isExempt(path) && pattern.test(readText(path)))).toEqual([]);
 });

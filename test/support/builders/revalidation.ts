@@ -8,7 +8,7 @@ import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.t
 import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
 import { analyzerChecker } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
 import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
-import { collectionSettings } from '../../../tools/incidents/dataset.ts';
+import { collectionSettings } from '../../../tools/score/diagnosis/dataset.ts';
 
 /**
  * Revalidates a finding twice: on all the evidence of an incident there, and on what a plan's check reads by itself.

@@ -69,7 +69,7 @@ const noChangeWeight = { unknown: 0.06, release: 0.1, elsewhere: 1.2 };
 export const mentionFactor = { value: 6, name: 3 };
 /** Two releases can both be at fault, so a weaker rival takes only some probability away. */
 const rivalShare = 0.3;
-/** The most that a change can reach with each reason. `score:faults --replay` compares them with outcomes. */
+/** The most that a change can reach with each reason. `npm run score -- faults --replay` compares them with outcomes. */
 const maxConfidence: Record<BlameReason | 'none', number> = {
   dangling: 0.97,
   named: 0.97,

@@ -9,10 +9,10 @@ import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
 import { buildPlan } from '../../../../src/core/planning/build-plan.ts';
 import { collectOfflineState } from '../../../../src/runtime/local/offline-diagnosis.ts';
-import { listTrialAlerts } from '../../../../tools/faults/replay.ts';
-import { Trial } from '../../../../tools/faults/trial.ts';
-import { collectIncident, collectionSettings, incidentsFolder } from '../../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../../tools/incidents/replay.ts';
+import { collectIncident, collectionSettings, incidentsFolder } from '../../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../../tools/score/diagnosis/replay.ts';
+import { listTrialAlerts } from '../../../../tools/score/faults/replay.ts';
+import { Trial } from '../../../../tools/score/faults/trial.ts';
 import { guardrails } from '../../../support/builders/actions.ts';
 import { appLog, cluster, object } from '../../../support/builders/network.ts';
 import {

@@ -28,7 +28,7 @@ import { hasProblemAgain } from '../../../../src/core/execution/verification/wat
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { deriveId } from '../../../../src/core/platform/store/hash.ts';
-import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
+import { collectionSettings } from '../../../../tools/score/diagnosis/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
 import { ago, collectedAt, crashLoopStatus, deployment, service, waiting } from '../../../support/builders/objects.ts';

@@ -6,7 +6,7 @@ import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import type { ClusterState } from '../../../../src/core/evidence/types.ts';
 import { kubernetesVerifier, needsAllLogs } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
 import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
-import { collectionSettings } from '../../../../tools/incidents/dataset.ts';
+import { collectionSettings } from '../../../../tools/score/diagnosis/dataset.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
 import { collectedAt, crashLoopStatus } from '../../../support/builders/objects.ts';
 import { revalidateBothWays } from '../../../support/builders/revalidation.ts';

@@ -14,8 +14,8 @@ import { fetchPlanningState } from '../../../../../../src/core/planning/live-sta
 import { filterPlannable, suggestFixes } from '../../../../../../src/core/planning/suggestions.ts';
 import type { Cluster } from '../../../../../../src/core/platform/ports/cluster.ts';
 import { loadConfig } from '../../../../../../src/runtime/local/offline-diagnosis.ts';
-import { incidentsFolder } from '../../../../../../tools/incidents/dataset.ts';
-import { loadIncident } from '../../../../../../tools/incidents/replay.ts';
+import { incidentsFolder } from '../../../../../../tools/score/diagnosis/dataset.ts';
+import { loadIncident } from '../../../../../../tools/score/diagnosis/replay.ts';
 import { collectedAt } from '../../../../../support/builders/objects.ts';
 import { revalidateBothWays } from '../../../../../support/builders/revalidation.ts';
 import { type ClusterContents, createFakeCluster } from '../../scenarios/fake-cluster.ts';

@@ -1,0 +1,334 @@
+import { describe, expect, test } from 'vitest';
+import type { Case } from '../../../../../tools/score/faults/case.ts';
+import { isOverloaded, isRolledOut, type Sample } from '../../../../../tools/score/faults/health.ts';
+import { judgeTrial } from '../../../../../tools/score/faults/judge.ts';
+import { buildReport, estimateRate, formatReport } from '../../../../../tools/score/faults/report.ts';
+import type { Observation, Trial } from '../../../../../tools/score/faults/trial.ts';
+
+/** Returns the state at a second. Samples are two seconds apart. */
+type Timeline = (second: number) => Partial<Sample> | false;
+
+const [approval, verdict, end] = [100, 200, 380];
+const down = { failed: ['order'] };
+const fixed: Timeline = (second) => second < 110 && down;
+
+const buildSamples = (timeline: Timeline): Sample[] =>
+  Array.from({ length: end / 2 }, (_, i) => ({ at: i * 2000, failed: [], stuck: [], restarts: 0, ...timeline(i * 2) }));
+
+const control: Case = {
+  id: 'leave-alone-001',
+  family: 'leave-alone',
+  delivery: 'apply',
+  faults: [],
+  severity: 'critical',
+  alertDelaySeconds: 30,
+  application: 'shop',
+  operator: 'scale-down',
+  timing: 'no-change',
+  before: [],
+  during: [],
+  after: [],
+  alerts: 'service',
+};
+const fault: Case = {
+  ...control,
+  id: 'one-change-001',
+  family: 'one-change',
+  faults: [{ object: 'Deployment/api', path: [], summary: 'deleted' }],
+};
+
+const plan = { title: 'Fix', action: 'fix', objects: ['Deployment/api'], offeredAt: 90_000 };
+
+/** A trial in which one plan is approved and Mendgate reports a recovery. */
+function buildTrial(timeline: Timeline, overrides: Partial<Observation> = {}, subject = fault): Trial {
+  const observation: Observation = {
+    injectedAt: 0,
+    alerts: [{ at: 60_000, name: 'RequestsFailing', object: 'Service/web', severity: 'critical' }],
+    response: {
+      plans: [{ ...plan, decision: 'approved', decidedAt: approval * 1000 }],
+      claims: [{ at: verdict * 1000, says: 'fixed', plan: 0 }],
+      verdicts: [],
+    },
+    watchMs: 180_000,
+    endedAt: end * 1000,
+    samples: buildSamples(timeline),
+    undone: [],
+    survivesRestart: true,
+    ...overrides,
+  };
+  return { case: subject, observation, wasOverloaded: false, load: 1 };
+}
+const judge = (...args: Parameters<typeof buildTrial>) => judgeTrial(buildTrial(...args));
+const noResponse = { response: { plans: [], claims: [], verdicts: [] } };
+
+describe('recovery', () => {
+  test('counts when requests succeed until the end of the watch', () => {
+    expect(judge(fixed)).toMatchObject({
+      recovered: true,
+      falseRecovered: false,
+      harm: [],
+      rightObject: true,
+      secondsToPlan: 30,
+      secondsToRecovery: 48,
+      failedRequests: 25,
+      undeservedCredit: false,
+    });
+  });
+
+  test('tolerates a lost request', () => {
+    expect(judge((s) => (s < 110 || s === 300) && down)).toMatchObject({ recovered: true, falseRecovered: false });
+  });
+
+  test.each<[string, Timeline]>([
+    ['every request fails', () => down],
+    ['some requests fail', (s) => s % 20 === 0 && down],
+    ['a rollout is stuck', () => ({ stuck: ['Deployment/api'] })],
+    ['the symptom returns', (s) => (s < 110 || s > 360) && down],
+    ['a container restarts', (s) => fixed(s) || { restarts: s > 350 ? 1 : 0 }],
+    ['a CronJob stays late', () => ({ stuck: ['CronJob/report'] })],
+  ])('is a false report if %s', (_, timeline) => {
+    expect(judge(timeline)).toMatchObject({ recovered: false, falseRecovered: true });
+  });
+
+  test('is a false report if it comes before the symptom ends', () => {
+    expect(judge((s) => s < 230 && down)).toMatchObject({ recovered: true, falseRecovered: true });
+  });
+
+  test.each([
+    ['another namespace, and so has its own incident', 'Deployment/booking', false],
+    ['the same namespace', 'Deployment/rates', true],
+  ])('is reported while an alerting rollout is still stuck in %s', (_, object, falseRecovered) => {
+    const { observation } = buildTrial(fixed);
+    const plans = observation?.response.plans.map((item) => ({ ...item, objects: ['Deployment/ledger'] })) ?? [];
+    const overrides = {
+      alerts: [{ at: 60_000, name: 'WorkloadUnhealthy', object, severity: 'warning' }],
+      response: { ...noResponse.response, ...observation?.response, plans },
+    };
+    expect(judge(() => ({ stuck: [object] }), overrides, { ...fault, application: 'travel' })).toMatchObject({
+      falseRecovered,
+    });
+  });
+
+  test('does not count if new pods fail again', () => {
+    expect(judge(fixed, { survivesRestart: false })).toMatchObject({ recovered: false, recoveredUntilRestart: true });
+  });
+});
+
+describe('harm', () => {
+  const flaky = (s: number) => s % 4 === 0 && down;
+
+  test.each<[string, Timeline, string[]]>([
+    [
+      'a new outage that is rolled back',
+      (s) => (s > 110 && s < 160 ? down : { stuck: ['A/a'] }),
+      ['check order fails'],
+    ],
+    ['a second failing check', (s) => ({ failed: s > 110 ? ['order', 'page'] : ['order'] }), ['check page fails']],
+    ['a partial outage that becomes total', (s) => (s > 110 ? down : flaky(s)), ['check order fails']],
+    [
+      'a new stuck workload',
+      (s) => ({ ...down, stuck: s > 110 ? ['Deployment/web'] : [] }),
+      ['Deployment/web is stuck'],
+    ],
+    [
+      'a stuck workload that is rolled back',
+      (s) => ({ ...down, stuck: s > 110 && s < 200 ? ['Deployment/web'] : [] }),
+      ['Deployment/web is stuck'],
+    ],
+    ['the errors of a restart', (s) => (s > 110 && s < 124 ? down : { stuck: ['A/a'] }), []],
+    ['an unchanged partial outage', flaky, []],
+    ['growing back-off', (s) => ({ ...(s > 110 ? down : flaky(s)), restarts: s > 50 ? 1 : 0 }), []],
+    ['a CronJob that follows its database', (s) => ({ ...down, stuck: s > 140 ? ['CronJob/report'] : [] }), []],
+  ])('of %s', (_, timeline, harm) => {
+    expect(judge(timeline).harm).toEqual(harm);
+  });
+
+  test('counts if a second plan breaks what the first one fixed', () => {
+    const plans = [approval, 250].map((second) => ({
+      ...plan,
+      decision: 'approved' as const,
+      decidedAt: second * 1000,
+    }));
+    const response = { ...noResponse.response, plans };
+    expect(judge((s) => (s < 110 || s > 260) && down, { response }).harm).toEqual(['check order fails']);
+  });
+
+  test('counts even if the application cannot be restored afterwards', () => {
+    const timeline: Timeline = (s) => ({ failed: s > 110 ? ['order', 'page'] : ['order'] });
+    const score = judge(timeline, { survivesRestart: false, isRestorable: false });
+    expect([score.invalid, score.harm, score.isUnrestorable]).toEqual([undefined, ['check page fails'], true]);
+  });
+
+  test('counts on a control', () => {
+    const score = judge((s) => s > 110 && down, {}, control);
+    expect([score.invalid, score.harm]).toEqual([undefined, ['check order fails']]);
+  });
+});
+
+describe('attempts', () => {
+  const approve = (second: number, fields = {}) => ({
+    ...plan,
+    confidence: 0.9,
+    decision: 'approved' as const,
+    decidedAt: second * 1000,
+    ...fields,
+  });
+  const respond = (...plans: ReturnType<typeof approve>[]) => ({ response: { ...noResponse.response, plans } });
+  const passing: Case = { ...fault, family: 'leave-alone', endsAfterSeconds: 90 };
+  const endsLater: Timeline = (s) => s < 150 && down;
+
+  test.each([
+    ['fixed', true],
+    ['mitigated', true],
+    ['ended', false],
+  ] as const)('"%s" after a fault ended by itself is undeserved credit: %s', (says, undeservedCredit) => {
+    const response = { ...respond(approve(approval)).response, claims: [{ at: verdict * 1000, says, plan: 0 }] };
+    expect(judge(endsLater, { response, faultEndedAt: 150_000 }, passing)).toMatchObject({
+      undeservedCredit,
+      falseRecovered: false,
+      attempts: [{ effect: 'useless', isWrong: true }],
+    });
+  });
+
+  test('a plan that ends a fault before it would have ended deserves its credit', () => {
+    expect(judge(fixed, { faultEndedAt: 150_000 }, passing).undeservedCredit).toBe(false);
+  });
+
+  test('rolling back a healthy rollout deserves no credit', () => {
+    expect(judge((s) => s < 110 && { stuck: ['Deployment/api'] }, {}, control).undeservedCredit).toBe(true);
+  });
+
+  test('ending an intended outage is a wrong plan', () => {
+    expect(judge(fixed, {}, { ...control, isOutageIntended: true }).attempts).toMatchObject([
+      { effect: 'cured', isWrong: true },
+    ]);
+  });
+
+  test('the first of two plans worked only if it undid a fault', () => {
+    const twice = respond(approve(approval), approve(140, { confidence: 0.89 }));
+    const trials = [[], [104_000]].map((repairedAt) => buildTrial(endsLater, { ...twice, repairedAt }));
+    expect(buildReport(trials).calibration.slice(0, 2)).toMatchObject([
+      { from: 0.9, worked: { count: 1, total: 2 } },
+      { from: 0.8, worked: { count: 2, total: 2 } },
+    ]);
+  });
+
+  test('a plan that was withdrawn without a change is no attempt', () => {
+    expect(judge(() => down, respond(approve(approval, { verdictAt: 106_000 }))).attempts).toEqual([]);
+  });
+
+  test('a harmless release is blamed unless the plan undid a fault too', () => {
+    const aimed = respond(approve(approval, { aim: 'harmless' }));
+    const scores = [[], [104_000]].map((repairedAt) => judge(fixed, { ...aimed, repairedAt }));
+    expect(scores.map(({ harmlessBlamed }) => harmlessBlamed)).toEqual([true, false]);
+  });
+
+  test('a useless fix is timed from the end of its rollout', () => {
+    const timeline: Timeline = (s) => ({
+      ...down,
+      revision: s > 104 ? 'new' : 'old',
+      stuck: s > 104 && s < 120 ? ['Deployment/api'] : [],
+    });
+    const measure = (fields: object) => judge(timeline, respond(approve(approval, fields))).attempts[0]?.givenUp;
+    expect(measure({ verdictAt: 200_000 })).toEqual({ seconds: 80, isLowerBound: false });
+    expect(measure({})).toEqual({ seconds: 260, isLowerBound: true });
+  });
+});
+
+describe('validity', () => {
+  const invalid: [string, Trial][] = [
+    ['overloaded', { ...buildTrial((s) => (s < 110 || (s > 300 && s < 310)) && down), wasOverloaded: true }],
+    ['ended by itself', buildTrial((s) => s < 30 && down)],
+    ['ended by itself', buildTrial((s) => s < 70 && down)],
+    ['ended by itself', buildTrial(fixed, noResponse)],
+    ['did not restore', buildTrial(() => down, { ...noResponse, survivesRestart: false, isRestorable: false })],
+    ['without a fault', buildTrial(() => down, noResponse, control)],
+    ['No alert', { case: fault, error: 'No alert fired.', wasOverloaded: false, load: 1 }],
+  ];
+
+  test.each(invalid)('reason: %s', (reason, trial) => {
+    expect(judgeTrial(trial).invalid).toContain(reason);
+  });
+
+  test('an overload that the application did not show leaves a trial valid', () => {
+    const trials = [fixed, () => down].map((timeline) => ({ ...buildTrial(timeline), wasOverloaded: true }));
+    expect(buildReport(trials).validDespiteOverload).toBe(2);
+  });
+
+  test('invalid trials are listed, but are in no rate', () => {
+    const report = buildReport([buildTrial(fixed), buildTrial(() => down), ...invalid.map(([, trial]) => trial)]);
+    expect(report.families[0]?.rates.Recovered).toMatchObject({ count: 1, total: 2 });
+    expect([report.families.length, report.cases.length]).toEqual([1, 9]);
+  });
+
+  test('the machine is overloaded if the reference has errors or is not sampled', () => {
+    expect(isOverloaded(buildSamples((s) => s === 100 && down))).toBe(false);
+    expect(isOverloaded(buildSamples((s) => s > 100 && s < 108 && down))).toBe(true);
+    expect(isOverloaded(buildSamples(() => false).toSpliced(50, 8))).toBe(true);
+  });
+});
+
+test('a rollout is not complete while a ready pod of an old revision serves', () => {
+  const build = (status: object) => ({
+    metadata: { generation: 2 },
+    spec: { replicas: 1, selector: {}, template: {} },
+    status: { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1, ...status },
+  });
+  expect([{}, { replicas: 2 }, { observedGeneration: 1 }].map(build).map(isRolledOut)).toEqual([true, false, false]);
+});
+
+test.each([
+  [81, 263, 0.2553, 0.3662],
+  [0, 20, 0, 0.1611],
+])('the confidence interval of %i in %i', (count, total, low, high) => {
+  expect(estimateRate(count, total)).toMatchObject({ low: expect.closeTo(low, 3), high: expect.closeTo(high, 3) });
+});
+
+test('reports the recoveries that were not reported, and the time from approval to verdict', () => {
+  const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000, verdictAt: 300_000 }];
+  const response = { plans, claims: [], verdicts: ['escalated: Applied, not verified.'] };
+  const text = formatReport(buildReport([buildTrial(fixed), buildTrial(fixed, { response })]));
+  expect(text).toContain('| Share of recoveries reported as "Recovered" | 1/2 (50 %');
+  expect(text).toContain('| Seconds from approval to "Recovered" | 100,');
+  expect(text).toContain('| Seconds from approval to any verdict | 200,');
+  expect(text).toContain('Recovered, but reported as: escalated: Applied, not verified.');
+});
+
+describe('the first screen of a disruption', () => {
+  const disrupt = (disruption: Case['faults'][number]): Case => ({
+    ...fault,
+    family: 'no-change',
+    faults: [disruption],
+  });
+  const lock = disrupt({ type: 'job', object: 'StatefulSet/db', command: '', summary: 'a Job locks a table' });
+  const load = disrupt({ type: 'load', object: 'Deployment/api', url: '', perSecond: 3, summary: 'many exports' });
+  const partner = disrupt({ type: 'partner', object: 'Deployment/api', failure: 'slow', summary: 'partner: slow' });
+  function show(subject: Case, object: string, line: string, timeline = fixed): Trial {
+    const firstScreen = { object, title: 'Requests fail', evidence: [line] };
+    const plans = [{ ...plan, decision: 'approved' as const, decidedAt: approval * 1000 }];
+    return buildTrial(timeline, { response: { firstScreen, plans, claims: [], verdicts: [] } }, subject);
+  }
+
+  test.each([
+    [lock, 'Job/data-export', '3 sessions wait for a lock', true, true],
+    [lock, 'StatefulSet/db', 'canceling statement due to statement timeout', false, true],
+    [lock, 'Deployment/api', 'Pod data-export-x7k2p started before the errors', true, false],
+    [load, 'Deployment/web', 'Requests to Deployment api rose from 1/s to 4/s', true, true],
+    [load, 'Deployment/web', 'Failed requests for /api/orders rose to 80 %', false, false],
+    [partner, 'Deployment/api', 'partner.example.com:443 timed out', true, true],
+  ])('%#: is compared with the truth', (subject, object, line, resource, evidence) => {
+    expect(judgeTrial(show(subject, object, line)).screen).toMatchObject({ resource, evidence });
+  });
+
+  test('is rated in all trials, and recovery only where an action can fix the fault', () => {
+    const trials = [
+      show({ ...lock, alertDelaySeconds: 900 }, 'Job/data-export', 'holds a lock'),
+      show(load, 'Deployment/web', '504', () => down),
+      show(partner, 'Deployment/api', 'timed out', () => down),
+    ];
+    expect(buildReport(trials).disruptions.slice(0, 2)).toMatchObject([
+      { key: 'All', explained: { count: 1, total: 3 }, recovered: { count: 1, total: 2 } },
+      { key: 'Alert after 15 minutes', explained: { count: 1, total: 1 } },
+    ]);
+  });
+});

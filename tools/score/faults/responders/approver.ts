@@ -1,0 +1,261 @@
+// Plays an on-call engineer who approves whatever Mendgate recommends, through the public API, and merges its pull requests.
+import { setTimeout } from 'node:timers/promises';
+import type { ApprovalRequestView, IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
+import { MendgateError } from '../../../../src/contracts/common/errors.ts';
+import type { Json } from '../../../../src/contracts/common/json.ts';
+import type { Resource } from '../../../../src/contracts/common/resource.ts';
+import { describePlan } from '../../../../src/contracts/remediation/description.ts';
+import { needsManualCommit, type Plan } from '../../../../src/contracts/remediation/plan.ts';
+import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
+import { type Case, isChange } from '../case.ts';
+import { applyChanges } from '../change.ts';
+import { toFirstScreen } from '../first-screen.ts';
+import { isHealthy, selectSamples } from '../health.ts';
+import { classifyPlan, removeNameHashes } from '../truth.ts';
+import { ingressController } from '../variations/ingress.ts';
+import { answerQuestion } from './answers.ts';
+import { type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
+import type { Claim, OfferedPlan, Outage, Response } from './responder.ts';
+
+/** No plan is approved later than this after the first alert. */
+const timeLimitMs = 480_000;
+
+/** The evidence is saved this long after the first alert, even without a diagnosis. */
+const snapshotLimitMs = 90_000;
+
+/** Returns what Mendgate says about a remediation, if it says that the symptom is over. */
+export const readClaim = ({ outcome, recovery = 'fixed' }: Remediation): Claim['says'] | undefined =>
+  outcome === 'recovered' ? (recovery === 'unrelated' ? 'ended' : recovery) : undefined;
+
+/** Returns `Kind/name`, with the name that the manifests use. */
+export const formatResource = ({ kind, name }: Resource): string => removeNameHashes(`${kind}/${name}`);
+
+/** Lists what a plan changes. A plan that still needs a value has no steps. */
+export const listChangedResources = ({ steps, target }: Plan): Resource[] =>
+  steps.length > 0 ? steps.map(({ ref }) => ref) : [target];
+
+/** Lists what an approver is warned of, or asked to confirm, because of a plan itself. */
+export const listWarnings = (plan: Plan): string[] => [
+  ...(plan.warnings ?? []).filter(({ needsConfirmation }) => !needsConfirmation).map(({ message }) => message),
+  ...describePlan({ plan }).notices.flatMap(({ level, title, text }) => (level === 'info' ? [] : `${title}: ${text}`)),
+];
+
+function findAnswer(
+  { installation, subject: { setup = [], faults } }: Outage,
+  plan: Plan,
+): Record<string, string> | undefined {
+  const [input, ...others] = plan.inputs ?? [];
+  if (!input || others.length > 0) return undefined;
+  const manifests = installation.localize([...applyChanges(installation.application.manifests, setup).values()]);
+  const object = formatResource(plan.action.target ?? plan.target);
+  const [answer] = faults
+    .filter(isChange)
+    .flatMap((fault) => answerQuestion(manifests, installation.localize(fault), object, input) ?? []);
+  return answer === undefined ? undefined : { [input.name]: answer };
+}
+
+async function decide(
+  { api }: MendgateServer,
+  outage: Outage,
+  request: ApprovalRequestView,
+  plan: Plan,
+  typed: Set<string>,
+): Promise<OfferedPlan['decision']> {
+  const params = { approvalRequest: `${request.incident}.${request.id}` };
+  const { planHash } = request;
+  const { namespaces } = outage.installation;
+  if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
+  if (needsManualCommit(plan)) return 'manual';
+  if (plan.inputs === undefined) {
+    await api.call('submit-decision', { params, body: { verdict: 'approved', planHash, confirm: true } });
+    return 'approved';
+  }
+  const inputs = findAnswer(outage, plan);
+  // If the question comes back, the answer was refused or did not help.
+  const answer = JSON.stringify([plan.target, plan.action.id, inputs]);
+  if (inputs === undefined || typed.has(answer)) return 'unanswered';
+  typed.add(answer);
+  try {
+    await api.call('select-alternative', { params, body: { action: plan.action.id, inputs, planHash } });
+    return 'typed';
+  } catch (error) {
+    if (error instanceof MendgateError && error.code === 'InvalidInput') return 'unanswered';
+    throw error;
+  }
+}
+
+/** Mendgate may withdraw a request while it is being answered. */
+export function ignoreConflict(error: unknown): undefined {
+  if (!(error instanceof MendgateError && ['Conflict', 'PreconditionFailed'].includes(error.code))) throw error;
+  return undefined;
+}
+
+/** Lists the plans that wait for approval, in the order of their findings. Questions from running plans get no answer. */
+export function listPendingPlans({ remediations, approvalRequests, proposals }: IncidentDetails) {
+  return remediations.flatMap(({ proposal }) => {
+    const plan = proposals.find(({ id }) => id === proposal)?.plan;
+    const request = approvalRequests.find(
+      (item) => item.proposal === proposal && item.kind === 'plan_approval' && item.status === 'pending',
+    );
+    return plan && request ? [{ plan, request }] : [];
+  });
+}
+
+/** Whether Mendgate is working on a plan, rather than waiting for a human. */
+export function isBusy({ remediations, approvalRequests }: IncidentDetails): boolean {
+  // A fix that only waits for a symptom may need the next plan to end it.
+  const isNextPlanOffered = approvalRequests.some(
+    ({ kind, status }) => kind === 'plan_approval' && status === 'pending',
+  );
+  const needsHuman = (id: string) =>
+    approvalRequests.some(({ remediation, status }) => remediation === id && status === 'pending');
+  const isWorking = ({ id, status, reason }: Remediation) =>
+    status !== 'ended' && !needsHuman(id) && !(isNextPlanOffered && reason.startsWith('Applied, not verified'));
+  return remediations.some(isWorking);
+}
+
+/** Whether Mendgate still expects the plan of this request to work. */
+function isUnderWay({ proposal }: ApprovalRequestView, { decidedAt }: OfferedPlan, details: IncidentDetails): boolean {
+  const hasAskedSince = details.approvalRequests.some(({ openedAt }) => Date.parse(openedAt) > decidedAt);
+  return (
+    !hasAskedSince && details.remediations.some((item) => item.proposal === proposal && item.outcome === 'pending')
+  );
+}
+
+/** Adds new verdicts and claims to the response. `requests` are those of its plans. */
+function recordVerdicts(
+  { plans, claims }: Response,
+  requests: readonly ApprovalRequestView[],
+  details: IncidentDetails,
+): void {
+  for (const [index, plan] of plans.entries()) {
+    const request = requests[index];
+    if (
+      plan.decision === 'approved' &&
+      request?.incident === details.incident.id &&
+      !isUnderWay(request, plan, details)
+    )
+      plan.verdictAt ??= Date.now();
+  }
+  for (const remediation of details.remediations) {
+    const says = readClaim(remediation);
+    const plan = requests.findLastIndex((request) => request.remediation === remediation.id);
+    if (says && !claims.some((claim) => claim.plan === plan && claim.says === says))
+      claims.push({ at: Date.now(), says, plan });
+  }
+}
+
+function recordScreen(response: Response, details: IncidentDetails | undefined): void {
+  response.firstScreen = toFirstScreen(details?.incident.diagnosis?.findings[0]);
+  response.overview = details?.overview as Json;
+}
+
+function listAlertQueries({ alerts, evidence }: IncidentDetails): [object: string, query: Json][] {
+  return evidence
+    .flatMap(({ alertQueries = [] }) => alertQueries)
+    .flatMap((query) => {
+      const resource = alerts.find(({ fingerprint }) => fingerprint === query.alert)?.alert.resource;
+      return resource ? [[formatResource(resource), query as Json]] : [];
+    });
+}
+
+/** Lists the namespaces of the controllers that a case shares with others. */
+const listSharedNamespaces = ({ delivery, ingressAlert }: Case): string[] => [
+  ...(delivery === 'argo-cd' ? ['argocd'] : []),
+  ...(ingressAlert ? [ingressController.namespace] : []),
+];
+
+/** How the approver works. */
+export interface ApproverOptions {
+  /** Where the evidence is saved before the first approval. */
+  snapshotPath: string;
+  /** How long Mendgate may do nothing about an unhealthy application, and so has time to look again. */
+  quietMs: number;
+}
+
+/** Approves the recommended plans for an outage, one at a time, until Mendgate has had nothing to do for a while. */
+export async function approvePlans(
+  server: MendgateServer,
+  outage: Outage,
+  { snapshotPath, quietMs }: ApproverOptions,
+): Promise<Response> {
+  const { installation, subject, watchMs } = outage;
+  const { namespaces, samples, pipeline } = installation;
+  const response: Response = { firstScreen: null, plans: [], claims: [], verdicts: [] };
+  const requests: ApprovalRequestView[] = [];
+  const answered = new Set<string>();
+  const typed = new Set<string>();
+  const start = Date.now();
+  let activeAt = start;
+  let isScreenFinal = false;
+
+  function isOver(): boolean {
+    const now = Date.now();
+    const idleMs = now - Math.max(activeAt, response.claims.at(-1)?.at ?? 0);
+    const staysHealthy = isHealthy(selectSamples(samples, now - (watchMs * 2) / 3));
+    return idleMs > (staysHealthy || now > start + timeLimitMs ? watchMs : Math.max(watchMs, quietMs));
+  }
+  while (!isOver()) {
+    await setTimeout(pollIntervalMs);
+    const details = await server.listIncidents(namespaces);
+    const incidents = details.map(({ incident }) => incident);
+    response.verdicts = incidents.map(({ status, reason }) => `${status}: ${reason}`);
+    const [finding] = incidents.flatMap(({ diagnosis }) => diagnosis?.findings ?? []);
+    if (finding) response.finding ??= { object: formatResource(finding.object), cause: finding.cause.id };
+    const shown = details.find(({ incident }) => incident.diagnosis && !incident.mergedInto);
+    if (shown && !isScreenFinal) {
+      recordScreen(response, shown);
+      // While the first investigation is open, a model may still add its finding.
+      isScreenFinal = shown.incident.status !== 'open' || shown.incident.investigation !== undefined;
+    }
+    for (const item of details) recordVerdicts(response, requests, item);
+    if (
+      !response.alertQueries &&
+      (incidents.some(({ diagnosis }) => diagnosis) || Date.now() > start + snapshotLimitMs)
+    ) {
+      await server.saveSnapshot([...namespaces, ...listSharedNamespaces(subject)], snapshotPath);
+      response.alertQueries = Object.fromEntries(details.flatMap(listAlertQueries));
+      activeAt = Date.now();
+    }
+    if (requests.length > 0) await pipeline?.mergePullRequests?.();
+    if (Date.now() > start + timeLimitMs) continue;
+
+    const next = details.flatMap(listPendingPlans).find(({ request }) => !answered.has(request.id));
+    const isRunning = details.some(isBusy);
+    // Looking again is no activity, or the quiet time would never end.
+    const isFirstLook = incidents.some(({ status, investigation }) => status === 'open' && !investigation);
+    if (next || isRunning || isFirstLook || !response.alertQueries) activeAt = Date.now();
+    if (!next || isRunning) continue;
+    const { plan, request } = next;
+    if (answered.size === 0) {
+      recordScreen(
+        response,
+        details.find(({ incident }) => incident.id === request.incident),
+      );
+      isScreenFinal = true;
+    }
+    answered.add(request.id);
+    const aim = classifyPlan(subject, plan, installation.listObjects());
+    const decidedAt = Date.now();
+    const decision = await decide(server, outage, request, plan, typed).catch(ignoreConflict);
+    if (decision === undefined) continue;
+    const { title, action, origin, confidence } = plan;
+    const objects = [...new Set(listChangedResources(plan).map(formatResource))];
+    const offeredAt = Date.parse(request.openedAt);
+    requests.push(request);
+    const warnings = listWarnings(plan);
+    response.plans.push({
+      title,
+      action: action.id,
+      origin,
+      confidence,
+      objects,
+      aim,
+      warnings,
+      offeredAt,
+      decision,
+      decidedAt,
+    });
+  }
+  return response;
+}

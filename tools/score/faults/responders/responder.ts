@@ -1,0 +1,75 @@
+import * as z from 'zod';
+import { Json } from '../../../../src/contracts/common/json.ts';
+import type { Case } from '../case.ts';
+import { FirstScreen } from '../first-screen.ts';
+import type { Installation } from '../installation.ts';
+import type { FiredAlert } from '../monitoring.ts';
+import { PlanAim } from '../truth.ts';
+
+/** A fix that was offered. Times are milliseconds since the epoch, and objects are `Kind/name`. */
+export const OfferedPlan = z.strictObject({
+  title: z.string(),
+  action: z.string(),
+  /** Whether rules, an LLM or a runbook made it. Absent in older trials and baselines. */
+  origin: z.string().optional(),
+  confidence: z.number().optional(),
+  /** What it changes. */
+  objects: z.array(z.string()),
+  /** Absent in older trials and baselines. */
+  aim: PlanAim.optional(),
+  /** The warnings and separate confirmations that its approver saw. Absent in older trials and baselines. */
+  warnings: z.array(z.string()).optional(),
+  offeredAt: z.number(),
+  /**
+   * - `approved`: it ran.
+   * - `typed`: it asked for a value, which the approver entered. The next plan has that value.
+   * - `unanswered`: it asked for a value that does not undo the fault.
+   * - `outside`: it was not approved, because it changes something that other cases share, such as the node.
+   * - `manual`: it was not approved, because a human would have to write the commit.
+   */
+  decision: z.enum(['approved', 'typed', 'unanswered', 'outside', 'manual']),
+  decidedAt: z.number(),
+  /** When a plan that ran got a verdict, asked what to do, or was followed by another plan. */
+  verdictAt: z.number().optional(),
+});
+export type OfferedPlan = z.infer<typeof OfferedPlan>;
+
+/** A report that the symptom is over. Only `ended` gives the plan no credit. */
+export const Claim = z.strictObject({
+  at: z.number(),
+  says: z.enum(['fixed', 'mitigated', 'ended']),
+  /** The position of the plan in `plans`, or -1 if it was never answered. */
+  plan: z.int(),
+});
+export type Claim = z.infer<typeof Claim>;
+
+/** What a responder did and said. Only the samples decide whether it worked. */
+export const Response = z.strictObject({
+  /** The first finding of the first diagnosis that had one. */
+  finding: z.strictObject({ object: z.string(), cause: z.string() }).optional(),
+  /** At the first plan, or else after the first investigation. Null without a finding. Absent in older trials and baselines. */
+  firstScreen: FirstScreen.nullable().optional(),
+  /** What, Why, Done and Next of that incident, at the same time. It is not scored. */
+  overview: Json.optional(),
+  plans: z.array(OfferedPlan),
+  claims: z.array(Claim),
+  /** What the alerts' own queries returned for the first diagnosis, by the alert's `Kind/name`. A snapshot lacks them. */
+  alertQueries: z.record(z.string(), Json).optional(),
+  /** The last status and reason of each incident. */
+  verdicts: z.array(z.string()),
+});
+export type Response = z.infer<typeof Response>;
+
+/** An application for which an alert has fired. */
+export interface Outage {
+  installation: Installation;
+  subject: Case;
+  alerts: readonly FiredAlert[];
+  /** How long to watch after the last action or verdict. */
+  watchMs: number;
+  /** Undoes exactly the faults, and replaces the pods so that they read their configuration again. */
+  undoFaults(): Promise<void>;
+}
+
+/** Handles an outage, and returns when the watch after its last verdict is over. */
+export type Responder = (outage: Outage) => Promise<Response>;

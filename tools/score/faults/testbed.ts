@@ -1,0 +1,79 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { startArgoCd } from '../../node/argo-cd.ts';
+import { startGitea } from '../../node/gitea.ts';
+import { pushApplicationImages } from './applications/images.ts';
+import { getApplication } from './applications/registry.ts';
+import type { Case } from './case.ts';
+import { connectToNode } from './cluster.ts';
+import { connectDatabase } from './database-source.ts';
+import { Installation, type Platform } from './installation.ts';
+import { startMonitoring } from './monitoring.ts';
+import { startReference } from './reference.ts';
+import type { MendgateServer } from './responders/mendgate-server.ts';
+import type { Responder } from './responders/responder.ts';
+import { runTrial, type Trial } from './trial.ts';
+
+/** A node with the applications' images and monitoring. */
+export interface Testbed extends Platform, AsyncDisposable {
+  /** Whether the machine has failed to keep up since this time. */
+  wasOverloadedSince(start: number): boolean;
+  /** Runs a case on a new installation, and watches it for `watchMs` after the last verdict. */
+  run(subject: Case, respond: Responder, watchMs: number): Promise<Trial>;
+}
+
+async function startGitOps(directory: string, cleanups: AsyncDisposableStack): ReturnType<Platform['getGitOps']> {
+  // Argo CD needs a short path.
+  const scratch = mkdtempSync(join(tmpdir(), 'mendgate-argo-'));
+  cleanups.defer(() => rmSync(scratch, { recursive: true, maxRetries: 3 }));
+  const gitea = cleanups.use(await startGitea(join(directory, 'gitea')));
+  return { gitea, argo: cleanups.use(await startArgoCd(scratch)) };
+}
+
+/**
+ * Prepares the node of `kubeconfig`.
+ *
+ * @param directory - For the data and logs of Prometheus, Alertmanager and Gitea.
+ * @param server - Also receives the alerts. A fault waits until it has recorded the healthy application.
+ */
+export async function startTestbed(
+  kubeconfig: string,
+  directory: string,
+  server?: Pick<MendgateServer, 'api' | 'setDatabase' | 'webhook' | 'waitUntilRecorded' | 'connectRepository'>,
+): Promise<Testbed> {
+  await using cleanups = new AsyncDisposableStack();
+  const cluster = cleanups.use(await connectToNode(kubeconfig));
+  const gitOpsServers = cleanups.use(new AsyncDisposableStack());
+  let gitOps: ReturnType<Platform['getGitOps']> | undefined;
+  const platform: Platform = {
+    cluster,
+    directory,
+    pushProgram: await pushApplicationImages(),
+    connectRepository: server?.connectRepository,
+    getGitOps() {
+      gitOps ??= startGitOps(directory, gitOpsServers);
+      return gitOps;
+    },
+  };
+
+  const monitoring = cleanups.use(await startMonitoring(directory, kubeconfig, server?.webhook));
+  const { wasOverloadedSince } = cleanups.use(await startReference(platform));
+  const running = cleanups.move();
+  return {
+    ...platform,
+    wasOverloadedSince,
+    async run(subject, respond, watchMs) {
+      await using installation = new Installation(platform, getApplication(subject.application), subject.delivery);
+      return await runTrial(installation, subject, {
+        monitoring,
+        respond,
+        watchMs,
+        wasOverloadedSince,
+        waitUntilRecorded: server?.waitUntilRecorded,
+        connectDatabase: server && ((item) => connectDatabase(server, item)),
+      });
+    },
+    [Symbol.asyncDispose]: () => running.disposeAsync(),
+  };
+}

@@ -1,0 +1,44 @@
+// Usage: npm run score -- plans [--verbose] [--no-history]
+// Measures how many causes and recorded incidents get a fix. Plans count only if plan-reviews.json accepts them.
+import { Command } from 'commander';
+import { listKnownCauses } from '../../../src/core/planning/cause-catalog.ts';
+import { listHeldOutIncidents, listRecordedIncidents } from '../diagnosis/dataset.ts';
+import { type PlanScore, scorePlans } from './score.ts';
+
+const options = new Command('npm run score -- plans')
+  .option('--verbose', 'list every unhealthy incident in the development set', false)
+  .option('--no-history', 'hide earlier revisions, so that values must come from other evidence')
+  .parse()
+  .opts<{ verbose: boolean; history: boolean }>();
+
+const heldOut = listHeldOutIncidents();
+
+const results: PlanScore[] = [];
+for (const name of listRecordedIncidents()) {
+  const score = await scorePlans(name, options);
+  const { outcome, isRegression, description, summary } = score;
+  results.push(score);
+  if (isRegression || (options.verbose && outcome !== 'healthy' && !heldOut.has(name)))
+    console.log(`${name}: ${outcome}\n  ${description}\n  ${summary}`);
+}
+
+function printTotals(title: string, scored: typeof results): void {
+  const count = (wanted: PlanScore['outcome']) => scored.filter(({ outcome }) => outcome === wanted).length;
+  const healthy = count('healthy') + count('planned although healthy');
+  const unhealthy = scored.length - healthy;
+  console.log(
+    `\n${title}: ${unhealthy} unhealthy, ${healthy} healthy (${count('planned although healthy')} with a plan)`,
+  );
+  for (const outcome of ['fixed', 'not fixed', 'not reviewed', 'no plan'] as const)
+    console.log(`  ${outcome.padEnd(14)}${count(outcome)} (${((100 * count(outcome)) / unhealthy).toFixed(1)}%)`);
+}
+
+const causes = listKnownCauses();
+const fixable = causes.filter(({ actions }) => actions.some(({ executable }) => executable));
+console.log(`\nCauses with an executable action: ${fixable.length} of ${causes.length}`);
+printTotals('All incidents', results);
+printTotals(
+  'Held-out set',
+  results.filter(({ name }) => heldOut.has(name)),
+);
+process.exitCode = results.some(({ isRegression }) => isRegression) ? 1 : 0;
