@@ -1,8 +1,8 @@
 // CDK entry point. `cdk synth` bundles the functions and the console first (see cdk.json).
 import { App } from 'aws-cdk-lib';
 import { createApp, preventDeployment } from '../lib/app.ts';
+import { prepareApp } from '../lib/cli/prepare-app.ts';
 import { InvalidContextError } from '../lib/context.ts';
-import { prepareApp } from '../tools/aws/prepare-app.ts';
 
 try {
   const config = await prepareApp(new App({ autoSynth: false }).node.getAllContext(), process.env, console.error);

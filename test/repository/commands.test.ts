@@ -35,7 +35,7 @@ test('every command that is mentioned exists', () => {
   const files = listFiles(
     '{README,CONTRIBUTING,SECURITY}.md',
     'docs/{.,guides,concepts,reference}/*.md',
-    '{src,console,lib,tools,deploy,examples}/**/*.{ts,tsx,md,yaml,txt}',
+    '{src,console,bin,lib,tools,deploy,examples}/**/*.{ts,tsx,md,yaml,txt}',
     // The one exclusion has the label of a signature.
   ).filter((file) => file !== 'src/core/approvals/link.ts');
   expect(files).toContain('docs/quick-start.md');

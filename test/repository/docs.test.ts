@@ -55,7 +55,7 @@ test('the index, from which the site gets its sidebar, leads to every page', () 
 
 describe('pages that the code names', () => {
   const page = /(?<![\w/.-])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g;
-  const files = listFiles('{src,lib,deploy,tools/aws}/**/*.{ts,yaml}').filter((file) => readText(file).match(page));
+  const files = listFiles('{src,lib,deploy,bin}/**/*.{ts,yaml}').filter((file) => readText(file).match(page));
 
   test('exist', () => {
     expect(files).toContain('lib/monitoring.ts');

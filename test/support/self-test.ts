@@ -15,10 +15,10 @@ import {
   waitUntilFunctionUpdatedV2,
 } from '@aws-sdk/client-lambda';
 import { expect, onTestFinished } from 'vitest';
+import { type HopResult, runSelfTest } from '../../lib/cli/self-test/run.ts';
 import { readContext } from '../../lib/context.ts';
 import type { FunctionId } from '../../lib/lambda/function-specs.ts';
 import { clientOptions } from '../../src/runtime/aws/ports/factory.ts';
-import { type HopResult, runSelfTest } from '../../tools/aws/self-test/run.ts';
 import { type Host, listen, loopback } from '../../tools/stack/demo/listen.ts';
 import { region } from '../../tools/stack/up.ts';
 

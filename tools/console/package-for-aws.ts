@@ -9,7 +9,7 @@ import { functionBundleOptions } from '../bundle-functions.ts';
 import { describeThirdParties } from '../third-party.ts';
 import { writeBuild } from '../write-build.ts';
 import { buildConsole } from './build.ts';
-import { consoleDist, root } from './config.ts';
+import { consoleDist } from './config.ts';
 
 if (!isBuilt(targets.console)) await writeBuild(targets.console, buildConsole);
 
@@ -20,18 +20,7 @@ const { metafile } = await build({
   ...options,
   metafile: true,
   outdir: tempDir,
-  stdin: {
-    resolveDir: root,
-    sourcefile: 'console-uploader.ts',
-    loader: 'ts',
-    contents: `
-      import { S3Client } from '@aws-sdk/client-s3';
-      import { clientOptions } from './src/runtime/aws/ports/factory.ts';
-      import { createConsoleUploadHandler } from './src/runtime/aws/handlers/console-upload.ts';
-      export const handler = createConsoleUploadHandler(new S3Client(clientOptions), import.meta.dirname + '/files');
-    `,
-  },
-  entryNames: 'console-uploader',
+  entryPoints: ['src/runtime/aws/console-uploader.ts'],
 }).catch(() => process.exit(1));
 mkdirSync(tempDir, { recursive: true });
 // Prevents a package.json in a parent directory from affecting module resolution.

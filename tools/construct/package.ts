@@ -50,7 +50,7 @@ export async function writeConstruct(directory: string): Promise<void> {
   rmSync(join(outdir, 'aws'), { recursive: true, force: true });
   const program = await build({
     ...bundleOptions,
-    entryPoints: { 'aws-main': 'tools/aws/main.ts' },
+    entryPoints: { 'aws-main': 'bin/mendgate-aws.ts' },
     chunkNames: 'aws/[name]-[hash]',
     outdir,
     metafile: true,

@@ -176,7 +176,7 @@ else {
     const skipped = { model: 'skipped', search: 'skipped' };
 
     test('passes every hop that this edition has', async () => {
-      const command = [join(root, 'tools/aws/main.ts'), 'self-test', demo.config, '--namespace', 'shop'];
+      const command = [join(root, 'bin/mendgate-aws.ts'), 'self-test', demo.config, '--namespace', 'shop'];
       const { stdout } = await promisify(execFile)(process.execPath, command, {
         env: getClientEnvironment(aws.endpoint),
       });

@@ -5,12 +5,12 @@ import { DescribeTableCommand, DynamoDBClient, ListTablesCommand } from '@aws-sd
 import { ListBucketsCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { CreateSecretCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { createdSecretPrefixes, deployStack, destroyStack, listStackSecrets } from '../../../lib/cli/lifecycle.ts';
+import { findStack, listResources, openTarget, type Target } from '../../../lib/cli/target.ts';
 import { readContext, stackDescription } from '../../../lib/context.ts';
 import { portPermissions } from '../../../src/adapters/aws/permissions.ts';
 import { sourceCredentialPrefix } from '../../../src/contracts/diagnosis/evidence-sources.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
-import { createdSecretPrefixes, deployStack, destroyStack, listStackSecrets } from '../../../tools/aws/lifecycle.ts';
-import { findStack, listResources, openTarget, type Target } from '../../../tools/aws/target.ts';
 import { region, type Stack, startMiniStack } from '../../../tools/stack/up.ts';
 
 let emulator: Stack;

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import example from '../../../deployments/example.ts';
+import { runPreflight } from '../../../lib/cli/preflight.ts';
+import { prepareApp } from '../../../lib/cli/prepare-app.ts';
 import { DeployContext, localStackAccount, stackDescription } from '../../../lib/context.ts';
 import { createRecord, digestRecord } from '../../../lib/option-record.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
-import { runPreflight } from '../../../tools/aws/preflight.ts';
-import { prepareApp } from '../../../tools/aws/prepare-app.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
 
 /** Responses by a part of the request. Strings are XML. */

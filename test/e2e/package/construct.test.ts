@@ -52,7 +52,7 @@ test('an app type-checks, passes cdk-nag and cfn-lint, is reproducible, and can 
   // npm leaves out some files by their names.
   const assets = join(app, 'cdk.out');
   expect(globSync('asset.*/node_modules/ssh2/package.json', { cwd: assets })).toHaveLength(1);
-  expect(await run(app, [node, repoPath('tools/aws/lint.ts'), assets], process.env)).toMatchObject({ code: 0 });
+  expect(await run(app, [node, repoPath('tools/cfn-lint/main.ts'), assets], process.env)).toMatchObject({ code: 0 });
 
   // The installation has no CDK, so this also shows that the program does not need one.
   const [deployed = ''] = templates.filter((template) => template.includes('OptionsDigest'));

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { checkFunction } from '../../../lib/cli/self-test/functions.ts';
 import { readContext } from '../../../lib/context.ts';
 import { getSelfTestSource } from '../../../src/contracts/deployment/self-test.ts';
 import { openIncident } from '../../../src/core/steps/open-incident.ts';
 import { createQueueHandler } from '../../../src/runtime/aws/handlers/queue.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
-import { checkFunction } from '../../../tools/aws/self-test/functions.ts';
 import { captureLogs } from '../../support/functions/helpers.ts';
 import { createTestDeployment, readEventFixture, tenant } from '../../support/functions/test-deployment.ts';
 

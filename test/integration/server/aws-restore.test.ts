@@ -1,6 +1,8 @@
 // @module-tag slow
 // Runs the decisions of `npm run aws -- restore` on the in-memory server. The emulator test covers the AWS calls.
 import { expect, onTestFinished, test } from 'vitest';
+import { inspectBackup, type RestorePorts, restoreRecords } from '../../../lib/cli/restore/records.ts';
+import { restoreSignIn } from '../../../lib/cli/restore/sign-in.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteStore, scanItems } from '../../../src/adapters/store/sqlite/store.ts';
 import { addSeconds } from '../../../src/contracts/common/time.ts';
@@ -14,8 +16,6 @@ import { buildSystemEntry, commit } from '../../../src/core/platform/store/commi
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { requireItem } from '../../../src/core/platform/store/read.ts';
 import { schemas, updateItem } from '../../../src/core/platform/store/schemas.ts';
-import { inspectBackup, type RestorePorts, restoreRecords } from '../../../tools/aws/restore/records.ts';
-import { restoreSignIn } from '../../../tools/aws/restore/sign-in.ts';
 import { type HttpTestServer, startTestServer } from '../../support/server/http.ts';
 import { manualRunbook } from '../../support/server/runbooks.ts';
 import { emailFor, findEndedIncident, tenant } from '../../support/server/test-server.ts';

@@ -101,6 +101,11 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
     'src/core/approvals/link.ts',
     'statemachines/',
   ],
+  // The commands of `mendgate-aws` read and restore the data of a deployment.
+  'lib/cli/': [contracts, 'lib/', 'src/core/', 'src/adapters/', 'src/runtime/', 'cdk.json'],
+  'bin/': ['lib/', 'src/runtime/local/docs.ts'],
+  // No other shipped code may import tools/. The launcher does so only in a clone, to install and build it.
+  'bin/mendgate.js': ['bin/node24.js', 'tools/build-record.js', 'tools/install.js'],
   'console/': [contracts],
 };
 
@@ -137,7 +142,7 @@ function findViolations(path: string, text: string): string[] {
 }
 
 test('all imports respect the module boundaries', () => {
-  const files = listFiles('{src,lib,functions,console}/**/*.{ts,tsx}');
+  const files = listFiles('{src,lib,functions,console}/**/*.{ts,tsx}', 'bin/*');
   expect(files).toContain('src/core/platform/ports/ports.ts');
   expect(files.flatMap((path) => findViolations(path, readText(path)))).toEqual([]);
 });
@@ -163,6 +168,10 @@ test.each([
   ['src/core/steps/a.ts', "import '../../adapters/store/b.ts';"],
   ['src/adapters/store/a.ts', "import '../queue/b.ts';"],
   ['src/runtime/aws/a.ts', "import '../local/b.ts';"],
+  ['src/cli/a.ts', "import '../../tools/b.ts';"],
+  ['lib/cli/a.ts', "import '../../tools/b.ts';"],
+  ['bin/a.ts', "import '../tools/install.js';"],
+  ['bin/mendgate.js', "await import('../tools/b.js');"],
   ['console/a.tsx', "import '../src/core/policy/b.ts';"],
 ])('reports %s: %s', (path, text) => {
   expect(findViolations(path, text)).toHaveLength(1);

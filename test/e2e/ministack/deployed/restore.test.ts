@@ -16,6 +16,9 @@ import {
 import { DeleteObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { afterAll, beforeAll, expect, inject, onTestFinished, test, vi } from 'vitest';
+import { restoreStack } from '../../../../lib/cli/restore/run.ts';
+import { openAccounts } from '../../../../lib/cli/restore/sign-in.ts';
+import { openTarget, type Target } from '../../../../lib/cli/target.ts';
 import { createS3ObjectStore } from '../../../../src/adapters/store/s3/object-store.ts';
 import type { DocumentList } from '../../../../src/contracts/api/knowledge.ts';
 import { tenantLogId } from '../../../../src/contracts/incidents/audit-log.ts';
@@ -23,9 +26,6 @@ import type { SearchResult } from '../../../../src/contracts/knowledge/search.ts
 import { verifyAuditLog } from '../../../../src/core/platform/store/audit-chain.ts';
 import { incidentPartition, keys, prefixes } from '../../../../src/core/platform/store/keys.ts';
 import { queryAll } from '../../../../src/core/platform/store/read.ts';
-import { restoreStack } from '../../../../tools/aws/restore/run.ts';
-import { openAccounts } from '../../../../tools/aws/restore/sign-in.ts';
-import { openTarget, type Target } from '../../../../tools/aws/target.ts';
 import { pollUntil } from '../../../../tools/k8s/poll.ts';
 import { getConfigPath } from '../../../../tools/stack/deploy.ts';
 import { getClientEnvironment } from '../../../../tools/stack/up.ts';

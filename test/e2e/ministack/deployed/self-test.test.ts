@@ -42,7 +42,7 @@ afterAll(async () => {
 async function runCommand(...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
   const file = join(info.emulator.dir, 'self-test.ts');
   writeFileSync(file, `export default ${JSON.stringify({ ...info.context, account, region })};`);
-  const command = [join(root, 'tools/aws/main.ts'), 'self-test', file, ...args];
+  const command = [join(root, 'bin/mendgate-aws.ts'), 'self-test', file, ...args];
   const result = await promisify(execFile)(process.execPath, command, {
     env: getClientEnvironment(info.endpoint),
   }).catch((error) => error);

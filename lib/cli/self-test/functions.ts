@@ -1,7 +1,7 @@
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import * as z from 'zod';
-import type { FunctionId } from '../../../lib/lambda/function-specs.ts';
 import { CheckOutcome } from '../../../src/contracts/deployment/self-test.ts';
+import type { FunctionId } from '../../lambda/function-specs.ts';
 import { hopError, poll, type Run } from './hop.ts';
 
 /**

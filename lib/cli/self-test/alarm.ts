@@ -6,7 +6,6 @@ import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
-import type { FunctionId } from '../../../lib/lambda/function-specs.ts';
 import { getExecutionArn } from '../../../src/adapters/step-functions/workflows.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import type { TestAlarm } from '../../../src/contracts/deployment/self-test.ts';
@@ -14,6 +13,7 @@ import { describeWorkflowFailure } from '../../../src/core/incidents/workflow-st
 import { keys } from '../../../src/core/platform/store/keys.ts';
 import { loadItem } from '../../../src/core/platform/store/read.ts';
 import { deleteItem, schemas } from '../../../src/core/platform/store/schemas.ts';
+import type { FunctionId } from '../../lambda/function-specs.ts';
 import { ignoreError } from '../target.ts';
 import { hopError, poll, type Run } from './hop.ts';
 

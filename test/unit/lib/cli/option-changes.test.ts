@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listLostParts, listOptionChanges } from '../../../tools/aws/option-changes.ts';
+import { listLostParts, listOptionChanges } from '../../../../lib/cli/option-changes.ts';
 
 type Options = Record<string, unknown>;
 const service = (name: string) => `arn:aws:ecs:eu-west-1:111122223333:service/${name}`;

@@ -9,6 +9,7 @@ import {
 } from '@aws-sdk/client-cloudformation';
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
 import cdkJson from '../../cdk.json' with { type: 'json' };
+import { clientOptions } from '../../src/runtime/aws/ports/factory.ts';
 import {
   type DeployContext,
   getEmulatorHint,
@@ -17,10 +18,9 @@ import {
   readContext,
   readOptions,
   stackDescription,
-} from '../../lib/context.ts';
-import { createRecord } from '../../lib/option-record.ts';
-import { assetPaths } from '../../lib/paths.ts';
-import { clientOptions } from '../../src/runtime/aws/ports/factory.ts';
+} from '../context.ts';
+import { createRecord } from '../option-record.ts';
+import { assetPaths } from '../paths.ts';
 import { isSynthesized, type Synthesized, selectTemplate } from './assembly.ts';
 
 /** A deployment that the current credentials can manage. */

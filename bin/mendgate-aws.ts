@@ -3,15 +3,15 @@
 
 import { globSync, statSync } from 'node:fs';
 import { Command } from 'commander';
-import { listAccessStacks } from '../../lib/context.ts';
-import { locateDocs } from '../../src/runtime/local/docs.ts';
-import { isSynthesized, type Synthesized } from './assembly.ts';
-import { deployStack, destroyStack, listStackSecrets } from './lifecycle.ts';
-import { addOwner } from './owner.ts';
-import { requirePreflight } from './preflight.ts';
-import { restoreStack } from './restore/run.ts';
-import { runSelfTest } from './self-test/run.ts';
-import { openTarget, readOutput, type Target, type TargetOptions } from './target.ts';
+import { isSynthesized, type Synthesized } from '../lib/cli/assembly.ts';
+import { deployStack, destroyStack, listStackSecrets } from '../lib/cli/lifecycle.ts';
+import { addOwner } from '../lib/cli/owner.ts';
+import { requirePreflight } from '../lib/cli/preflight.ts';
+import { restoreStack } from '../lib/cli/restore/run.ts';
+import { runSelfTest } from '../lib/cli/self-test/run.ts';
+import { openTarget, readOutput, type Target, type TargetOptions } from '../lib/cli/target.ts';
+import { listAccessStacks } from '../lib/context.ts';
+import { locateDocs } from '../src/runtime/local/docs.ts';
 
 /** CloudFormation reads a larger template only from S3. */
 const maxTemplateBodyBytes = 51_200;

@@ -1,8 +1,8 @@
 // Compares the options of a deployment with those that the deployed stack has recorded. See decision 0101.
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { DeployContext, getOptionEffect } from '../../lib/context.ts';
-import type { OptionRecord } from '../../lib/option-record.ts';
+import { DeployContext, getOptionEffect } from '../context.ts';
+import type { OptionRecord } from '../option-record.ts';
 
 type Options = OptionRecord['options'];
 

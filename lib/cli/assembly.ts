@@ -2,8 +2,8 @@
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { OptionRecord, recordKey } from '../../lib/option-record.ts';
 import { tryParseJson } from '../../src/contracts/common/json.ts';
+import { OptionRecord, recordKey } from '../option-record.ts';
 
 const Template = z.object({
   Metadata: z.object({ [recordKey]: OptionRecord }),

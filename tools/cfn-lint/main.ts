@@ -1,4 +1,4 @@
-// Usage: node tools/aws/lint.ts [ASSEMBLY]
+// Usage: node tools/cfn-lint/main.ts [ASSEMBLY]
 // Runs cfn-lint on the templates of a cloud assembly, by default that of the last `cdk synth`. Installs it on first use.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

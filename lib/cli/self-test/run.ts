@@ -1,11 +1,11 @@
 import { ulid } from 'ulid';
 import * as z from 'zod';
-import type { FunctionId } from '../../../lib/lambda/function-specs.ts';
 import { formatIssues, MendgateError } from '../../../src/contracts/common/errors.ts';
 import { type ClusterIdentity, clusterIdentities } from '../../../src/contracts/deployment/clusters.ts';
 import { NamespaceName } from '../../../src/contracts/tenancy/project.ts';
 import type { DeployedCluster } from '../../../src/runtime/aws/deployed-clusters.ts';
 import { locateDocs } from '../../../src/runtime/local/docs.ts';
+import type { FunctionId } from '../../lambda/function-specs.ts';
 import { findStack, type Target } from '../target.ts';
 import { createAlarmHops, Outputs } from './alarm.ts';
 import { checkFunction } from './functions.ts';

@@ -1,5 +1,5 @@
-import { InvalidContextError, readContext } from '../../lib/context.ts';
-import { selectDeploymentFile } from '../../lib/deployment-files.ts';
+import { InvalidContextError, readContext } from '../context.ts';
+import { selectDeploymentFile } from '../deployment-files.ts';
 import { requirePreflight } from './preflight.ts';
 import { connectTarget, createAccountError, readAccount } from './target.ts';
 
