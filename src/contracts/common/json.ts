@@ -61,12 +61,36 @@ function copyWith(fields: Record<string, unknown>, changes: ReadonlyMap<string, 
   return Object.fromEntries(entries);
 }
 
+const maxDepth = 256;
+
 /** Any JSON value. */
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
-export const Json: z.ZodType<Json> = z.json() as z.ZodType<Json>;
+// `z.json()` is recursive, which makes zod track cycles in every schema that contains it.
+export const Json = z
+  .unknown()
+  .refine((value) => isJson(value), { error: `must be a JSON value with at most ${maxDepth} levels`, abort: true })
+  .overwrite(copyJson) as z.ZodType<Json>;
 nameSchema({ Json }, 'Any JSON value.');
 
-const maxDepth = 256;
+function isJson(value: unknown, depth = 0): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (!isContainer(value)) return value === null || typeof value === 'string' || typeof value === 'boolean';
+  if (depth >= maxDepth || !(Array.isArray(value) || z.util.isPlainObject(value))) return false;
+  const children = Array.isArray(value) ? Array.from(value) : listFields(value).map(([, child]) => child);
+  return children.every((child) => isJson(child, depth + 1));
+}
+
+function copyJson(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(copyJson);
+  if (!isContainer(value)) return value;
+  const copy: Record<string, unknown> = {};
+  for (const [name, child] of listFields(value)) copy[name] = copyJson(child);
+  return copy;
+}
+
+/** Leaves out `__proto__`, as zod's own records do, so that no later assignment can replace a prototype. */
+const listFields = (value: object) => Object.entries(value).filter(([name]) => name !== '__proto__');
+
 const [quote, backslash, comma, lineFeed, carriageReturn] = [0x22, 0x5c, 0x2c, 0x0a, 0x0d];
 
 /**

@@ -37,6 +37,7 @@ export interface RecordRow {
 type Select = (sql: string, ...values: SQLInputValue[]) => RecordRow[];
 /** Column order of {@link toRow}. */
 const columns = 'pk, sk, type, v, rev, list, sort_order, body';
+const selectByKey = `SELECT ${columns} FROM records WHERE pk = ? AND sk = ?`;
 
 /** Converts an item to SQL parameters. */
 const toRow = (item: Item): SQLInputValue[] => [
@@ -107,7 +108,7 @@ export function createSqliteStore(
   };
 
   const read = (key: Key, from = select): Item | undefined => {
-    const [row] = from(`SELECT ${columns} FROM records WHERE pk = ? AND sk = ?`, key.pk, key.sk);
+    const [row] = from(selectByKey, key.pk, key.sk);
     return row === undefined ? undefined : fromRow(row);
   };
 

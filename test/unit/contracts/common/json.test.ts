@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { mapChildren, omitField } from '../../../../src/contracts/common/json.ts';
+import * as z from 'zod';
+import { Json, mapChildren, omitField } from '../../../../src/contracts/common/json.ts';
 
 const upper = (value: unknown): unknown =>
   typeof value === 'string' ? value.toUpperCase() : mapChildren(value, upper);
@@ -43,4 +44,21 @@ test('reuses unchanged subtrees', () => {
 test('omits fields and preserves the order of the rest', () => {
   const omitB = (value: unknown) => mapChildren(value, (child, name) => (name === 'b' ? omitField : child));
   expect(JSON.stringify(omitB({ c: 1, b: 2, a: 3 }))).toBe('{"c":1,"a":3}');
+});
+
+test("the Json schema accepts and returns the same values as zod's own", () => {
+  const [actual, expected] = [z.object({ value: Json }), z.object({ value: z.json() })];
+  const value = fc.oneof(fc.jsonValue(), fc.anything({ withDate: true, withMap: true, withSparseArray: true }));
+  fc.assert(
+    fc.property(fc.record({ value }, { requiredKeys: [] }), (input) => {
+      expect(actual.safeParse(input).data).toEqual(expected.safeParse(input).data);
+    }),
+    { examples: [[{ value: JSON.parse('[{"__proto__":{"isAdmin":true}}]') }]] },
+  );
+});
+
+test('the Json schema refuses a value that contains itself', () => {
+  const list: unknown[] = [];
+  list.push(list, list);
+  expect(Json.safeParse(list).error?.message).toContain('at most 256 levels');
 });
