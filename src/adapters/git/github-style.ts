@@ -11,7 +11,10 @@ interface HostCommit {
 
 const ignore = (): void => undefined;
 
-function createClient(baseUrl: string, token: string): Octokit {
+/** Gives the type a name. A declaration file could not refer to the types of Octokit's plugins. */
+interface Client extends Octokit {}
+
+function createClient(baseUrl: string, token: string): Client {
   return new Octokit({
     auth: token,
     baseUrl,

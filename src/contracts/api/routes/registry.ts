@@ -1,87 +1,11 @@
 import type * as z from 'zod';
 import type { PortName } from '../../deployment/wiring.ts';
-import { analyticsRoutes } from '../analytics.ts';
-import { approvalRoutes, decisionRoutes, feedbackRoutes, proposalRoutes } from '../approvals.ts';
-import { sessionRoutes, tokenRoutes, webSocketTicketRoutes } from '../auth.ts';
-import { backlogRoutes } from '../backlog.ts';
-import { changeRoutes } from '../changes.ts';
-import { channelRoutes, slackLinkRoutes, slackRoutes } from '../channels.ts';
-import { connectionRoutes } from '../connections.ts';
-import { demoRoutes } from '../demo.ts';
-import { diagnosisRoutes } from '../diagnoses.ts';
-import { evidenceSourceRoutes, evidenceTestRoutes } from '../evidence-sources.ts';
-import { executionRoutes } from '../executions.ts';
-import { incidentRoutes } from '../incidents.ts';
-import { investigationRoutes } from '../investigations.ts';
-import { knowledgeRoutes } from '../knowledge.ts';
-import { lifecycleRoutes } from '../lifecycle.ts';
-import { linkRoutes } from '../links.ts';
-import { llmModelRoutes, llmUsageRoutes, questionRoutes } from '../llm.ts';
-import { reflexionRoutes } from '../reflexion.ts';
-import { repositoryRoutes, repositoryTestRoutes } from '../repositories.ts';
-import { reviewRoutes } from '../reviews.ts';
-import { runbookRoutes } from '../runbooks.ts';
-import { serviceFixRoutes, serviceRoutes } from '../services.ts';
-import { killSwitchRoutes, settingRoutes } from '../settings.ts';
-import { submissionRoutes } from '../submissions.ts';
-import { configRoutes, healthRoutes, openApiRoutes } from '../system.ts';
-import { clusterRoutes, projectRoutes, tenantRoutes } from '../tenancy.ts';
-import { currentUserRoutes, userRoutes } from '../users.ts';
-import { deadLetterRoutes, receiveWebhookRoutes, webhookRoutes } from '../webhooks.ts';
+import * as routeGroups from './groups.ts';
 import type { RouteDefinition } from './route.ts';
 
-const groups = [
-  receiveWebhookRoutes,
-  currentUserRoutes,
-  incidentRoutes,
-  llmUsageRoutes,
-  llmModelRoutes,
-  webSocketTicketRoutes,
-  channelRoutes,
-  slackLinkRoutes,
-  slackRoutes,
-  connectionRoutes,
-  evidenceSourceRoutes,
-  evidenceTestRoutes,
-  executionRoutes,
-  lifecycleRoutes,
-  reviewRoutes,
-  settingRoutes,
-  serviceFixRoutes,
-  submissionRoutes,
-  investigationRoutes,
-  reflexionRoutes,
-  analyticsRoutes,
-  demoRoutes,
-  questionRoutes,
-  knowledgeRoutes,
-  runbookRoutes,
-  approvalRoutes,
-  decisionRoutes,
-  linkRoutes,
-  feedbackRoutes,
-  proposalRoutes,
-  repositoryRoutes,
-  repositoryTestRoutes,
-  projectRoutes,
-  tenantRoutes,
-  clusterRoutes,
-  serviceRoutes,
-  diagnosisRoutes,
-  changeRoutes,
-  killSwitchRoutes,
-  backlogRoutes,
-  deadLetterRoutes,
-  userRoutes,
-  webhookRoutes,
-  sessionRoutes,
-  tokenRoutes,
-  configRoutes,
-  openApiRoutes,
-  healthRoutes,
-];
+const groups = Object.values(routeGroups);
 
-type RegisteredGroup = (typeof groups)[number];
+type RegisteredGroup = (typeof routeGroups)[keyof typeof routeGroups];
 type RegisteredRoute = RegisteredGroup['routes'][number];
 /** The name of a route group. */
 export type RouteGroup = RegisteredGroup['name'];
