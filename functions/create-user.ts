@@ -1,7 +1,7 @@
 import { addUserStep } from '../src/core/steps/add-user.ts';
 import { createOperatorHandler } from '../src/runtime/aws/handlers/steps.ts';
-import { store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { initializingStore } from '../src/runtime/aws/ports/dynamodb.ts';
 import { clock, site } from '../src/runtime/aws/ports/system.ts';
 
 /** Creates a user when invoked by an operator. */
-export const handler = createOperatorHandler(addUserStep, { clock, store, site });
+export const handler = createOperatorHandler(addUserStep, { clock, store: initializingStore, site });

@@ -1,6 +1,6 @@
 import { sweep } from '../src/core/steps/sweep.ts';
 import { createScheduleHandler } from '../src/runtime/aws/handlers/steps.ts';
-import { audit, settings, store } from '../src/runtime/aws/ports/dynamodb.ts';
+import { audit, initializingStore, settings } from '../src/runtime/aws/ports/dynamodb.ts';
 import { checkJobs } from '../src/runtime/aws/ports/invoke.ts';
 import { channelJobs, knowledgeJobs, llmJobs, probeJobs } from '../src/runtime/aws/ports/messaging.ts';
 import { email } from '../src/runtime/aws/ports/notifications.ts';
@@ -16,7 +16,7 @@ export const handler = createScheduleHandler(sweep, {
   checkJobs,
   ids,
   objects,
-  store,
+  store: initializingStore,
   workflows,
   encryptor,
   settings,

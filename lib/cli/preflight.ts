@@ -16,11 +16,13 @@ import { GetAccountSettingsCommand, GetFunctionConcurrencyCommand, LambdaClient 
 import { DescribeSecretCommand, GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager';
 import { GetAccountCommand, GetEmailIdentityCommand, SESv2Client } from '@aws-sdk/client-sesv2';
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import * as z from 'zod';
 import { modelSecretNames } from '../../src/adapters/aws/permissions.ts';
 import { explainBedrockRefusal } from '../../src/adapters/llm/errors.ts';
 import { fromAttributes } from '../../src/adapters/store/dynamodb/item.ts';
+import { assertTableFormat } from '../../src/adapters/store/dynamodb/table-format.ts';
 import { clusterIdentities, type EksCluster, getIdentityName } from '../../src/contracts/deployment/clusters.ts';
 import { sweepLimits } from '../../src/core/incidents/rediagnosis/schedule.ts';
 import type { Item } from '../../src/core/platform/ports/storage.ts';
@@ -32,7 +34,15 @@ import { getModelIds } from '../model-ids.ts';
 import { digestRecord, pendingId, recordOutput } from '../option-record.ts';
 import { parseTemplate, type Synthesized } from './assembly.ts';
 import { getConfirmationCode, listLostParts, listOptionChanges } from './option-changes.ts';
-import { findDeployableStack, findStack, ignoreError, isDeployed, listResources, type Target } from './target.ts';
+import {
+  findDeployableStack,
+  findStack,
+  ignoreError,
+  isDeployed,
+  listResources,
+  rethrowWithHint,
+  type Target,
+} from './target.ts';
 
 /** The outcome of one check. Only `failed` stops a deployment. */
 export interface CheckResult {
@@ -187,7 +197,7 @@ async function compareOptions(target: Target & Synthesized): Promise<{ changes: 
 /** A page has up to 1 MB. Partitions come in the order of their hashes, so the first pages are a sample of a large table. */
 const maxScannedPages = 50;
 
-/** Functions cannot refuse to start as a server does, so the deployment is refused instead. */
+/** Functions fail on data that they cannot read, so the deployment is refused while the running version still works. */
 async function checkStoredData(target: Target): Promise<string | undefined> {
   // The check of the stack reports this error.
   const stack = await findStack(target).catch(() => undefined);
@@ -196,6 +206,10 @@ async function checkStoredData(target: Target): Promise<string | undefined> {
       ResourceType === 'AWS::DynamoDB::Table' && LogicalResourceId?.includes('IncidentsTable'),
   )?.PhysicalResourceId;
   if (TableName === undefined) return undefined;
+  await assertTableFormat({
+    client: DynamoDBDocumentClient.from(new DynamoDBClient(target.aws)),
+    table: TableName,
+  }).catch(rethrowWithHint);
   const items: Item[] = [];
   let pages = 0;
   for await (const { Items = [] } of paginateScan({ client: new DynamoDBClient(target.aws) }, { TableName })) {

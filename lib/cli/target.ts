@@ -9,6 +9,7 @@ import {
 } from '@aws-sdk/client-cloudformation';
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
 import cdkJson from '../../cdk.json' with { type: 'json' };
+import { MendgateError } from '../../src/contracts/common/errors.ts';
 import { clientOptions } from '../../src/runtime/aws/ports/factory.ts';
 import {
   type DeployContext,
@@ -212,3 +213,8 @@ export const ignoreError =
   (error: Error): undefined => {
     if (error.name !== name) throw error;
   };
+
+/** Throws an error again with its hint in the message, because the commands print only the message. */
+export function rethrowWithHint(cause: unknown): never {
+  throw cause instanceof MendgateError ? new Error(`${cause.message}. ${cause.hint}`, { cause }) : cause;
+}

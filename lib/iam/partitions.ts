@@ -1,4 +1,5 @@
 import { tenantLogId } from '../../src/contracts/incidents/audit-log.ts';
+import { dataFormatKey } from '../../src/contracts/store/data-format.ts';
 import type { Key } from '../../src/core/platform/ports/storage.ts';
 import { keys } from '../../src/core/platform/store/keys.ts';
 
@@ -16,6 +17,8 @@ const partitions = {
   runbooks: keys.runbook,
   silences: keys.silence,
   suppressedAlerts: keys.suppressedAlert,
+  /** Every function reads it. One that may write it may also scan the table, to check that the table is empty. */
+  dataFormat: () => dataFormatKey,
   tenants: keys.tenants,
   projects: keys.projects,
   reports: keys.report,

@@ -121,7 +121,11 @@ function restrict(id: FunctionId, permission: FunctionPermission): FunctionPermi
     case 'IncidentsTable': {
       // The index exposes items of every partition.
       if (permission.scope !== undefined) return reads === undefined ? [permission] : [];
-      const read = { ...permission, actions: tableReadActions, ...(reads && { partitions: reads }) };
+      const read = {
+        ...permission,
+        actions: tableReadActions,
+        ...(reads && { partitions: [...reads, 'dataFormat' as const] }),
+      };
       if (writes.length === 0) return [read];
       // A transaction may check items that it cannot write, such as the kill switch.
       const nonWriting = [...tableReadActions, conditionCheckAction];
@@ -129,6 +133,7 @@ function restrict(id: FunctionId, permission: FunctionPermission): FunctionPermi
         { ...read, actions: nonWriting },
         { ...permission, actions: actions.filter((action) => !nonWriting.includes(action)), partitions: writes },
         ...(deletes ? [{ ...permission, actions: ['dynamodb:DeleteItem'], partitions: deletes }] : []),
+        ...(writes.includes('dataFormat') ? [{ ...permission, actions: ['dynamodb:Scan'] }] : []),
       ];
     }
     default:

@@ -9,7 +9,7 @@ export interface FunctionSpec {
   readonly steps?: readonly StepId[];
   /** Must be below the timeout of every state that invokes the function, so that a retry never overlaps an attempt. */
   readonly timeoutSeconds: number;
-  /** Table partitions it may read. Default: all, and the index. */
+  /** Table partitions it may read besides `dataFormat`. Default: all, and the index. */
   readonly reads?: readonly Partition[];
   /** Table partitions it may write. Empty means read-only. */
   readonly writes: readonly Partition[];
@@ -291,6 +291,7 @@ const specs = {
       'knowledgeJobs',
       'llmResults',
       'llmTurns',
+      'dataFormat',
     ],
     deletes: ['sharedReads', 'reports', 'deadLetters', 'locks', 'learning', 'channelThreads', 'scanUsage', 'llmBudget'],
     unusedActions: uploadConsumerActions,
@@ -307,7 +308,7 @@ const specs = {
   'create-user': {
     steps: ['add-user'],
     timeoutSeconds: apiTimeoutSeconds,
-    writes: userPartitions,
+    writes: [...userPartitions, 'dataFormat'],
   },
 } satisfies Record<string, FunctionSpec>;
 

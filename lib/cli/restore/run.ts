@@ -17,9 +17,16 @@ import { createStepFunctionsWorkflows, getExecutionArn } from '../../../src/adap
 import { createDynamoAuditTrail, getAuditKey } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { fromAttributes } from '../../../src/adapters/store/dynamodb/item.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
+import {
+  assertTableFormat,
+  checkMarker,
+  type TableAccess,
+  writeMarker,
+} from '../../../src/adapters/store/dynamodb/table-format.ts';
 import { formatIssues } from '../../../src/contracts/common/errors.ts';
 import { tryParseJson } from '../../../src/contracts/common/json.ts';
 import type { Instant } from '../../../src/contracts/common/time.ts';
+import { tenantLogId } from '../../../src/contracts/incidents/audit-log.ts';
 import type { KnowledgeMessage } from '../../../src/contracts/knowledge/ingestion.ts';
 import type { Key } from '../../../src/core/platform/ports/storage.ts';
 import { assertCompatible, findProblem } from '../../../src/core/platform/store/compatibility.ts';
@@ -27,7 +34,7 @@ import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { createSettingsReader } from '../../../src/core/platform/store/settings.ts';
 import { assetPaths } from '../../paths.ts';
 import { listStackSecrets } from '../lifecycle.ts';
-import { readOutput, type Target } from '../target.ts';
+import { readOutput, rethrowWithHint, type Target } from '../target.ts';
 import { deleteBackupCopies, openBackup } from './backup.ts';
 import type { ArchivedEntry } from './merge.ts';
 import { inspectBackup, type RestorePlan, type RestorePorts, restoreRecords } from './records.ts';
@@ -64,8 +71,12 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
   const backup = await openBackup(target, liveTable, options);
   const ports = await connect(target, liveTable, backup.table);
   const contents: Contents = { partitions: new Set(), users: new Map() };
+  const client = DynamoDBDocumentClient.from(new DynamoDBClient(target.aws));
+  const live = { client, table: liveTable };
   let plan: RestorePlan;
   try {
+    await assertTableFormat({ client, table: backup.table }, 'The backup').catch(rethrowWithHint);
+    await assertLiveFormat(ports, live, tenant).catch(rethrowWithHint);
     await scanTable(target, backup.table, contents, log);
     plan = await inspectBackup(ports, tenant, backup.at);
   } catch (cause) {
@@ -81,6 +92,7 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
   }
 
   log('Restoring, with the kill switch on. If this is interrupted, run the same command again.');
+  await writeMarker(live);
   await scanTable(target, liveTable, contents);
   const { changedRecords, interrupted, unerased, brokenLogs } = await restoreRecords(ports, plan, contents.partitions);
   await undeleteSecrets(target, backup.at, log);
@@ -99,6 +111,16 @@ export async function restoreStack(target: Target, input: unknown, log: Log): Pr
   for (const { tenant, id, email } of invited) log(`Invited ${id} (tenant ${tenant}) again, as ${email}.`);
   for (const { tenant, id } of lockedOut) log(`User ${id} (tenant ${tenant}) has no account and cannot sign in.`);
   log('Review the changes above, then run `mendgate kill-switch off` in each tenant.');
+}
+
+/**
+ * A table can lose its marker along with other items. If the stack has an audit log, `inspectBackup` accepts only a
+ * backup of the same stack, so the backup's marker also applies to the items that remain.
+ */
+async function assertLiveFormat(ports: RestorePorts, live: TableAccess, tenant: string): Promise<void> {
+  if (await checkMarker(live)) return;
+  const archive = await ports.readArchive({ tenant, incident: tenantLogId });
+  if (archive.size === 0) await assertTableFormat(live);
 }
 
 /** Only keys are kept in memory, because a table can have gigabytes. */

@@ -1,7 +1,8 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { MendgateError } from '../../contracts/common/errors.ts';
-import { parseTrustedJson } from '../../contracts/common/json.ts';
+import { tryParseJson } from '../../contracts/common/json.ts';
+import { assertDataFormat, dataFormat } from '../../contracts/store/data-format.ts';
 import { tempSuffix, writePrivateFile } from './private-file.ts';
 
 /** Returns the paths of the files in a data directory. */
@@ -16,6 +17,7 @@ export const getDataLayout = (path: string) => ({
   knowledge: join(path, 'knowledge.db'),
   clusters: join(path, 'clusters', 'clusters.yaml'),
   secrets: join(path, 'secrets'),
+  reports: join(path, 'reports'),
   reserve: join(path, 'reserve'),
   spare: join(path, 'spare'),
   diskProbe: join(path, 'disk-probe'),
@@ -24,16 +26,14 @@ export const getDataLayout = (path: string) => ({
 /** The paths of the files in a data directory. */
 export type DataLayout = ReturnType<typeof getDataLayout>;
 
-/** The format version in the marker file. */
-const dataFormat = 'mendgate.data/1';
-
 /**
  * Writes the marker file to a new or empty directory, or validates an existing marker. Any other directory is rejected,
  * to avoid overwriting unrelated files or changing their permissions.
  */
 export function initializeDataDirectory(path: string, layout: DataLayout): void {
   makeDirectory(path);
-  if (!validateDataDirectory(path)) writePrivateFile(layout.marker, `${JSON.stringify({ format: dataFormat })}\n`);
+  const format = `mendgate.data/${dataFormat}`;
+  if (!validateDataDirectory(path)) writePrivateFile(layout.marker, `${JSON.stringify({ format })}\n`);
   // The directory contains keys and tokens. Copying it may have loosened its permissions.
   if ((statSync(path).mode & 0o077) !== 0) chmodSync(path, 0o700);
 }
@@ -52,14 +52,29 @@ export function validateDataDirectory(path: string): boolean {
         'Use a new or empty directory.',
       );
     }
-  } else if (existingFormat !== dataFormat) {
-    throw new MendgateError(
-      'Unavailable',
-      `${path} has format ${existingFormat}, but this version of Mendgate supports ${dataFormat}`,
-      'Use the version of Mendgate that created it, or another directory.',
+  } else {
+    assertDataFormat(
+      existingFormat,
+      `the data directory ${path}`,
+      'start with no data: move the directory away, or choose another with --data',
     );
   }
   return existingFormat !== undefined;
+}
+
+/**
+ * Returns the layout of a data directory for a command that does not lock it. The directory does not have to exist.
+ *
+ * @throws MendgateError if the directory has data without the current marker.
+ */
+export function getCheckedLayout(path: string): DataLayout {
+  const layout = getDataLayout(path);
+  try {
+    if (existsSync(layout.marker) || existsSync(layout.database)) validateDataDirectory(path);
+  } catch (error) {
+    throw mapDirectoryError(error, path);
+  }
+  return layout;
 }
 
 /** @throws MendgateError `Unavailable` if a restore stopped while it was swapping files. */
@@ -93,7 +108,7 @@ const isIgnorableEntry = (name: string, layout: DataLayout): boolean =>
   name === '.DS_Store' ||
   (name.startsWith(basename(layout.marker)) && name.endsWith(tempSuffix));
 
-function readMarker(layout: DataLayout): string | undefined {
+function readMarker(layout: DataLayout): number | undefined {
   let text: string;
   try {
     text = readFileSync(layout.marker, 'utf8');
@@ -101,11 +116,15 @@ function readMarker(layout: DataLayout): string | undefined {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
-  try {
-    return String((parseTrustedJson(text) as { format?: unknown }).format);
-  } catch {
-    return 'unreadable';
-  }
+  const marker = tryParseJson(text) as { format?: unknown } | null | undefined;
+  const format = /^mendgate\.data\/(\d+)$/.exec(String(marker?.format))?.[1];
+  if (format === undefined)
+    throw new MendgateError(
+      'Unavailable',
+      `${layout.marker} is damaged, so the format of the data is unknown`,
+      'Restore a backup into a new directory.',
+    );
+  return Number(format);
 }
 
 /** Creates the error for a path that is not a directory. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { getCheckedLayout } from '../../adapters/filesystem/layout.ts';
 import { openDatabaseReadOnly } from '../../adapters/store/sqlite/database.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
@@ -19,8 +19,6 @@ export const verifyEntries = verifyChain;
 export const verifyStoredLog = verifyAuditLog;
 /** Verifies audit logs against external anchors. */
 export const verifyAgainstAnchors = verifyAnchors;
-/** Name of the SQLite file in the data directory. */
-const databaseFile = 'mendgate.db';
 
 interface Row {
   pk: string;
@@ -35,7 +33,7 @@ interface Row {
  * @throws MendgateError `InvalidInput` if the directory has no database.
  */
 export function readAuditLogs(dataDir: string): Map<string, StoredAuditLog> {
-  const path = join(dataDir, databaseFile);
+  const path = getCheckedLayout(dataDir).database;
   if (!existsSync(path))
     throw new MendgateError(
       'InvalidInput',

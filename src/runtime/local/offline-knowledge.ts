@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { openDataDirectory } from '../../adapters/filesystem/data-directory.ts';
 import { readDefaultConfig } from '../../adapters/filesystem/default-config.ts';
-import { getDataLayout } from '../../adapters/filesystem/layout.ts';
+import { getCheckedLayout } from '../../adapters/filesystem/layout.ts';
 import { createFileUploadStore } from '../../adapters/filesystem/upload-store.ts';
 import { disabledEmbedder } from '../../adapters/shared/embeddings.ts';
 import { systemClock as clock } from '../../adapters/shared/system-clock.ts';
@@ -67,7 +67,7 @@ export async function withOfflineKnowledge<T>(
   };
   const locate = (path: string) => (access === 'write' || existsSync(path) ? path : ':memory:');
   try {
-    const layout = getDataLayout(data);
+    const layout = getCheckedLayout(data);
     const database = own(openDatabase(locate(layout.database)));
     const store = createSqliteStore(database, { stream: [] });
     const defaults = join(findPackageRoot(), 'layers', 'default-config');

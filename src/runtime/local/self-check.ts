@@ -7,7 +7,7 @@ import { loadEncryptionKey } from '../../adapters/filesystem/data-directory.ts';
 import { findDiskProblem, getFreeBytes } from '../../adapters/filesystem/disk-check.ts';
 import {
   assertRestoreFinished,
-  getDataLayout,
+  getCheckedLayout,
   mapDirectoryError,
   validateDataDirectory,
 } from '../../adapters/filesystem/layout.ts';
@@ -54,7 +54,7 @@ export function checkDataDirectory(data: string): string {
 
 /** Checks the permissions, integrity and version of the database, and that its key is present. */
 export function checkDatabase(data: string): string {
-  const layout = getDataLayout(data);
+  const layout = getCheckedLayout(data);
   if (!existsSync(layout.database)) return 'it will be created at the first start';
   try {
     accessSync(layout.database, constants.R_OK | constants.W_OK);
@@ -72,7 +72,7 @@ export function checkDatabase(data: string): string {
  * @throws MendgateError `Unavailable` if a server would refuse to start on them.
  */
 export function findStoredProblems(data: string): MendgateError[] {
-  const path = getDataLayout(data).database;
+  const path = getCheckedLayout(data).database;
   if (!existsSync(path)) return [];
   const database = openDatabaseReadOnly(path);
   try {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { getDataLayout } from '../../adapters/filesystem/layout.ts';
+import { getCheckedLayout } from '../../adapters/filesystem/layout.ts';
 import { openDatabaseReadOnly } from '../../adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../adapters/store/sqlite/store.ts';
 import type { Instant } from '../../contracts/common/time.ts';
@@ -27,7 +27,7 @@ export interface StoredHistory extends Disposable {
  * @throws MendgateError `Unavailable` if the database cannot be read.
  */
 export function openStoredHistory(data: string): StoredHistory | undefined {
-  const path = getDataLayout(data).database;
+  const path = getCheckedLayout(data).database;
   if (!existsSync(path)) return undefined;
   const database = openDatabaseReadOnly(path);
   const store = createSqliteStore(database);

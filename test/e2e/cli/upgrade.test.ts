@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -60,14 +61,37 @@ describe.each(releases)('the data directory of %s', (release) => {
   });
 });
 
-test.each([
-  ['a newer release', "UPDATE records SET v = 999 WHERE type = 'USER'", 'was written by a newer Mendgate'],
-  ['a release that cannot be migrated', "UPDATE records SET v = 1, body = '{}' WHERE type = 'PROPOSAL'", 'too old'],
-])('a server refuses the data of %s, and leaves it unchanged', async (_, sql, message) => {
+test('commands refuse the data directory of a development version, and change no file in it', async () => {
   const data = await resume(currentRelease);
-  edit(data, sql);
+  const backup = join(data, '../backup.tar.gz');
+  expect(await runCli(['--data', data, 'server', 'backup', backup])).toMatchObject({ code: 0 });
+  writeFileSync(join(data, 'mendgate.json'), '{"format":"mendgate.data/1"}');
+  const hashFiles = () =>
+    readdirSync(data, { recursive: true, withFileTypes: true }).map((entry) => [
+      entry.name,
+      entry.isFile() && hash('sha256', readFileSync(join(entry.parentPath, entry.name))),
+    ]);
+  const before = hashFiles();
+  for (const command of [
+    ['start', '--demo', '--port', '0'],
+    ['doctor', '--port', '0'],
+    ['audit', 'verify'],
+    ['knowledge', 'search', 'memory'],
+    ['server', 'backup', `${backup}.2`],
+    ['server', 'restore', backup, '--replace'],
+  ]) {
+    const { code, stdout, stderr } = await runCli(['--data', data, ...command]);
+    expect(stdout + stderr, command.join(' ')).toContain('was written by an earlier development version');
+    expect(code).not.toBe(0);
+    expect(hashFiles()).toEqual(before);
+  }
+});
+
+test('a server refuses the data of a newer release, and leaves it unchanged', async () => {
+  const data = await resume(currentRelease);
+  edit(data, "UPDATE records SET v = 999 WHERE type = 'USER'");
   const before = readFileSync(join(data, 'mendgate.db'));
-  await expect(start(data)).rejects.toThrow(message);
+  await expect(start(data)).rejects.toThrow('was written by a newer Mendgate');
   expect(readFileSync(join(data, 'mendgate.db')).equals(before)).toBe(true);
 });
 

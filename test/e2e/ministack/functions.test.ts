@@ -8,8 +8,8 @@ import { CreateQueueCommand, SQSClient } from '@aws-sdk/client-sqs';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { getExecutionArn } from '../../../src/adapters/step-functions/workflows.ts';
-import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
 import { incidentsTable } from '../../../src/adapters/store/dynamodb/table.ts';
+import { createCheckedStore, initializeTable } from '../../../src/adapters/store/dynamodb/table-format.ts';
 import type { Webhook } from '../../../src/contracts/alerts/webhook.ts';
 import { Environment } from '../../../src/contracts/deployment/environment.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
@@ -76,7 +76,7 @@ beforeAll(async () => {
     DEFAULT_CONFIG: join(root, 'layers', 'default-config'),
   });
   for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
-  store = createDynamoStore({ client: DynamoDBDocumentClient.from(dynamo), table });
+  store = createCheckedStore({ client: DynamoDBDocumentClient.from(dynamo), table }, initializeTable);
   const webhook: Webhook = {
     id: 'prometheus',
     tenant,

@@ -10,6 +10,7 @@ import { runPreflight } from '../../../lib/cli/preflight.ts';
 import { prepareApp } from '../../../lib/cli/prepare-app.ts';
 import { DeployContext, localStackAccount, stackDescription } from '../../../lib/context.ts';
 import { createRecord, digestRecord } from '../../../lib/option-record.ts';
+import { dataFormat } from '../../../src/contracts/store/data-format.ts';
 import { schemas } from '../../../src/core/platform/store/schemas.ts';
 import { clientOptions } from '../../../src/runtime/aws/ports/factory.ts';
 import { createTempDir } from '../../support/process/run-cli.ts';
@@ -124,6 +125,7 @@ const tableWith = (v: number) => ({
   ListStackResources: resources(
     '<member><ResourceType>AWS::DynamoDB::Table</ResourceType><LogicalResourceId>IncidentsTable1A</LogicalResourceId><PhysicalResourceId>incidents</PhysicalResourceId></member>',
   ),
+  'DynamoDB_20120810.GetItem': { Item: { body: { S: JSON.stringify({ format: dataFormat }) } } },
   'DynamoDB_20120810.Scan': {
     Items: [{ pk: { S: 'a' }, sk: { S: 'b' }, type: { S: 'PROPOSAL' }, v: { N: String(v) }, body: { S: '{}' } }],
   },
@@ -188,7 +190,12 @@ test.each<[string, Responses, object, RegExp]>([
   ],
   ['a skipped comparison', deployedWith('operator'), { skipChecks: 'removals' }, /^skipped: $/],
   ['a table of a newer release', tableWith(999), {}, /^failed: The table incidents was written by a newer/],
-  ['a table that cannot be migrated', tableWith(1), {}, /^failed: .*too old to upgrade from/],
+  [
+    'a table of a development version',
+    { ...tableWith(8), 'DynamoDB_20120810.GetItem': {} },
+    {},
+    /^failed: The table incidents was written by an earlier development version.*stack of another name/,
+  ],
   ['a damaged item', tableWith(schemas.proposal.v), {}, /^warning: 1 found: the stored record a b/],
   ['a failed rollback', { DescribeStacks: stack('ROLLBACK_FAILED') }, {}, /^failed: .*destroy/],
   ['a Legacy model', refuse('This Model is marked by provider as Legacy'), {}, /^failed: .*sonnet.*cannot be enabled/],

@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { dataFormat, dataFormatKey } from '../../../src/contracts/store/data-format.ts';
 import { closeIncident } from '../../../src/core/steps/close-incident.ts';
 import { createStepHandler } from '../../../src/runtime/aws/handlers/steps.ts';
 import { store } from '../../../src/runtime/aws/ports/dynamodb.ts';
@@ -13,8 +15,10 @@ import { captureLogs } from '../../support/functions/helpers.ts';
 /** Starts a DynamoDB endpoint that throttles twice and then has no items. */
 async function startThrottledTable(): Promise<void> {
   let throttles = 2;
-  const server = createServer((_request, response) => {
-    if (throttles-- > 0) response.writeHead(400).end('{"__type":"ThrottlingException","message":"slow down"}');
+  const server = createServer(async (request, response) => {
+    const marker = { Item: { body: { S: JSON.stringify({ format: dataFormat }) } } };
+    if ((await text(request)).includes(dataFormatKey.pk)) response.end(JSON.stringify(marker));
+    else if (throttles-- > 0) response.writeHead(400).end('{"__type":"ThrottlingException","message":"slow down"}');
     else response.end('{}');
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');

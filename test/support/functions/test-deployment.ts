@@ -9,6 +9,7 @@ import { openPrograms } from '../../../src/adapters/renderer/programs.ts';
 import { createRenderer } from '../../../src/adapters/renderer/renderer.ts';
 import { createDynamoAuditTrail } from '../../../src/adapters/store/dynamodb/audit-table.ts';
 import { createDynamoStore } from '../../../src/adapters/store/dynamodb/store.ts';
+import { initializeTable } from '../../../src/adapters/store/dynamodb/table-format.ts';
 import { openDatabase } from '../../../src/adapters/store/sqlite/database.ts';
 import { createSqliteObjectStore } from '../../../src/adapters/store/sqlite/object-store.ts';
 import type { Webhook } from '../../../src/contracts/alerts/webhook.ts';
@@ -35,6 +36,7 @@ export const readEventFixture = (path: string): Buffer => readFileSync(join(root
 /** Creates ports for handler tests: a local DynamoDB, and recording fakes for the other services. */
 export async function createTestDeployment() {
   const dynamo = await startDynoxide();
+  await initializeTable(dynamo);
   const db = openDatabase(':memory:');
   const store = createDynamoStore(dynamo);
   const sent: string[] = [];

@@ -1,6 +1,7 @@
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import * as z from 'zod';
 import { mapAwsError } from '../../../adapters/aws/errors.ts';
+import { UnmarkedTableError } from '../../../adapters/store/dynamodb/table-format.ts';
 import { listTenants } from '../../../core/platform/access/tenancy/tenants.ts';
 import { listRecordedTargets, type recordChanges } from '../../../core/steps/record-changes.ts';
 import { type LambdaHandler, parseEvent, withMiddleware } from '../middleware.ts';
@@ -32,7 +33,12 @@ export function createRecorderHandler(
     const { ports, environment } = getRuntime();
     const request = parseEvent(RecorderEvent, event, 'recorder event');
     if (request.only !== undefined) return step.invoke(ports, request);
-    const runs = (await listTenants(ports.store, environment('MENDGATE_TENANT'))).map(async (tenant) =>
+    const tenants = await listTenants(ports.store, environment('MENDGATE_TENANT')).catch((error: unknown) => {
+      // In a new stack, this can run before the sweeper has marked the table. The sweeper reports a table that it refuses.
+      if (error instanceof UnmarkedTableError) return [];
+      throw error;
+    });
+    const runs = tenants.map(async (tenant) =>
       waitForAll((await listRecordedTargets(ports, tenant)).map((only) => start({ tenant, only }))),
     );
     return { started: (await waitForAll(runs)).flat().length };

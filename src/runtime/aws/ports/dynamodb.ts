@@ -3,7 +3,12 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { readLayerConfig } from '../../../adapters/filesystem/default-config.ts';
 import { reportFailedAttempts } from '../../../adapters/store/dynamodb/attempts.ts';
 import { createDynamoAuditTrail } from '../../../adapters/store/dynamodb/audit-table.ts';
-import { createDynamoStore } from '../../../adapters/store/dynamodb/store.ts';
+import {
+  createCheckedStore,
+  initializeTable,
+  requireMarker,
+  type TableAccess,
+} from '../../../adapters/store/dynamodb/table-format.ts';
 import type { Settings } from '../../../core/platform/ports/configuration.ts';
 import type { AuditTrail, Store } from '../../../core/platform/ports/storage.ts';
 import { createSettingsReader } from '../../../core/platform/store/settings.ts';
@@ -17,13 +22,22 @@ export const audit = memoizePort((environment): AuditTrail => {
   return createDynamoAuditTrail({ client, table: environment('AUDIT_TABLE') });
 });
 
-/** The store, backed by the incidents table. */
-export const store = memoizePort((environment): Store => {
+const incidentsTable = memoizePort((environment): TableAccess => {
   const table = environment('INCIDENTS_TABLE');
   const client = new DynamoDBClient(clientOptions);
   reportFailedAttempts(client, table, (error, attempt) => recordStoreFailure(telemetry, error, attempt));
-  return createDynamoStore({ client: DynamoDBDocumentClient.from(client), table });
+  return { client: DynamoDBDocumentClient.from(client), table };
 });
+
+/** The store, backed by the incidents table. It refuses a table that is not marked with the current data format. */
+export const store = memoizePort(
+  (environment): Store => createCheckedStore(incidentsTable(environment), requireMarker),
+);
+
+/** Like {@link store}, but it marks an empty table. The function must be allowed to write the `dataFormat` partition. */
+export const initializingStore = memoizePort(
+  (environment): Store => createCheckedStore(incidentsTable(environment), initializeTable),
+);
 
 /** Stored tenant settings, with defaults from the Lambda layer. */
 export const settings = memoizePort(

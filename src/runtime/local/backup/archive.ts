@@ -12,6 +12,7 @@ import { getFreeBytes } from '../../../adapters/filesystem/disk-check.ts';
 import { makeDirectory } from '../../../adapters/filesystem/layout.ts';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import { Instant } from '../../../contracts/common/time.ts';
+import { assertDataFormat, dataFormat } from '../../../contracts/store/data-format.ts';
 
 /** The main database is first, so that the copy of the index has everything that it refers to. */
 export const databaseNames = ['mendgate.db', 'knowledge.db', 'demo.db'];
@@ -21,7 +22,7 @@ export const fileNames = ['encryption.key', 'demo-alerts.json', ...folderNames];
 
 const manifestName = 'manifest.json';
 const maxManifestBytes = 32 * 1024 * 1024;
-const format = 'mendgate.backup/1';
+const format = `mendgate.backup/${dataFormat}`;
 
 function isBackupPath(path: string): boolean {
   const [root = '', ...rest] = path.split(/[/\\]/);
@@ -30,6 +31,10 @@ function isBackupPath(path: string): boolean {
 }
 
 const Version = z.string().regex(/^\d+\.\d+\.\d+[\w.+-]{0,50}$/);
+const FormatNumber = z
+  .string()
+  .regex(/^mendgate\.backup\/\d+$/)
+  .transform((text) => Number(text.split('/')[1]));
 const Manifest = z.strictObject({
   format: z.literal(format),
   version: Version,
@@ -76,8 +81,8 @@ export async function writeArchive(
  * Extracts and verifies a backup.
  *
  * @param version - The running version of Mendgate.
- * @throws MendgateError `InvalidInput` if the backup is damaged or newer, or `Unavailable` if it does not fit on the
- * disk. File system errors are thrown unchanged.
+ * @throws MendgateError `InvalidInput` if the backup is damaged or newer, or `Unavailable` if it has another data
+ * format or does not fit on the disk. File system errors are thrown unchanged.
  */
 export async function extractArchive(input: Readable, directory: string, version: string): Promise<Manifest> {
   const tar = extract();
@@ -137,8 +142,8 @@ function assertFits({ files }: Manifest, directory: string): void {
 }
 
 function parseManifest(input: unknown, current: string): Manifest {
-  // The version comes first, because a newer manifest can have other fields.
-  const { version } = z.object({ version: Version }).parse(input);
+  // These come first, because the manifest of another version can have other fields.
+  const { version, format: found } = z.object({ version: Version, format: FormatNumber }).parse(input);
   const toRelease = (text: string) => text.replace(/[-+].*/, '');
   if (toRelease(version).localeCompare(toRelease(current), 'en', { numeric: true }) > 0)
     throw new MendgateError(
@@ -146,5 +151,6 @@ function parseManifest(input: unknown, current: string): Manifest {
       `the backup is from a newer version of Mendgate (${version}; this is ${current})`,
       `Nothing was overwritten. Restore it with version ${version} or later.`,
     );
+  assertDataFormat(found, 'the backup', 'restore another backup');
   return Manifest.parse(input);
 }

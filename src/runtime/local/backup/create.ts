@@ -1,7 +1,7 @@
 import { cpSync, createWriteStream, existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { loadEncryptionKey } from '../../../adapters/filesystem/data-directory.ts';
-import { getDataLayout, mapDirectoryError } from '../../../adapters/filesystem/layout.ts';
+import { getCheckedLayout, getDataLayout, mapDirectoryError } from '../../../adapters/filesystem/layout.ts';
 import { syncDirectory, tempSuffix } from '../../../adapters/filesystem/private-file.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { openDatabase } from '../../../adapters/store/sqlite/database.ts';
@@ -25,7 +25,7 @@ export interface BackupOptions {
  * @throws MendgateError `Conflict` if the file exists, or `Unavailable` if the data is corrupt or the disk is full.
  */
 export async function createBackup({ data, file, version }: BackupOptions): Promise<Manifest> {
-  if (!existsSync(getDataLayout(data).database))
+  if (!existsSync(getCheckedLayout(data).database))
     throw new MendgateError('InvalidInput', `no Mendgate data found in ${data}`, 'Specify the directory with --data.');
   if (existsSync(file)) throw new MendgateError('Conflict', `${file} already exists`, 'Choose a new file name.');
   return withStaging(file === '-' ? data : dirname(file), async (directory) => {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
-import { getDataLayout } from '../../../adapters/filesystem/layout.ts';
+import { getCheckedLayout } from '../../../adapters/filesystem/layout.ts';
 import { systemClock } from '../../../adapters/shared/system-clock.ts';
 import { openDatabase, openDatabaseReadOnly } from '../../../adapters/store/sqlite/database.ts';
 import { createSqliteStore } from '../../../adapters/store/sqlite/store.ts';
@@ -42,7 +42,7 @@ export function parseManifestFile(file: string, text: string): ManifestSource {
 
 /** Opens the data directory's settings for reading, whether or not it exists or a server is using it. */
 export function openSettings({ data, defaultConfig }: SettingsLocation) {
-  const path = getDataLayout(data).database;
+  const path = getCheckedLayout(data).database;
   const config = loadConfig(defaultConfig);
   const database = existsSync(path) ? openDatabaseReadOnly(path) : openDatabase(':memory:');
   return { config, settings: createSettingsReader(createSqliteStore(database), config), close: () => database.close() };

@@ -4,6 +4,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import {
+  getCheckedLayout,
   getDataLayout,
   initializeDataDirectory,
   makeDirectory,
@@ -34,7 +35,7 @@ export interface SavedReport {
 
 const maxReports = 200;
 
-const getRoot = (data: string): string => join(data, 'reports');
+const getRoot = (data: string): string => getCheckedLayout(data).reports;
 const writeJson = (path: string, value: unknown): void => writePrivateFile(path, `${JSON.stringify(value, null, 2)}\n`);
 
 function readJson<T>(path: string, schema: z.ZodType<T>): T | undefined {

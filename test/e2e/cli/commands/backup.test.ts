@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDataDirectory } from '../../../../src/adapters/filesystem/data-directory.ts';
 import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
 import type { Incident } from '../../../../src/contracts/incidents/incident.ts';
+import { dataFormat } from '../../../../src/contracts/store/data-format.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import { addQueueRunbook, approve, buildQueueAlert, listAll, listApprovals } from '../../../support/process/load.ts';
 import { createTempDir, expectCliError, mendgate } from '../../../support/process/run-cli.ts';
@@ -99,7 +100,7 @@ test('restores a backup made under load, keeps pending approvals, and runs no pl
 /** Builds an archive whose manifest describes `listed`. */
 async function buildArchive(
   listed: Record<string, Buffer>,
-  { version = '0.0.1', actual = listed, extraBytes = 0 } = {},
+  { version = '0.0.1', format = dataFormat, actual = listed, extraBytes = 0 } = {},
 ) {
   const files = Object.entries(listed).map(([path, content]) => ({
     path,
@@ -108,13 +109,16 @@ async function buildArchive(
   }));
   const tar = pack();
   const createdAt = '2026-03-01T08:00:00.000Z';
-  tar.entry({ name: 'manifest.json' }, JSON.stringify({ format: 'mendgate.backup/1', version, createdAt, files }));
+  tar.entry(
+    { name: 'manifest.json' },
+    JSON.stringify({ format: `mendgate.backup/${format}`, version, createdAt, files }),
+  );
   for (const [name, content] of Object.entries(actual)) tar.entry({ name }, content);
   tar.finalize();
   return gzipSync(await buffer(tar));
 }
 
-test('refuses a damaged or newer backup before it overwrites anything', async () => {
+test('refuses a damaged, outdated or newer backup before it overwrites anything', async () => {
   const [data, file] = [createTempDir(), join(createTempDir(), 'backup.tar.gz')];
   openDataDirectory(data).close();
   openDatabase(join(data, 'mendgate.db')).close();
@@ -130,6 +134,7 @@ test('refuses a damaged or newer backup before it overwrites anything', async ()
     [archive.subarray(0, archive.length / 2), /damaged/],
     [archive.subarray(0, -4), /damaged/],
     [await buildArchive(valid, { version: '99.0.0' }), /newer version/],
+    [await buildArchive(valid, { format: 1 }), /the backup was written by an earlier development version/],
     [await buildArchive(valid, { actual: { ...valid, 'encryption.key': Buffer.alloc(32, 1) } }), /wrong checksum/],
     [await buildArchive(valid, { actual: { 'mendgate.db': database } }), /encryption.key is missing/],
     [await buildArchive({ ...valid, 'secrets/../../escaped': database }), /not part of a data directory/],

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { dataFormat } from '../../../../src/contracts/store/data-format.ts';
 import { writeFastConfig } from '../../../support/process/fast-config.ts';
 import { createTempDir, expectCliError, mendgate, spawnCli } from '../../../support/process/run-cli.ts';
 import { startServerProcess } from '../../../support/process/server-process.ts';
@@ -39,7 +40,7 @@ describe('start fails with a clear error when', () => {
   ])('the database %s', async ([, bytes, message]) => {
     const data = join(createTempDir(), 'data');
     mkdirSync(data, { mode: 0o700 });
-    writeFileSync(join(data, 'mendgate.json'), '{"format":"mendgate.data/1"}\n');
+    writeFileSync(join(data, 'mendgate.json'), JSON.stringify({ format: `mendgate.data/${dataFormat}` }));
     writeFileSync(join(data, 'encryption.key'), Buffer.alloc(32, 1));
     writeFileSync(join(data, 'mendgate.db'), bytes);
     expectCliError(await start(data), 3, message);

@@ -123,7 +123,8 @@ test('brings back an emptied table, its secrets, evidence and documents', { time
   await s3.send(new DeleteObjectCommand({ Bucket: bucket, Key: `sha256/${sha256}` }));
   for (const { pk, sk } of await scan())
     if (pk && sk) await dynamodb.send(new DeleteItemCommand({ TableName, Key: { pk, sk } }));
-  expect((await deployment.request('GET', '/api/v1/me', { token })).status).toBe(403);
+  // A running instance no longer finds the user, and a new instance does not find the table's marker.
+  expect([403, 503]).toContain((await deployment.request('GET', '/api/v1/me', { token })).status);
 
   const output = await restore({ backup, confirm: 'mendgate' });
 

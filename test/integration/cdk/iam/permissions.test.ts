@@ -92,6 +92,7 @@ function getExpectedPermissions(id: FunctionId, emailEnabled = false): string[] 
     permissions.push('secretsmanager:GetSecretValue Secrets redaction');
   if (functionSpecs[id].routes && id !== 'public-api' && id !== 'slack-receiver')
     permissions.push('dynamodb:UpdateItem RequestCountsTable');
+  if (id === 'sweeper' || id === 'create-user') permissions.push('dynamodb:Scan IncidentsTable');
   return [...new Set([...permissions, ...(triggerPermissions[id] ?? [])])].toSorted();
 }
 

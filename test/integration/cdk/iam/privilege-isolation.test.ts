@@ -1,10 +1,11 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest';
-import { type FunctionId, functionIds } from '../../../../lib/lambda/function-specs.ts';
+import { type FunctionId, functionIds, getFunctionPorts } from '../../../../lib/lambda/function-specs.ts';
 import { encryptionContextKey } from '../../../../src/adapters/aws/permissions.ts';
 import { webhookSecretPrefix } from '../../../../src/contracts/alerts/webhook.ts';
 import { keepActiveEvent } from '../../../../src/contracts/deployment/keep-active.ts';
 import { repositorySecretPrefix } from '../../../../src/contracts/gitops/repository.ts';
+import { dataFormatKey } from '../../../../src/contracts/store/data-format.ts';
 import { linkSecretName } from '../../../../src/core/approvals/link.ts';
 import type { Key } from '../../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../../src/core/platform/store/keys.ts';
@@ -52,6 +53,12 @@ describe('table', () => {
     expect(new Set(actions.filter((action) => action.startsWith('dynamodb:')))).toEqual(
       new Set(['dynamodb:GetItem', 'dynamodb:Query']),
     );
+  });
+
+  test('every function with a store reads the data format, and only two can write it', () => {
+    const withStore = functionIds.filter((id) => getFunctionPorts(id).includes('store'));
+    expect(allowedOnKey('GetItem', dataFormatKey)).toEqual(expect.arrayContaining(withStore));
+    expect(allowedOnKey('PutItem', dataFormatKey).toSorted()).toEqual(['create-user', 'sweeper']);
   });
 
   test('the webhook receiver reads webhooks, but not approvals, users or the index', () => {

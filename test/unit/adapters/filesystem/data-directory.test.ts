@@ -177,14 +177,17 @@ describe('rejects without modifying', () => {
     expect(getMode(path)).toBe(0o755);
   });
 
-  test.each(['{"format":"mendgate.data/2"}', 'not json', ''])('a directory with the marker %j', (text) => {
-    const path = nextPath();
-    mkdirSync(path);
-    writeFileSync(join(path, 'mendgate.json'), text);
-    const error = getOpenError(path);
-    expect(error.code).toBe('Unavailable');
-    expect(readdirSync(path)).toEqual(['mendgate.json']);
-  });
+  test.each(['{"format":"mendgate.data/1"}', '{"format":"mendgate.data/999"}', 'not json', ''])(
+    'a directory with the marker %j',
+    (text) => {
+      const path = nextPath();
+      mkdirSync(path);
+      writeFileSync(join(path, 'mendgate.json'), text);
+      const error = getOpenError(path);
+      expect(error.code).toBe('Unavailable');
+      expect(readdirSync(path)).toEqual(['mendgate.json']);
+    },
+  );
 
   test('a file instead of a directory, and a path below a file', () => {
     const path = nextPath();
