@@ -144,7 +144,6 @@ export function listSettingFields(name: SettingName): SettingField[] {
 
   function listFields(schema: Schema, path: string, values: [string, unknown][], isRequired: boolean): SettingField[] {
     const description = schema.description ?? findComment(path);
-    if (description?.startsWith('@deprecated')) return [];
     const fallback =
       schema.default === undefined ? (isRequired ? 'required' : 'none') : formatDefault([['', schema.default]]);
     const row = { path, type: formatType(schema), default: formatDefault(values) || fallback, description };

@@ -82,8 +82,7 @@ function SilenceItem({ silence, onExpired }: { silence: Silence; onExpired(): un
       <Header
         variant="h3"
         actions={
-          canEdit &&
-          silence.endsAt && (
+          canEdit && (
             <Button loading={expire.isPending} onClick={() => expire.mutate()}>
               Expire
             </Button>
@@ -94,11 +93,10 @@ function SilenceItem({ silence, onExpired }: { silence: Silence; onExpired(): un
       </Header>
       <InlineText text={`${silence.createdBy}: ${silence.comment}`} />
       {silence.weekly && <span>Every {formatWeekly(silence.weekly)}</span>}
-      {silence.endsAt && (
-        <Box variant="small">
-          From <Time exact at={silence.startsAt} /> until <Time exact at={silence.endsAt} />
-        </Box>
-      )}
+
+      <Box variant="small">
+        From <Time exact at={silence.startsAt} /> until <Time exact at={silence.endsAt} />
+      </Box>
     </li>
   );
 }

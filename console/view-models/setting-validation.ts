@@ -1,7 +1,6 @@
 import { jsonLanguage } from '@codemirror/lang-json';
 import { formatIssues } from '../../src/contracts/common/errors.ts';
-import { parseSetting } from '../../src/contracts/config/retired-fields.ts';
-import type { SettingName } from '../../src/contracts/config/settings.ts';
+import { type SettingName, settingSchemas } from '../../src/contracts/config/settings.ts';
 
 /**
  * Validates an edited document with the server's schema.
@@ -15,7 +14,7 @@ export function validateSettingDraft(name: SettingName, text: string): string | 
   } catch (error) {
     return `Invalid JSON: ${error instanceof Error ? error.message : 'parse error'}`;
   }
-  const result = parseSetting(name, document);
+  const result = settingSchemas[name].safeParse(document);
   return result.success ? undefined : formatIssues(result.error);
 }
 

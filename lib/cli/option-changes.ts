@@ -21,19 +21,6 @@ export function listOptionChanges(before: Options, after: Options): string[] {
   });
 }
 
-/**
- * Lists what a stack would lose that has only the `ConfiguredParts` output of earlier versions.
- *
- * @param parts - The names of some options that were set, and `cluster ID` for each cluster.
- */
-export function listLostParts(parts: readonly string[], after: Options): string[] {
-  const kept = [...flatten(after)].filter(([, value]) => value !== 'off' && !isDeepStrictEqual(value, []));
-  return parts
-    .map((part) => part.replace(/^cluster /, 'clusters.'))
-    .filter((part) => !kept.some(([path]) => path === part || path.replace(/\..*/, '') === part))
-    .map((part) => `${part} is no longer set`);
-}
-
 /** Returns the code that confirms exactly these changes. It starts with a letter, so that no parser makes it a number. */
 export const getConfirmationCode = (changes: readonly string[]): string =>
   `c${hash('sha256', JSON.stringify(changes)).slice(0, 11)}`;

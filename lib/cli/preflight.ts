@@ -33,7 +33,7 @@ import { type CheckId, type DeployContext, getEmulatorHint, InvalidContextError 
 import { getModelIds } from '../model-ids.ts';
 import { digestRecord, pendingId, recordOutput } from '../option-record.ts';
 import { parseTemplate, type Synthesized } from './assembly.ts';
-import { getConfirmationCode, listLostParts, listOptionChanges } from './option-changes.ts';
+import { getConfirmationCode, listOptionChanges } from './option-changes.ts';
 import {
   findDeployableStack,
   findStack,
@@ -159,13 +159,13 @@ async function checkStack(target: Target): Promise<string | undefined> {
 
 /** Options for the right account can still be new or outdated, as in a colleague's clone. */
 async function checkOptions(target: Target & Synthesized, formatOption: FormatOption): Promise<string | undefined> {
-  const { changes, warning } = await compareOptions(target).catch((cause: Error) => {
+  const changes = await compareOptions(target).catch((cause: Error) => {
     throw new AccountRefusal(
       `Cannot read the options of the deployed stack: ${cause.message.replace(/\.$/, '')}. To deploy without comparing them, add ${formatOption('skipChecks')}removals`,
     );
   });
   const code = getConfirmationCode(changes);
-  if (changes.length === 0 || target.context.confirmChanges === code) return warning;
+  if (changes.length === 0 || target.context.confirmChanges === code) return undefined;
   throw new AccountRefusal(
     [
       'The options differ from those of the deployed stack:',
@@ -175,23 +175,16 @@ async function checkOptions(target: Target & Synthesized, formatOption: FormatOp
   );
 }
 
-async function compareOptions(target: Target & Synthesized): Promise<{ changes: string[]; warning?: string }> {
+async function compareOptions(target: Target & Synthesized): Promise<string[]> {
   const stack = await findStack(target).catch(ignoreError('ForeignStackError'));
-  if (stack === undefined || !isDeployed(stack)) return { changes: [] };
-  const findOutput = (name: string) => stack.Outputs?.find(({ OutputKey }) => OutputKey === name)?.OutputValue;
+  if (stack === undefined || !isDeployed(stack)) return [];
   const { options } = target.record;
-  const [digest, parts] = [findOutput(recordOutput), findOutput('ConfiguredParts')];
-  if (digest === digestRecord(target.record)) return { changes: [] };
-  if (digest === undefined)
-    return {
-      changes: listLostParts(z.array(z.string()).parse(JSON.parse(parts ?? '[]')), options),
-      warning:
-        'The deployed stack did not record the values of its options. This once, use `cdk diff` to check the tenant, the models and the permissions.',
-    };
+  const digest = stack.Outputs?.find(({ OutputKey }) => OutputKey === recordOutput)?.OutputValue;
+  if (digest === digestRecord(target.record)) return [];
   const command = new GetTemplateCommand({ StackName: target.context.stack, TemplateStage: 'Original' });
   const deployed = parseTemplate((await new CloudFormationClient(target.aws).send(command)).TemplateBody ?? '');
-  if (deployed === undefined) throw new Error('its template has lost their record');
-  return { changes: listOptionChanges(deployed.record.options, options) };
+  if (deployed === undefined) throw new Error('its template has no record of them');
+  return listOptionChanges(deployed.record.options, options);
 }
 
 /** A page has up to 1 MB. Partitions come in the order of their hashes, so the first pages are a sample of a large table. */

@@ -5,8 +5,8 @@ import * as z from 'zod';
 import { schemas } from '../../src/core/platform/store/schemas.ts';
 
 /**
- * Snapshots of the persisted schemas, which `vitest -u` updates. If a published release wrote a format, first increment
- * the schema's `v` and write a migration. A new value of an enum needs neither.
+ * Snapshots of the persisted schemas, which `vitest -u` updates. If a change makes stored items unreadable, first
+ * increment `dataFormat`. After the first release, increment the schema's `v` and write a migration instead.
  */
 const jsonSchemas = Object.entries(schemas).map(
   ([name, { type, v, schema }]) =>
@@ -16,9 +16,14 @@ const jsonSchemas = Object.entries(schemas).map(
 const folder = join(import.meta.dirname, '../fixtures/stored-schemas');
 const toFileName = (name: string, { v }: { v: number }) => `${name}.v${v}.json`;
 
-test.each(jsonSchemas)('%s is unchanged (a change needs a new version and a migration)', async (name, snapshot) => {
-  await expect(`${JSON.stringify(snapshot, null, 2)}\n`).toMatchFileSnapshot(join(folder, toFileName(name, snapshot)));
-});
+test.each(jsonSchemas)(
+  '%s is unchanged (a change can need a new data format or a migration)',
+  async (name, snapshot) => {
+    await expect(`${JSON.stringify(snapshot, null, 2)}\n`).toMatchFileSnapshot(
+      join(folder, toFileName(name, snapshot)),
+    );
+  },
+);
 
 test('only the current versions are pinned', () => {
   const current = jsonSchemas.map(([name, snapshot]) => toFileName(name, snapshot));

@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { parseTrustedJson } from '../../contracts/common/json.ts';
-import { parseSetting, retiredSettings } from '../../contracts/config/retired-fields.ts';
 import { type DefaultConfig, SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { PromptName } from '../../contracts/llm/call.ts';
 
@@ -51,8 +50,7 @@ export function assertConfigDirectory(folder: string): void {
   } catch (error) {
     throw new MendgateError('InvalidInput', `--default-config cannot be read: ${(error as Error).message}`, hint);
   }
-  const accepted = [...known, ...retiredSettings.map((name) => `${name}.json`)];
-  const unknown = files.find((file) => /^[^.].*\.(json|ya?ml)$/.test(file) && !accepted.includes(file));
+  const unknown = files.find((file) => /^[^.].*\.(json|ya?ml)$/.test(file) && !known.includes(file));
   if (unknown !== undefined)
     throw new MendgateError('InvalidInput', `--default-config has an unknown document ${join(folder, unknown)}`, hint);
 }
@@ -95,7 +93,7 @@ function parseDocument(name: SettingName, text: string): unknown {
       'Correct the file and start or deploy again.',
     );
   }
-  const document = parseSetting(name, value);
+  const document = settingSchemas[name].safeParse(value);
   if (!document.success)
     throw new MendgateError(
       'Unprocessable',

@@ -33,8 +33,8 @@ export const silencesCommand = defineCommand({
           page.items.map((item) => [
             item.id,
             formatSelection(item),
-            item.endsAt ? formatUtcMinute(item.startsAt) : '-',
-            item.endsAt ? formatUtcMinute(item.endsAt) : '-',
+            formatUtcMinute(item.startsAt),
+            formatUtcMinute(item.endsAt),
             item.weekly ? formatWeekly(item.weekly) : '-',
             item.createdBy,
             item.comment,
@@ -73,7 +73,7 @@ export const silencesCommand = defineCommand({
         };
         return client.call('create-silence', { body });
       },
-      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${endsAt && formatUtcMinute(endsAt)}.`),
+      print: ({ id, endsAt }) => printLine(`Created silence ${id}. It ends at ${formatUtcMinute(endsAt)}.`),
     }),
     defineCommand({
       usage: 'expire <id>',

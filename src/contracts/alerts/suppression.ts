@@ -27,8 +27,6 @@ const Rule = z.strictObject({
 export const SuppressionSettings = z.strictObject({
   /** Alerts that are never investigated. */
   filters: z.array(Rule).max(100),
-  /** @deprecated Earlier versions kept weekly silences here. They are still read, as silences that never end. */
-  maintenanceWindows: z.array(Rule.extend(WeeklyWindow.shape)).max(100).optional(),
   /** Alerts that always fire. */
   heartbeats: z
     .array(
@@ -55,8 +53,7 @@ export const Silence = z.strictObject({
   except: Exceptions.optional(),
   comment: z.string(),
   startsAt: Instant,
-  /** Missing only if the silence comes from the `suppression` setting. */
-  endsAt: Instant.optional(),
+  endsAt: Instant,
   /** Limits the silence to these times of each week. */
   weekly: WeeklyWindow.optional(),
   createdBy: z.string(),
@@ -69,8 +66,7 @@ export const SuppressedAlert = z.strictObject({
   tenant: z.string(),
   fingerprint: z.string(),
   alert: Alert,
-  /** Only earlier versions wrote `maintenance`, for a weekly silence. */
-  kind: z.enum(['silence', 'maintenance', 'filter', 'heartbeat']),
+  kind: z.enum(['silence', 'filter', 'heartbeat']),
   reason: z.string(),
   webhook: z.string(),
   cluster: z.string().optional(),

@@ -83,7 +83,7 @@ export interface SlackReply {
 /** A Slack user who has clicked a button or mentioned the app. `id` is `WORKSPACE-MEMBER`. */
 export const SlackAccount = z.strictObject({
   id: z.string(),
-  link: z.strictObject({ user: z.string(), revocations: z.int().optional(), at: Instant }).optional(),
+  link: z.strictObject({ user: z.string(), revocations: z.int(), at: Instant }).optional(),
   /** The timestamps of recent clicks and refused mentions. */
   recentClicks: z.array(z.string()),
   /** The single-use code that was last shown to this account. It confirms `vote` or `question`, or else links the account. */

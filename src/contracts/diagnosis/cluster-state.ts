@@ -49,17 +49,13 @@ const LogResult = z.strictObject({
   stored: LogStore.optional(),
   /** The part before `text`, if the log was read by time. */
   earlier: z
-    .union([
-      z.strictObject({
-        samples: z.array(LogSample),
-        /** How far back the read was meant to reach. */
-        sinceSeconds: z.number(),
-        /** How many records that report a problem have no sample. */
-        omitted: z.int().optional(),
-      }),
-      // Earlier versions stored a few minutes as they were logged.
-      z.strictObject({ text: z.string(), ages: z.array(z.number()) }),
-    ])
+    .strictObject({
+      samples: z.array(LogSample),
+      /** How far back the read was meant to reach. */
+      sinceSeconds: z.number(),
+      /** How many records that report a problem have no sample. */
+      omitted: z.int().optional(),
+    })
     .optional(),
   /** Set if a limit or a failure cut the read. Without ages, it means everything before the first line that was read. */
   unread: z.strictObject({ fromAge: z.number().optional(), toAge: z.number().optional() }).optional(),

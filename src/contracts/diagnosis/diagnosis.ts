@@ -158,8 +158,6 @@ export const AnalysisResult = z.strictObject({
   recommendations: z
     .array(z.strictObject({ id: z.string(), message: z.string(), params: z.record(z.string(), Json).optional() }))
     .optional(),
-  /** The latest healthy revision. Only the incidents that earlier versions stored or exported have it. */
-  lastGood: z.strictObject({ number: z.int(), replicaSet: z.string() }).optional(),
   /** The changes that may have caused it, most likely first. Undoing one is a fix for any cause. */
   suspects: z.array(Suspect).optional(),
   /** Set if the alerting workloads run on its object, but no error leads to it. */

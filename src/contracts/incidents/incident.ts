@@ -127,8 +127,6 @@ export const Incident = z.strictObject({
   notExamined: z.string().optional(),
   /** Has only the findings that explain the resources of the alerts. */
   diagnosis: Diagnosis.optional(),
-  /** Only earlier versions have set it. The incident's `Reading` has replaced it. */
-  availability: z.string().optional(),
   /** Other problems that the investigation saw. */
   unrelated: z
     .strictObject({ count: z.int(), examples: z.array(Finding.pick({ object: true, cause: true })) })

@@ -28,8 +28,8 @@ export const DiagnosisInput = z.strictObject({
   incident: z.string(),
   alerts: z.array(DiagnosedAlert),
   guardrails: Guardrails,
-  servedReleases: z.array(ReleaseRef).max(100).default([]),
-  exhaustedFixes: z.array(ExhaustedFix).max(100).default([]),
+  servedReleases: z.array(ReleaseRef).max(100),
+  exhaustedFixes: z.array(ExhaustedFix).max(100),
 });
 
 /** An exported incident. It has everything that is needed to repeat the diagnosis. */

@@ -28,7 +28,7 @@ export type Weights = z.infer<typeof Weights>;
 export const StrategyCounts = z.strictObject({
   attempts: z.int(),
   successes: z.int(),
-  mitigations: z.int().default(0),
+  mitigations: z.int(),
   failures: z.int(),
   unknown: z.int(),
   recurrences: z.int(),

@@ -14,7 +14,7 @@ const summaries: Record<DryRunMethod, string> = {
 };
 
 /** Says what a dry run has shown. The console, email, chat and the CLI claim no more than this. */
-export function describeDryRun({ ok, methods = [] }: { ok: boolean; methods?: DryRunMethod[] | undefined }) {
+export function describeDryRun({ ok, methods }: { ok: boolean; methods: DryRunMethod[] }) {
   return {
     summary: ok ? methods.map((method) => summaries[method]).join(' ') || 'The checks passed.' : 'The checks failed.',
     /** Whether an API server tried every step, so that a rollback that passed counts as verified. */

@@ -91,7 +91,7 @@ export type ActionCall = z.infer<typeof ActionCall>;
 nameSchema({ ActionCall }, 'An action from the catalog and its parameters.');
 
 /** An action call that a plan can be built from. `source` is the least reliable source of its values. */
-export const SourcedCall = ActionCall.extend({ source: ValueSource.default('unknown') });
+export const SourcedCall = ActionCall.extend({ source: ValueSource });
 export type SourcedCall = z.infer<typeof SourcedCall>;
 
 /**
@@ -173,8 +173,8 @@ export type VerificationSpec = z.infer<typeof VerificationSpec>;
 export const DryRunResult = z.strictObject({
   at: Instant,
   ok: z.boolean(),
-  /** How the steps were checked. Absent in older results. */
-  methods: z.array(DryRunMethod).optional(),
+  /** How the steps were checked. */
+  methods: z.array(DryRunMethod),
   forward: z.strictObject({ ok: z.boolean(), message: z.string() }),
   rollback: z.strictObject({ ok: z.boolean(), message: z.string() }),
   warnings: z.array(z.string()),
@@ -229,7 +229,7 @@ export const Plan = z.strictObject({
   pattern: z.string(),
   action: ActionCall,
   /** Where each of the action's parameters comes from. */
-  sources: ValueSources.default({}),
+  sources: ValueSources,
   runbook: PlanRunbook.optional(),
   target: Target,
   preconditions: z.array(Precondition),

@@ -345,8 +345,8 @@ export const Decision = z.strictObject({
   credentialId: z.string().optional(),
   isFromSlack: z.boolean().optional(),
   /** The user's `revocations` and the kill switch's `stops` at the time. The decision counts until either changes. */
-  revocations: z.int().optional(),
-  stops: z.int().optional(),
+  revocations: z.int(),
+  stops: z.int(),
   verdict: z.enum(['approved', 'rejected', 'need_more_info']),
   planHash: z.string(),
   reason: z.string().optional(),

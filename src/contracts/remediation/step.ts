@@ -18,8 +18,8 @@ const StepBase = z.strictObject({
   ref: Resource,
   /** A `lossy` step has a rollback, but can lose data that the rollback does not bring back. */
   effect: z.enum(['read_only', 'reversible', 'lossy', 'irreversible']),
-  /** Where the step's values come from. Absent in a plan that was stored before sources were recorded. */
-  source: ValueSource.optional(),
+  /** Where the step's values come from. */
+  source: ValueSource,
   /** The sources of the fields whose values come from elsewhere, by field ID. */
   fieldSources: ValueSources.optional(),
   /** Whether the step is safe to repeat after a crash or lost response. If not, a human is asked what happened. */

@@ -18,8 +18,6 @@ export const Symptom = z.discriminatedUnion('type', [
   defineSymptom('log_error', {
     /** The message without its variable parts. */
     template: z.string(),
-    /** Identifies how the template was made. One of another version cannot be compared with a log. */
-    templateVersion: z.int().optional(),
     line: z.string(),
     container: z.string().optional(),
     perSecond: z.number(),

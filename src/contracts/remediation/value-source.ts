@@ -17,8 +17,6 @@ export const ValueSource = z.enum([
   'submitter',
   'llm',
   'llm-target',
-  // Stored before sources were recorded.
-  'unknown',
 ]);
 export type ValueSource = z.infer<typeof ValueSource>;
 nameSchema({ ValueSource }, 'Where a value in a plan comes from.');
@@ -42,7 +40,6 @@ const descriptions: Record<ValueSource, string> = {
   submitter: 'chosen by the submitter',
   llm: 'chosen by the LLM',
   'llm-target': 'from the runbook, for a resource that the LLM chose',
-  unknown: 'of unknown origin',
 };
 
 /** Describes a source as a phrase, such as "chosen by the LLM". */

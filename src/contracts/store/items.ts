@@ -28,8 +28,6 @@ export type Fingerprint = z.infer<typeof Fingerprint>;
 export const CorrelationKey = z.strictObject({
   hash: z.string(),
   tenant: z.string(),
-  /** Only in older records. It can be an alert's title, which must not outlive an erasure. */
-  key: z.string().optional(),
   incident: z.string(),
   until: Instant,
 });
@@ -212,7 +210,7 @@ export const AuditLogHead = z.strictObject({
   seq: z.int().min(1),
   hash: z.string().regex(/^[0-9a-f]{64}$/),
   /** The timestamp of the last entry. */
-  at: Instant.optional(),
+  at: Instant,
 });
 export type AuditLogHead = z.infer<typeof AuditLogHead>;
 
@@ -240,7 +238,7 @@ export const ActiveIncident = z.strictObject({ tenant: z.string(), incident: z.s
 export const KillSwitch = z.strictObject({
   tenant: z.string(),
   stopped: z.boolean(),
-  stops: z.int().optional(),
+  stops: z.int(),
   by: z.string(),
   at: Instant,
 });

@@ -3,7 +3,7 @@ import type * as z from 'zod';
 import type { Guardrails } from '../../contracts/config/settings.ts';
 import type { Kind, KubeObject } from '../../contracts/kubernetes/core.ts';
 import type { BlastRadius, PlanInput, Risk, Target, VerificationSpec } from '../../contracts/remediation/plan.ts';
-import type { FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
+import type { AwsStep, FieldChange, PlanStep } from '../../contracts/remediation/step.ts';
 import type { ClusterState } from '../evidence/types.ts';
 import type { RollbackOptions } from './kubernetes-steps.ts';
 
@@ -25,13 +25,18 @@ export type Write = {
   restart?: Write | undefined;
   /** Set if it creates a deleted object again, whose labels and annotations therefore name its manager. */
   isRecreation?: true;
-} & Pick<PlanStep, 'source' | 'fieldSources'> &
+  /** Defaults to the source of the action's call. */
+  source?: PlanStep['source'] | undefined;
+} & Pick<PlanStep, 'fieldSources'> &
   (
     | ({ verb: 'patch'; changes: FieldChange[] } & RollbackOptions)
     | { verb: 'create' | 'delete' }
     /** With `pods`, `object` is their node or workload. */
     | { verb: 'evict'; pods?: readonly KubeObject[] }
   );
+
+/** A step that changes an AWS resource, before planning adds the source of its values. */
+export type AwsStepDraft = Omit<AwsStep, 'source'>;
 
 /** What an action would do. The plan's steps, diff and rollback are derived from `writes`, in order. */
 export interface ActionDraft {
@@ -43,7 +48,7 @@ export interface ActionDraft {
   /** A clause for each part of a release that it cannot restore. */
   omitted?: string[];
   /** Steps outside Kubernetes. They run after the writes. */
-  steps?: PlanStep[];
+  steps?: AwsStepDraft[];
   /** Replaces the diff of the writes. */
   diff?: string;
   /** Replaces the blast radius of the writes. */

@@ -2,10 +2,12 @@ import { MendgateError } from '../../contracts/common/errors.ts';
 import { copyAsJson } from '../../contracts/common/json.ts';
 import { Kind, type KubeObject, type ObjectRef } from '../../contracts/kubernetes/core.ts';
 import type { CreateStep, DeleteStep, EvictStep, FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
+import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { buildGuardedPatch } from './patch.ts';
 
-/** Overrides for a step's defaults. */
+/** The source of a step's values, and overrides for its defaults. */
 export interface StepOptions {
+  source: ValueSource;
   title?: string;
   /** Marks a change that cannot be undone, such as growing a volume or running a Job. */
   irreversible?: boolean;
@@ -25,7 +27,7 @@ const removalTimeoutSeconds = 1800;
 export function buildPatchStep(
   object: KubeObject,
   changes: FieldChange[],
-  options: StepOptions & RollbackOptions = {},
+  options: StepOptions & RollbackOptions,
 ): PatchStep {
   return {
     type: 'kubernetes.patch',
@@ -37,13 +39,13 @@ export function buildPatchStep(
 }
 
 /** Builds a step that creates an object. It needs a fixed name, so that a retry cannot create a second one. */
-export function buildCreateStep(object: KubeObject, options: StepOptions = {}): CreateStep {
+export function buildCreateStep(object: KubeObject, options: StepOptions): CreateStep {
   const manifest = copyAsJson(object) as CreateStep['manifest'];
   return { type: 'kubernetes.create', ...buildBase('Create', object, options), manifest };
 }
 
 /** Builds an irreversible step that deletes this instance of an object. */
-export function buildDeleteStep(object: KubeObject, options: Pick<StepOptions, 'title'> = {}): DeleteStep {
+export function buildDeleteStep(object: KubeObject, options: Pick<StepOptions, 'source' | 'title'>): DeleteStep {
   return {
     type: 'kubernetes.delete',
     ...buildBase('Delete', object, { ...options, irreversible: true }),
@@ -60,7 +62,7 @@ export function buildDeleteStep(object: KubeObject, options: Pick<StepOptions, '
 export function buildEvictStep(
   owner: KubeObject,
   pods: readonly KubeObject[],
-  options: Pick<StepOptions, 'title'> = {},
+  options: Pick<StepOptions, 'source' | 'title'>,
 ): EvictStep {
   const names = pods.length === 1 ? `pod ${pods[0]?.metadata.name}` : `${pods.length} pods`;
   return {
@@ -81,6 +83,7 @@ function buildBase(verb: string, { kind, metadata: { namespace, name } }: KubeOb
     title: options.title ?? `${verb} ${kind} ${name}`,
     ref,
     effect: options.irreversible ? ('irreversible' as const) : ('reversible' as const),
+    source: options.source,
     idempotent: true,
   };
 }

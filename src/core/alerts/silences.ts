@@ -1,9 +1,9 @@
-import { formatSelection, type Silence, type SuppressionSettings } from '../../contracts/alerts/suppression.ts';
+import { formatSelection, type Silence } from '../../contracts/alerts/suppression.ts';
 import type { CreateSilenceRequest } from '../../contracts/api/lifecycle.ts';
 import type { User } from '../../contracts/auth/user.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
-import { addSeconds, formatWeekly, type Instant, parseInstant, toInstant } from '../../contracts/common/time.ts';
+import { addSeconds, formatWeekly, type Instant, parseInstant } from '../../contracts/common/time.ts';
 import { type AuditEntryDraft, type EventName, tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import type { Ports } from '../platform/ports/ports.ts';
@@ -15,30 +15,16 @@ import { createItem, deleteItem, schemas } from '../platform/store/schemas.ts';
 
 /** Every delivery reads all silences. */
 const maxSilences = 200;
-const settingIdPrefix = 'setting-';
 
 const loadSilences = (store: Store, tenant: string) =>
   listItems(store, schemas.silence, silencePartition(tenant), prefixes.silence);
 
-const hasEnded = ({ endsAt }: Silence, now: Instant): boolean => endsAt !== undefined && endsAt <= now;
+const hasEnded = ({ endsAt }: Silence, now: Instant): boolean => endsAt <= now;
 
-/** Lists the active and scheduled silences, oldest first, and then the weekly ones in the `suppression` setting. */
-export async function listSilences(
-  store: Store,
-  tenant: string,
-  now: Instant,
-  { maintenanceWindows = [] }: Pick<SuppressionSettings, 'maintenanceWindows'>,
-): Promise<Silence[]> {
+/** Lists the active and scheduled silences, oldest first. */
+export async function listSilences(store: Store, tenant: string, now: Instant): Promise<Silence[]> {
   const stored = (await loadSilences(store, tenant)).map(({ value }) => value);
-  const converted = maintenanceWindows.map(({ name, days, from, to, ...selection }, index) => ({
-    id: `${settingIdPrefix}${index}`,
-    ...selection,
-    comment: name,
-    startsAt: toInstant(0),
-    weekly: { days, from, to },
-    createdBy: 'the suppression setting',
-  }));
-  return [...stored.filter((silence) => !hasEnded(silence, now)), ...converted];
+  return stored.filter((silence) => !hasEnded(silence, now));
 }
 
 /** Deletes the silences that have ended. The audit log keeps them. */
@@ -77,7 +63,7 @@ export async function createSilence(
     createdBy: user.id,
   };
   await commit(store, { tenant, incident: tenantLogId }, async () => {
-    if ((await listSilences(store, tenant, now, {})).length >= maxSilences)
+    if ((await listSilences(store, tenant, now)).length >= maxSilences)
       throw new MendgateError(
         'Unprocessable',
         `there are already ${maxSilences} silences`,
@@ -92,14 +78,8 @@ export async function createSilence(
   return silence;
 }
 
-/** Ends a silence now. Throws `NotFound`, or `Unprocessable` if it comes from the `suppression` setting. */
+/** Ends a silence now. Throws `NotFound` if it does not exist. */
 export async function expireSilence(store: Store, user: User, id: string, now: Instant): Promise<Silence> {
-  if (id.startsWith(settingIdPrefix))
-    throw new MendgateError(
-      'Unprocessable',
-      `silence ${id} comes from the suppression setting`,
-      'Ask an owner to remove it from maintenanceWindows in that setting.',
-    );
   const load = () => requireItem(store, schemas.silence, keys.silence(user.tenant, id), `silence ${id}`);
   const ended = { ...(await load()).value, endsAt: now };
   await commit(store, { tenant: user.tenant, incident: tenantLogId }, async () => ({
@@ -111,7 +91,7 @@ export async function expireSilence(store: Store, user: User, id: string, now: I
 }
 
 function buildEntry(event: EventName, silence: Silence, user: User, at: Instant): AuditEntryDraft {
-  const { id, weekly, comment, startsAt, endsAt = null } = silence;
+  const { id, weekly, comment, startsAt, endsAt } = silence;
   const message = formatSelection(silence) + (weekly ? `, every ${formatWeekly(weekly)}` : '');
   const detail = { message, reason: comment, startsAt, endsAt };
   return { at, actor: { kind: 'user', id: user.id }, event, subject: id, detail };

@@ -37,7 +37,7 @@ export async function loadSuppressionRules(
   now: Instant,
 ): Promise<SuppressionRules> {
   const { value } = await settings.read(tenant, 'suppression');
-  return { ...value, silences: await listSilences(store, tenant, now, value) };
+  return { ...value, silences: await listSilences(store, tenant, now) };
 }
 
 /** Returns the first heartbeat, filter or silence that applies to an alert. */
@@ -97,7 +97,7 @@ export function matchesWildcard(pattern: string, text: string): boolean {
 
 /** Whether the alert opens an incident when its suppression ends. */
 export const isReleasable = ({ kind, alert }: { kind: Suppression['kind']; alert: Alert }): boolean =>
-  (kind === 'silence' || kind === 'maintenance') && alert.status === 'firing' && sendsResolveEvent(alert);
+  kind === 'silence' && alert.status === 'firing' && sendsResolveEvent(alert);
 
 type Classified = IncomingAlert & { suppression: Suppression | undefined };
 

@@ -81,7 +81,7 @@ async function findDecisionLapse(
   user: User,
   decision: Pick<Decision, 'credentialId' | 'isFromSlack' | 'stops' | 'revocations'>,
 ): Promise<string | undefined> {
-  const { credentialId, isFromSlack, stops = 0 } = decision;
+  const { credentialId, isFromSlack, stops } = decision;
   if (stops !== (await readKillSwitch(store, user.tenant)).stops) return stopLapse;
   if (isRevoked(user, decision)) return `the credentials of ${user.id} were revoked`;
   if (credentialId === undefined) return undefined;

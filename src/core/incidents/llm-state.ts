@@ -1,5 +1,5 @@
-// What the two workflows carry in their state about the LLM. Every field is optional, because an execution may have
-// started before an upgrade, and a failed step leaves an error in place of its result.
+// What the two workflows carry in their state about the LLM. Every field is optional, because a step may not have
+// run yet, and a failed step leaves an error in place of its result.
 import * as z from 'zod';
 import type { LlmSettings } from '../../contracts/config/llm.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';

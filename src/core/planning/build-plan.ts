@@ -280,14 +280,13 @@ export const toSteps = (
   source: ValueSource,
 ): PlanStep[] => [
   ...writes.map((write) => ({
-    ...toStep(write),
-    source: write.source ?? source,
+    ...toStep({ ...write, source: write.source ?? source }),
     ...(write.fieldSources && { fieldSources: write.fieldSources }),
   })),
   ...steps.map((step) => ({ ...step, source })),
 ];
 
-function toStep(write: Write): PlanStep {
+function toStep(write: Write & { source: ValueSource }): PlanStep {
   switch (write.verb) {
     case 'patch':
       return buildPatchStep(withUid(write.object), write.changes, write);

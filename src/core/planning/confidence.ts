@@ -17,7 +17,6 @@ export const sourceReliability: Readonly<Record<ValueSource, number>> = {
   llm: 0.75,
   'llm-target': 0.75,
   submitter: 0.65,
-  unknown: 0.65,
 };
 
 /** An OOM kill shows which limit is too low, so a multiple of that limit is as reliable as a calculated value. */

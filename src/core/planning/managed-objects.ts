@@ -91,7 +91,7 @@ function adaptStep(step: PlanStep, managed: ManagedChange | undefined, inGit: re
   return {
     ...toGitStep(step, manager.name, changes.length > 0 || hasCommit ? changes : generated),
     ...(write.restart?.verb === 'patch' && {
-      restart: { ...buildPatchStep(identified, write.restart.changes, write.restart), source: step.source },
+      restart: buildPatchStep(identified, write.restart.changes, { ...write.restart, source: step.source }),
     }),
   };
 }
@@ -168,6 +168,7 @@ function toGitStep(step: GitStep['equivalent'], manager: string, changes: Source
     title: describeSync(step, manager),
     ref: step.ref,
     effect: step.effect,
+    source: step.source,
     idempotent: true,
     timeoutSeconds: gitTimeoutSeconds,
     confirmRollback: hasRollback(step),

@@ -205,10 +205,10 @@ function getRisk(id: string, { kind }: Target): Risk {
 
 /** Returns the suggestions that Mendgate can execute, at once or after an approver enters their inputs. */
 export const filterPlannable = (suggestions: readonly SuggestedAction[]): SourcedCall[] =>
-  suggestions.filter(({ executable, inputs }) => executable || inputs !== undefined).map(toCall);
+  suggestions.filter(({ executable, inputs }) => executable || inputs !== undefined).flatMap(toCalls);
 
-/** Returns the call of a suggestion. */
-export const toCall = ({
+/** Returns the call of a suggestion, or none for advice, which has no source. */
+export const toCalls = ({
   executable: _executable,
   onRequest: _onRequest,
   message: _message,
@@ -216,14 +216,14 @@ export const toCall = ({
   refusal: _refusal,
   isManual: _isManual,
   needsConfirmation: _needsConfirmation,
-  source = 'unknown',
+  source,
   ...call
-}: SuggestedAction): SourcedCall => ({ ...call, source });
+}: SuggestedAction): SourcedCall[] => (source === undefined ? [] : [{ ...call, source }]);
 
 /** Returns the record that plans for a finding are built from. */
 export function toFindingRecord(finding: AnalyzedFinding): Omit<FindingRecord, 'id'> {
   const { rank, analysis, cause, actions, affected, otherFaults } = finding;
-  const onRequest = actions.filter((action) => action.onRequest).map(toCall);
+  const onRequest = actions.filter((action) => action.onRequest).flatMap(toCalls);
   const refusal = actions.find((action) => action.refusal !== undefined)?.refusal;
   return {
     rank,

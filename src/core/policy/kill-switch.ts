@@ -6,16 +6,13 @@ import { keys } from '../platform/store/keys.ts';
 import { loadItem } from '../platform/store/read.ts';
 import { type Stored, schemas, upsertItem } from '../platform/store/schemas.ts';
 
-/** Returns how often a kill switch was turned on. A record without the count has only its state. */
-const countStops = (record: KillSwitch | undefined): number => record?.stops ?? (record?.stopped ? 1 : 0);
-
 /** Reads whether the tenant's kill switch is on, and how often it was turned on. It is never cached. */
 export async function readKillSwitch(
   store: Pick<Store, 'get'>,
   tenant: string,
 ): Promise<{ stopped: boolean; stops: number }> {
   const record = (await loadItem(store, schemas.killSwitch, keys.killSwitch(tenant)))?.value;
-  return { stopped: record?.stopped ?? false, stops: countStops(record) };
+  return { stopped: record?.stopped ?? false, stops: record?.stops ?? 0 };
 }
 
 /** Whether the tenant's kill switch is on. */
@@ -27,7 +24,7 @@ export function buildSwitchChange(
   stored: Stored<KillSwitch> | undefined,
   { tenant, stopped, actor, at }: { tenant: string; stopped: boolean; actor: Actor; at: Instant },
 ): { next: KillSwitch; writes: Write[]; log: AuditEntryDraft[] } {
-  const next = { tenant, stopped, stops: countStops(stored?.value) + Number(stopped), by: actor.id, at };
+  const next = { tenant, stopped, stops: (stored?.value.stops ?? 0) + Number(stopped), by: actor.id, at };
   return {
     next,
     writes: [upsertItem(schemas.killSwitch, keys.killSwitch(tenant), stored, next)],

@@ -3,8 +3,7 @@ import type { TriageFeedback } from '../../contracts/api/lifecycle.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 import { containsWords } from '../../contracts/incidents/filter.ts';
 import type { BandOverride, Incident } from '../../contracts/incidents/incident.ts';
-import { createSilence, expireSilence } from '../alerts/silences.ts';
-import { loadSuppressionRules } from '../alerts/suppression.ts';
+import { createSilence, expireSilence, listSilences } from '../alerts/silences.ts';
 import { buildCommand, buildTriageFeedback } from '../incidents/commands.ts';
 import { buildStopRequest } from '../incidents/controls/stop-verification.ts';
 import { mergeIncidents } from '../incidents/merge.ts';
@@ -52,7 +51,7 @@ export const lifecycleHandlers = defineHandlers('lifecycle', {
   }),
   'submit-triage-feedback': async (ports, request) => ok(await reviewTriage(ports, request, request.body)),
   'list-silences': async (ports, { user }) =>
-    ok({ items: (await loadSuppressionRules(ports, user.tenant, ports.clock.now())).silences, cursor: null }),
+    ok({ items: await listSilences(ports.store, user.tenant, ports.clock.now()), cursor: null }),
   'create-silence': async (ports, { user, body }) => ({
     status: 201,
     body: await createSilence(ports, user, body),

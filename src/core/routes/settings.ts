@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { Setting } from '../../contracts/api/settings.ts';
 import { formatIssues, MendgateError } from '../../contracts/common/errors.ts';
 import { Json } from '../../contracts/common/json.ts';
-import { parseSetting } from '../../contracts/config/retired-fields.ts';
 import { SettingName, settingSchemas } from '../../contracts/config/settings.ts';
 import { tenantLogId } from '../../contracts/incidents/audit-log.ts';
 import type { SettingVersion } from '../../contracts/store/items.ts';
@@ -62,7 +61,7 @@ export const settingHandlers = defineHandlers('settings', {
     const { tenant } = user;
     const name = getSettingName(request);
     const document = parseBody(request, Document);
-    const parsed = parseSetting(name, document);
+    const parsed = settingSchemas[name].safeParse(document);
     if (!parsed.success)
       throw new MendgateError(
         'InvalidInput',

@@ -120,7 +120,6 @@ const verified = { '/identities/': { VerifiedForSendingStatus: true } };
 const ownIdentity = resources(
   '<member><ResourceType>AWS::SES::EmailIdentity</ResourceType><PhysicalResourceId>a@example.com</PhysicalResourceId></member>',
 );
-const deployedWith = (...parts: string[]) => ({ DescribeStacks: withOutput('ConfiguredParts', JSON.stringify(parts)) });
 const tableWith = (v: number) => ({
   ListStackResources: resources(
     '<member><ResourceType>AWS::DynamoDB::Table</ResourceType><LogicalResourceId>IncidentsTable1A</LogicalResourceId><PhysicalResourceId>incidents</PhysicalResourceId></member>',
@@ -167,12 +166,6 @@ test.each<[string, Responses, object, RegExp]>([
     {},
     /^failed: .*not a Mendgate/,
   ],
-  [
-    'a file that lacks what an earlier version deployed',
-    deployedWith('cluster prod', 'cluster staging', 'emailFrom', 'awsRegions'),
-    {},
-    /^failed: .*\n +clusters.staging is no longer set\n +emailFrom .*\n +awsRegions .*\n.*confirmChanges=/,
-  ],
   ["the stack's own alarm", withAlarms('mendgate-errors'), {}, /^$/],
   [
     'an alarm that is named like the stack',
@@ -180,7 +173,6 @@ test.each<[string, Responses, object, RegExp]>([
     {},
     /^warning: .*your alarm mendgate-shop-5xx/,
   ],
-  ['an upgrade from an earlier version', deployedWith('cluster prod'), {}, /^warning: .*did not record the values/],
   ['a tuned option', recorded({ clusters }), { jobConcurrency: 4 }, /^$/],
   [
     'a record that the caller may not read',
@@ -188,7 +180,7 @@ test.each<[string, Responses, object, RegExp]>([
     {},
     /^failed: Cannot read the options/s,
   ],
-  ['a skipped comparison', deployedWith('operator'), { skipChecks: 'removals' }, /^skipped: $/],
+  ['a skipped comparison', recorded({ operator: 'ops@example.com' }), { skipChecks: 'removals' }, /^skipped: $/],
   ['a table of a newer release', tableWith(999), {}, /^failed: The table incidents was written by a newer/],
   [
     'a table of a development version',

@@ -23,7 +23,7 @@ const createApp = () => new App({ outdir: createTempDir(), builtinCloudFormation
 describe('a stack from deployments/', () => {
   const config = 'deployments/example.ts';
 
-  // CloudFormation replaces a resource whose logical ID changes. The file has those of commit b412e102.
+  // CloudFormation replaces a resource whose logical ID changes.
   test('keeps the logical IDs of its stateful resources', () => {
     const { Resources } = synthesizeStack({ config }).template;
     expect(Object.fromEntries(Object.entries(Resources).map(([id, { Type }]) => [id, Type]))).toMatchObject(

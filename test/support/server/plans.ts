@@ -37,9 +37,9 @@ export const addPreparation: StepEditor = async (steps, cluster) => {
   const pod = (await cluster.list('Pod', 'shop')).find(({ metadata }) => metadata.labels?.app === 'web');
   if (web === undefined || pod === undefined) throw new Error('expected the demo shop');
   const preparation = [
-    buildCreateStep(service),
-    buildPatchStep(web, [{ path: '/metadata/labels/tier', after: 'front' }]),
-    buildEvictStep(pod, [pod], { title: 'Evict a pod' }),
+    buildCreateStep(service, { source: 'state' }),
+    buildPatchStep(web, [{ path: '/metadata/labels/tier', after: 'front' }], { source: 'state' }),
+    buildEvictStep(pod, [pod], { title: 'Evict a pod', source: 'state' }),
   ];
   return [...preparation.map((step) => ({ ...step, source: 'state' as const })), ...steps];
 };

@@ -29,8 +29,7 @@ export async function encodeSqsMessage(body: string, objects: Pick<ObjectStore, 
 export async function decodeSqsMessage(message: string, objects: Pick<ObjectStore, 'get'>): Promise<string> {
   const sha256 = reference.exec(message)?.[1];
   if (sha256 === undefined) return message;
-  // A message from before an upgrade can refer to the general folder.
-  const bytes = (await objects.get(sha256, 'messages')) ?? (await objects.get(sha256));
+  const bytes = await objects.get(sha256, 'messages');
   if (bytes === undefined) {
     const hint = 'The object was deleted before the message was processed. Resend the alert from its source.';
     throw new MendgateError('Unprocessable', `a message refers to object ${sha256}, which no longer exists`, hint);

@@ -35,11 +35,12 @@ export const migrations: readonly string[] = [
    ) STRICT;
    CREATE INDEX executions_runnable ON executions (started_at, id) WHERE runnable = 1;
    CREATE INDEX executions_by_wake ON executions (wake_at) WHERE running = 1 AND wake_at IS NOT NULL;
-   CREATE INDEX executions_by_token ON executions (token) WHERE token IS NOT NULL;`,
-  `CREATE INDEX executions_ended ON executions (row ->> 'executionInput' ->> 'tenant', started_at) WHERE running = 0`,
-  `CREATE TABLE metric_totals (
+   CREATE INDEX executions_by_token ON executions (token) WHERE token IS NOT NULL;
+   CREATE INDEX executions_ended ON executions (row ->> 'executionInput' ->> 'tenant', started_at) WHERE running = 0;
+
+   CREATE TABLE metric_totals (
      name TEXT NOT NULL, labels TEXT NOT NULL, bucket INTEGER NOT NULL, count INTEGER NOT NULL, sum REAL NOT NULL,
      PRIMARY KEY (name, labels, bucket)
-   ) STRICT`,
-  'CREATE TABLE clock (id INTEGER PRIMARY KEY, ms INTEGER NOT NULL) STRICT',
+   ) STRICT;
+   CREATE TABLE clock (id INTEGER PRIMARY KEY, ms INTEGER NOT NULL) STRICT;`,
 ];

@@ -4,7 +4,7 @@ import type { Resource } from '../../../contracts/common/resource.ts';
 import type { Guardrails } from '../../../contracts/config/settings.ts';
 import type { AwsStep } from '../../../contracts/remediation/step.ts';
 import { type AwsView, findAwsView, isViewOf } from '../../evidence/aws/view.ts';
-import type { Action, ActionContext, ActionRefusal } from '../action.ts';
+import type { Action, ActionContext, ActionRefusal, AwsStepDraft } from '../action.ts';
 import { formatCommand, renderFields } from './preview.ts';
 
 /** What an AWS action would do. */
@@ -70,7 +70,7 @@ export const toAwsStep = (
   { state: { arn, uid } }: AwsView,
   change: AwsChange,
   fields: Pick<AwsStep, 'title' | 'effect' | 'idempotent' | 'confirmRollback'>,
-): AwsStep => ({ type: 'aws.change', ...fields, ref, arn, ...(uid !== undefined && { uid }), change });
+): AwsStepDraft => ({ type: 'aws.change', ...fields, ref, arn, ...(uid !== undefined && { uid }), change });
 
 /** Counts the tasks or instances after the change. */
 export function countReplicas(change: AwsChange, { state }: AwsView): number {

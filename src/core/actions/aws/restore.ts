@@ -8,13 +8,12 @@ import { type FieldDiff, type FieldPath, formatFieldPath } from '../../../contra
 import { labelFields } from '../../../contracts/changes/field-label.ts';
 import { describeDrift, type ReleasePart } from '../../../contracts/changes/revert.ts';
 import type { Json } from '../../../contracts/common/json.ts';
-import type { AwsStep } from '../../../contracts/remediation/step.ts';
 import { type AwsView, findAwsView } from '../../evidence/aws/view.ts';
 import { getField, revertFields } from '../../evidence/changes/revert.ts';
 import { asRecord } from '../../evidence/state/parse.ts';
 import { isJsonEqual } from '../../platform/common/json.ts';
 import { hasPlaceholder } from '../../platform/common/redaction.ts';
-import type { ActionContext, ActionDraft, ActionRefusal } from '../action.ts';
+import type { ActionContext, ActionDraft, ActionRefusal, AwsStepDraft } from '../action.ts';
 import { describeUndo, formatReleaseTitle } from '../changes/revert.ts';
 import { countReplicas, refuseDisabled, refuseUnread, toAwsStep } from './define.ts';
 import { formatCommand, renderFields } from './preview.ts';
@@ -23,7 +22,7 @@ import { planRepublication } from './republish.ts';
 
 /** What undoing a change does to one resource. */
 interface Restore {
-  steps: AwsStep[];
+  steps: AwsStepDraft[];
   commands: string[];
   diff: string;
   /** A clause for each value that stays. */
@@ -211,7 +210,12 @@ function listNewValues(current: AwsSettings, restored: AwsSettings): FieldDiff[]
     .filter(({ before, after }) => !isJsonEqual(before, after));
 }
 
-function toStep(ref: ReleasePart['object'], view: AwsView, change: AwsChange, values: readonly FieldDiff[]): AwsStep {
+function toStep(
+  ref: ReleasePart['object'],
+  view: AwsView,
+  change: AwsChange,
+  values: readonly FieldDiff[],
+): AwsStepDraft {
   return toAwsStep(ref, view, change, {
     title: `Restore ${labelFields(values)} of ${formatAwsRef(ref)}`,
     effect: hasPlaceholder(listChangedValues(change)) ? 'irreversible' : 'reversible',

@@ -114,7 +114,7 @@ export function draftResult(
     ? action?.build(parsed.data, { ...context, target: target ?? analysis.object })
     : undefined;
   if (draft === undefined || 'refused' in draft) return undefined;
-  if (draft.steps !== undefined) return draft.steps.map((step) => [step.ref, 'change' in step && step.change]);
+  if (draft.steps !== undefined) return draft.steps.map((step) => [step.ref, step.change]);
   return draft.writes
     .filter((write) => !write.isRestart)
     .map((write) => (write.verb === 'patch' ? applyChanges(write.object, write.changes) : write.object));

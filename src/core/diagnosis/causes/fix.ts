@@ -17,7 +17,7 @@ export interface FixContext<F = unknown> {
 }
 
 /** The sources that a fix can take a value from. Another workload or a node's image cache is not one: ask instead. */
-export type FixSource = Exclude<ValueSource, 'human' | 'runbook' | 'alert' | 'submitter' | 'unknown'>;
+export type FixSource = Exclude<ValueSource, 'human' | 'runbook' | 'alert' | 'submitter'>;
 
 /**
  * The values for one call of an action. They are complete, with their least reliable `source`, or `inputs` names

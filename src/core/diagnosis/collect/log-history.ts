@@ -46,10 +46,9 @@ export async function addLogHistory(
     const { ages = [], earlier, unread } = result;
     // A container that has ended, or hangs, logged what matters before its last line.
     const sinceSeconds = Math.ceil(Math.max(sinceAlert, (ages.at(-1) ?? 0) + windowSeconds.beforeLastLine));
-    const isShort =
-      earlier && 'samples' in earlier
-        ? unread !== undefined || earlier.sinceSeconds < goBack(minBaselineSeconds)
-        : isCut(result, settings) && (cluster.hasLocalLogs || (ages[0] ?? 0) < sinceSeconds);
+    const isShort = earlier
+      ? unread !== undefined || earlier.sinceSeconds < goBack(minBaselineSeconds)
+      : isCut(result, settings) && (cluster.hasLocalLogs || (ages[0] ?? 0) < sinceSeconds);
     return isShort ? { query, result, sinceSeconds } : [];
   });
   if (short.length === 0) return [...reads];

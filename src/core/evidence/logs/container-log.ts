@@ -85,13 +85,6 @@ function readEarlier({ earlier, unread, ages }: CollectedLog, endFrom: Instant |
   // A log is read some time after its collection began.
   const readAt = addSeconds(now, Math.max(0, -(ages?.at(-1) ?? 0)));
   const toPeriod = (from: Instant | undefined, to: Instant | undefined): Period[] => (from && to ? [{ from, to }] : []);
-  if (earlier && 'text' in earlier) {
-    const entries = parseLogEntries(earlier.text, now, earlier.ages).filter(({ at }) => at && endFrom && at < endFrom);
-    return {
-      earlier: entries.map((entry) => ({ ...entry, count: 1 })),
-      periods: [...toPeriod(entries[0]?.at, entries.at(-1)?.at), ...toPeriod(endFrom, readAt)],
-    };
-  }
   // Each sample is parsed alone, because it could be taken for a continuation of the one before it.
   const entries = (earlier?.samples ?? []).flatMap(({ text, age, count }) => {
     const [record] = splitLogRecords(text.split('\n'), now, age === undefined ? undefined : [age]);
@@ -107,7 +100,7 @@ function readEarlier({ earlier, unread, ages }: CollectedLog, endFrom: Instant |
 }
 
 function describeUnread({ unread, earlier, stored }: CollectedLog, [first, second]: readonly Period[]): string {
-  const omitted = earlier && 'samples' in earlier ? earlier.omitted : undefined;
+  const omitted = earlier?.omitted;
   const range = first && (second ? `from ${first.to} to ${second.from}` : `before ${first.from}`);
   return [
     (unread || stored?.truncated) && `the ${range ? `lines ${range}` : 'older lines'} were not read`,

@@ -69,7 +69,7 @@ function toReadItems({ query, result }: RecordedQuery): LazyItem[] {
 
 /** Puts the samples of a folded log before its end, so that every quoted line can be found. */
 function formatLog({ text, earlier }: LogResult): string {
-  const samples = earlier && 'samples' in earlier ? earlier.samples : [];
+  const samples = earlier?.samples ?? [];
   const lines = samples.map(
     ({ text, count }) => `${count > 1 ? `[${count - 1} similar records omitted]\n` : ''}${text}\n`,
   );

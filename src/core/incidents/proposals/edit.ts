@@ -73,7 +73,7 @@ function replaceChange(original: Plan, rebuilt: Plan): Plan {
   const { title, solution, action, steps, diff, preview, rollback, blastRadius, runbook } = rebuilt;
   const { finalSteps, warnings, toConfirm, unchecked } = rebuilt;
   const getSource = ([name, value]: [string, Json]) =>
-    isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'unknown') : 'human';
+    isJsonEqual(value, original.action.params[name]) ? (original.sources[name] ?? 'human') : 'human';
   const sources = Object.fromEntries(
     Object.entries(action.params).map((entry) => [entry[0], getSource(entry)] as const),
   );

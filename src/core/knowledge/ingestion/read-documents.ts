@@ -1,6 +1,6 @@
 import { formatIssues } from '../../../contracts/common/errors.ts';
 import type { Instant } from '../../../contracts/common/time.ts';
-import { isSampleDocument, type KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
+import type { KnowledgeDocument } from '../../../contracts/knowledge/document.ts';
 import {
   type DocumentChunk,
   ExportedDocument,
@@ -61,8 +61,7 @@ async function* readDocuments(
 async function* readExport(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<ReadResult> {
   for await (const item of parseExport(bytes)) {
     if ('error' in item) yield item;
-    // Exports of earlier versions include the samples.
-    else if (!isSampleDocument(item.document)) {
+    else {
       const chunks = item.chunks.map((chunk) => ({
         ...chunk,
         title: redactText(chunk.title),

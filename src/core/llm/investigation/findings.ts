@@ -8,7 +8,7 @@ import type { Opinion } from '../../../contracts/remediation/plan.ts';
 import { isSameTarget } from '../../evidence/format.ts';
 import { mergeFindings } from '../../planning/merge-findings.ts';
 import { isFix, selectRuleFindings } from '../../planning/opinions.ts';
-import { filterPlannable, toCall } from '../../planning/suggestions.ts';
+import { filterPlannable, toCalls } from '../../planning/suggestions.ts';
 import { findCandidate } from '../fixes/candidates.ts';
 import { describeLimit } from './loop.ts';
 import type { InvestigationSubject } from './subject.ts';
@@ -45,7 +45,7 @@ export function applyInvestigation(
   );
   const findings = mergeFindings(isAdvice ? [...diagnosis.findings, own] : [own, ...judged]);
   const { analysis, affected } = accepted;
-  const onRequest = own.actions.filter((action) => action.onRequest).map(toCall);
+  const onRequest = own.actions.filter((action) => action.onRequest).flatMap(toCalls);
   return {
     diagnosis: { ...omitAnswered(diagnosis, own), healthy: false, findings },
     record: {

@@ -251,7 +251,7 @@ function addEdit(plan: Plan, index: number, update: Pick<GitStep, 'title' | 'pul
   plan.steps[index] = { ...step, ...update };
   plan.diff = escapeHiddenInLines(choice.diff) + plan.diff;
   if (choice.is === 'proven') return;
-  const needsConfirmation = !isDerived(step.equivalent.source ?? 'unknown');
+  const needsConfirmation = !isDerived(step.equivalent.source);
   const message = toLine(`The edit to ${choice.paths} may have effects that are not shown, because ${choice.reason}.`);
   addWarning(plan, { rule: 'unproven-edit', message, ...(needsConfirmation && { needsConfirmation }) });
 }

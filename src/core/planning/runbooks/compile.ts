@@ -147,6 +147,7 @@ const buildPause = (title: string, definition: RunbookStep, preview: string, { t
   title,
   ref: target,
   effect: 'read_only',
+  source: 'runbook',
   idempotent: true,
   definition,
   preview,

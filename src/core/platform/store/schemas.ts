@@ -112,9 +112,12 @@ const defineSchema = <T>(
   ...(list && { list }),
 });
 
-/** All item types. Each needs a lifetime in `incidents/retention/lifetimes.ts`. A test pins these schemas: changing one requires a new version and a migration. */
+/**
+ * All item types. Each needs a lifetime in `incidents/retention/lifetimes.ts`. A test pins these schemas. An incompatible
+ * change needs a new `dataFormat` until the first release, and a new version with a migration after it.
+ */
 export const schemas = {
-  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id }), 10),
+  incident: defineSchema('INC', Incident, (value) => ({ list: indexes.incidents(value.tenant), order: value.id })),
   active: defineSchema('ACTIVE', ActiveIncident, (value) => ({
     list: indexes.active(value.tenant),
     order: value.incident,
@@ -123,7 +126,7 @@ export const schemas = {
   rediagnosis: defineSchema('REDIAGNOSIS', Rediagnosis, ({ tenant, incident, nextAt }) =>
     nextAt === undefined ? undefined : { list: indexes.rediagnoses(tenant), order: incident },
   ),
-  alert: defineSchema('ALERT', AlertRecord, ({ raw, id }) => ({ list: indexes.objectReferences(raw), order: id }), 7),
+  alert: defineSchema('ALERT', AlertRecord, ({ raw, id }) => ({ list: indexes.objectReferences(raw), order: id })),
   tenants: defineSchema('TENANTS', Tenants),
   projects: defineSchema('PROJECTS', Projects),
   sharedRead: defineSchema('READ', SharedRead, ({ lease, latest }, key) =>
@@ -146,96 +149,72 @@ export const schemas = {
   deploymentUsage: defineSchema('DEPLOYMENTUSAGE', DeploymentUsage),
   trackedProblems: defineSchema('PROBLEMS', TrackedProblems),
   circuit: defineSchema('CIRCUIT', OpenCircuit),
-  evidence: defineSchema(
-    'EVIDENCE',
-    EvidenceRecord,
-    ({ sha256, id }) => ({ list: indexes.objectReferences(sha256), order: id }),
-    2,
-  ),
-  incidentChanges: defineSchema('INCCHANGES', ChangeReport, undefined, 2),
-  finding: defineSchema('FINDING', FindingRecord, undefined, 5),
+  evidence: defineSchema('EVIDENCE', EvidenceRecord, ({ sha256, id }) => ({
+    list: indexes.objectReferences(sha256),
+    order: id,
+  })),
+  incidentChanges: defineSchema('INCCHANGES', ChangeReport),
+  finding: defineSchema('FINDING', FindingRecord),
   remediation: defineSchema(
     'REMEDIATION',
     Remediation,
     (value) => value.runbook && { list: indexes.executions(value.tenant), order: `${value.openedAt}#${value.id}` },
-    2,
   ),
-  proposal: defineSchema('PROPOSAL', Proposal, undefined, 8),
+  proposal: defineSchema('PROPOSAL', Proposal),
   // Only open requests are indexed.
-  approvalRequest: defineSchema(
-    'APPROVAL',
-    ApprovalRequest,
-    (value) =>
-      value.status === 'pending' || value.status === 'info_needed'
-        ? {
-            list: indexes.approvalRequests(value.tenant),
-            order: `${approvalOrderPrefix(value.risk, value.project)}${value.openedAt}:${value.id}`,
-          }
-        : undefined,
-    6,
+  approvalRequest: defineSchema('APPROVAL', ApprovalRequest, (value) =>
+    value.status === 'pending' || value.status === 'info_needed'
+      ? {
+          list: indexes.approvalRequests(value.tenant),
+          order: `${approvalOrderPrefix(value.risk, value.project)}${value.openedAt}:${value.id}`,
+        }
+      : undefined,
   ),
-  episode: defineSchema(
-    'EPISODE',
-    Episode,
-    ({ tenant, dataset, at, id }) => ({
-      list: indexes.episodes(tenant, dataset),
-      order: `${at}#${id}`,
-    }),
-    2,
-  ),
+  episode: defineSchema('EPISODE', Episode, ({ tenant, dataset, at, id }) => ({
+    list: indexes.episodes(tenant, dataset),
+    order: `${at}#${id}`,
+  })),
   // Strategies with an autonomy status come first, so that they can be listed without reading the rest.
-  strategy: defineSchema(
-    'STRATEGY',
-    Strategy,
-    ({ tenant, dataset, scope, autonomy, cause, id }) => ({
-      list: indexes.strategies(tenant, dataset, scope.level),
-      order: `${autonomy ? 0 : 1}#${cause}#${id}`,
-    }),
-    2,
-  ),
+  strategy: defineSchema('STRATEGY', Strategy, ({ tenant, dataset, scope, autonomy, cause, id }) => ({
+    list: indexes.strategies(tenant, dataset, scope.level),
+    order: `${autonomy ? 0 : 1}#${cause}#${id}`,
+  })),
   strategyVersion: defineSchema('STRATEGYVERSION', StrategyVersion, ({ at }, key) =>
     listByAge('STRATEGYVERSION', key, at),
   ),
   dailyTotals: defineSchema('DAILYTOTALS', DailyTotals),
   llmEdits: defineSchema('LLMEDITS', SuggestedEdits),
   llmReflection: defineSchema('LLMREFLECTION', Reflection),
-  reasoning: defineSchema('REASONING', Reasoning, undefined, 3),
-  llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult, undefined, 2),
-  summary: defineSchema('SUMMARY', CitedText, undefined, 2),
-  question: defineSchema('QUESTION', QuestionRecord, undefined, 2),
+  reasoning: defineSchema('REASONING', Reasoning),
+  llmTriage: defineSchema('LLMTRIAGE', LlmTriageResult),
+  summary: defineSchema('SUMMARY', CitedText),
+  question: defineSchema('QUESTION', QuestionRecord),
   questionOrigin: defineSchema('ASKED', QuestionOrigin),
-  decision: defineSchema('DECISION', Decision, undefined, 2),
-  operation: defineSchema('OPERATION', OperationRecord, undefined, 2),
+  decision: defineSchema('DECISION', Decision),
+  operation: defineSchema('OPERATION', OperationRecord),
   lock: defineSchema('LOCK', ResourceLock),
   recentExecutions: defineSchema('RECENTEXECUTIONS', RecentExecutions),
-  verification: defineSchema('VERIFICATION', Verification, undefined, 2),
-  outbox: defineSchema(
-    'OUTBOX',
-    OutboxRow,
-    (value) => ({
-      list: indexes.outbox(value.tenant),
-      order: `${value.at}#${value.id}`,
-    }),
-    5,
-  ),
+  verification: defineSchema('VERIFICATION', Verification),
+  outbox: defineSchema('OUTBOX', OutboxRow, (value) => ({
+    list: indexes.outbox(value.tenant),
+    order: `${value.at}#${value.id}`,
+  })),
   selfTest: defineSchema('SELFTEST', SelfTest),
   notification: defineSchema('NOTIFICATION', NotificationRecord),
   receipt: defineSchema('RECEIPT', Receipt),
-  log: defineSchema('LOG', AuditEntry, undefined, 2),
-  // Indexed by the time of the last entry, for anchoring. Heads without a timestamp are indexed on their next append.
-  logHead: defineSchema('LOGHEAD', AuditLogHead, (value) =>
-    value.at === undefined ? undefined : { list: indexes.logs(value.tenant), order: `${value.at}#${value.incident}` },
-  ),
-  llmCall: defineSchema('LLMCALL', LlmCall, undefined, 3),
-  llmConversation: defineSchema('LLMCONVERSATION', ConversationEntry, undefined, 3),
-  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult, undefined, 4),
-  llmCounter: defineSchema('LLMUSAGE', LlmCounter, (_, key) => listByAge('LLMUSAGE', key, getBudgetDay(key)), 2),
+  log: defineSchema('LOG', AuditEntry),
+  // Indexed by the time of the last entry, for anchoring.
+  logHead: defineSchema('LOGHEAD', AuditLogHead, (value) => ({
+    list: indexes.logs(value.tenant),
+    order: `${value.at}#${value.incident}`,
+  })),
+  llmCall: defineSchema('LLMCALL', LlmCall),
+  llmConversation: defineSchema('LLMCONVERSATION', ConversationEntry),
+  llmInvestigation: defineSchema('LLMINVESTIGATION', InvestigationResult),
+  llmCounter: defineSchema('LLMUSAGE', LlmCounter, (_, key) => listByAge('LLMUSAGE', key, getBudgetDay(key))),
   scanUsage: defineSchema('SCANUSAGE', ScanUsage),
   llmHealth: defineSchema('LLMHEALTH', LlmHealth),
-  llmTurns: defineSchema('LLMTURNS', LlmTurns, undefined, 2, {
-    // An investigation that is at work takes its turn again with its next request.
-    1: () => ({ running: [] }),
-  }),
+  llmTurns: defineSchema('LLMTURNS', LlmTurns),
   llmQueuedReview: defineSchema('LLMREVIEW', QueuedReview),
   anchor: defineSchema('ANCHOR', AuditAnchor),
   restore: defineSchema('RESTORE', RestoreRecord),
@@ -243,12 +222,7 @@ export const schemas = {
   retentionCursor: defineSchema('RETENTION', RetentionCursor),
   fingerprint: defineSchema('FINGERPRINT', Fingerprint),
   correlationKey: defineSchema('CORRELATION', CorrelationKey, ({ until }, key) => listByAge('CORRELATION', key, until)),
-  report: defineSchema(
-    'REPORT',
-    StoredReport,
-    (value) => ({ list: indexes.reports(value.tenant), order: value.id }),
-    6,
-  ),
+  report: defineSchema('REPORT', StoredReport, (value) => ({ list: indexes.reports(value.tenant), order: value.id })),
   setting: defineSchema('SETTING', SettingVersion),
   document: defineSchema('DOCUMENT', DocumentRecord),
   chunkText: defineSchema('CHUNK', ChunkText),
@@ -257,20 +231,16 @@ export const schemas = {
     list: indexes.knowledgeJobs(value.tenant),
     order: `${value.createdAt}#${value.id}`,
   })),
-  namedConnection: defineSchema('NAMEDCONNECTION', NamedConnection, undefined, 2),
+  namedConnection: defineSchema('NAMEDCONNECTION', NamedConnection),
   evidenceSource: defineSchema('EVIDENCESOURCE', StoredSource),
   channel: defineSchema('CHANNEL', Channel, ({ tenant, name, spec }) =>
     spec.type === 'slack' ? { list: indexes.slackChannels(), order: `${tenant}#${name}` } : undefined,
   ),
   channelHealth: defineSchema('CHANNELHEALTH', ChannelHealth),
-  channelThread: defineSchema(
-    'CHANNELTHREAD',
-    ChannelThread,
-    ({ tenant, incident, channel, dueAt }) =>
-      dueAt === undefined ? undefined : { list: indexes.dueThreads(tenant, channel), order: `${dueAt}#${incident}` },
-    2,
+  channelThread: defineSchema('CHANNELTHREAD', ChannelThread, ({ tenant, incident, channel, dueAt }) =>
+    dueAt === undefined ? undefined : { list: indexes.dueThreads(tenant, channel), order: `${dueAt}#${incident}` },
   ),
-  slackAccount: defineSchema('SLACKACCOUNT', SlackAccount, undefined, 4),
+  slackAccount: defineSchema('SLACKACCOUNT', SlackAccount),
   slackThread: defineSchema('SLACKTHREAD', SlackThread, ({ at }, key) => listByAge('SLACKTHREAD', key, at)),
   credential: defineSchema('CREDENTIAL', Credential),
   credentialValue: defineSchema('CREDENTIALVALUE', EncryptedValue),
@@ -279,23 +249,18 @@ export const schemas = {
   embeddingRun: defineSchema('EMBEDDINGRUN', EmbeddingRun),
   manifest: defineSchema('MANIFEST', StoredManifest),
   scheduleState: defineSchema('SCHEDULE', ScheduleState),
-  enhancement: defineSchema('ENHANCEMENT', Enhancement, undefined, 3),
+  enhancement: defineSchema('ENHANCEMENT', Enhancement),
   probeRun: defineSchema('PROBERUN', ProbeRunRecord),
   repository: defineSchema('REPOSITORY', Repository),
   silence: defineSchema('SILENCE', Silence),
-  suppressedAlert: defineSchema(
-    'SUPPRESSED',
-    SuppressedAlert,
-    (value) => ({
-      list: indexes.suppressedAlerts(value.tenant),
-      order: `${value.dueAt}#${value.fingerprint}`,
-    }),
-    5,
-  ),
-  draftJob: defineSchema('DRAFTJOB', DraftJob, undefined, 2),
-  runbook: defineSchema('RUNBOOK', Runbook, undefined, 3),
-  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion, undefined, 3),
-  killSwitch: defineSchema('KILLSWITCH', KillSwitch, undefined, 2),
+  suppressedAlert: defineSchema('SUPPRESSED', SuppressedAlert, (value) => ({
+    list: indexes.suppressedAlerts(value.tenant),
+    order: `${value.dueAt}#${value.fingerprint}`,
+  })),
+  draftJob: defineSchema('DRAFTJOB', DraftJob),
+  runbook: defineSchema('RUNBOOK', Runbook),
+  runbookVersion: defineSchema('RUNBOOKVERSION', RunbookVersion),
+  killSwitch: defineSchema('KILLSWITCH', KillSwitch),
   idempotency: defineSchema('IDEM', IdempotencyRecord, (value) => ({
     list: indexes.idempotency(value.tenant),
     order: `${value.until}#${value.id}`,
@@ -304,36 +269,23 @@ export const schemas = {
     list: indexes.deadLetters(value.tenant),
     order: value.id,
   })),
-  user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id }), 2),
-  identity: defineSchema('IDENTITY', OidcIdentity, undefined, 2),
+  user: defineSchema('USER', User, (value) => ({ list: indexes.users(value.tenant), order: value.id })),
+  identity: defineSchema('IDENTITY', OidcIdentity),
   invitation: defineSchema('INVITATION', Invitation),
   userEmail: defineSchema('USEREMAIL', UserEmail),
   owners: defineSchema('OWNERS', Owners),
-  webhook: defineSchema(
-    'WEBHOOK',
-    Webhook,
-    ({ tenant, id, status }) => (status === 'removed' ? undefined : { list: indexes.webhooks(tenant), order: id }),
-    2,
+  webhook: defineSchema('WEBHOOK', Webhook, ({ tenant, id, status }) =>
+    status === 'removed' ? undefined : { list: indexes.webhooks(tenant), order: id },
   ),
-  token: defineSchema(
-    'TOKEN',
-    Token,
-    (value) => ({
-      list: indexes.tokens(value.tenant),
-      order: `${value.expiresAt ?? 'never'}#${value.sha256}`,
-    }),
-    2,
-  ),
+  token: defineSchema('TOKEN', Token, (value) => ({
+    list: indexes.tokens(value.tenant),
+    order: `${value.expiresAt ?? 'never'}#${value.sha256}`,
+  })),
   // Indexed by expiry, so that the sweep can delete expired tickets.
-  ticket: defineSchema(
-    'TICKET',
-    Ticket,
-    (value) => ({
-      list: indexes.tickets(value.tenant),
-      order: `${value.expiresAt}#${value.sha256}`,
-    }),
-    2,
-  ),
+  ticket: defineSchema('TICKET', Ticket, (value) => ({
+    list: indexes.tickets(value.tenant),
+    order: `${value.expiresAt}#${value.sha256}`,
+  })),
   connection: defineSchema('CONN', Connection),
   socket: defineSchema('SOCKET', ConnectionLookup),
 } as const;

@@ -1,8 +1,12 @@
 import * as z from 'zod';
 import { formatIssues, MendgateError } from '../../../contracts/common/errors.ts';
 import { Json } from '../../../contracts/common/json.ts';
-import { parseSetting } from '../../../contracts/config/retired-fields.ts';
-import type { DefaultConfig, SettingName, SettingValue } from '../../../contracts/config/settings.ts';
+import {
+  type DefaultConfig,
+  type SettingName,
+  type SettingValue,
+  settingSchemas,
+} from '../../../contracts/config/settings.ts';
 import type { Settings } from '../ports/configuration.ts';
 import type { Item, Store } from '../ports/storage.ts';
 import { hashJson } from './hash.ts';
@@ -25,8 +29,9 @@ const SavedFields = z.object({
 export function parseStoredSetting<N extends SettingName>(name: N, item: Item): StoredSetting<N> {
   const { sha256, document } = SavedFields.parse(item.body);
   const saved = { version: Number(/\d+$/.exec(item.sk)?.[0]), sha256, document: document ?? {} };
-  const parsed = parseSetting(name, document);
-  if (parsed.success) return { ...saved, value: parsed.data };
+  const parsed = settingSchemas[name].safeParse(document);
+  // TypeScript cannot correlate the schema with the generic name.
+  if (parsed.success) return { ...saved, value: parsed.data as SettingValue<N> };
   const problem = new MendgateError(
     'Unprocessable',
     `setting ${name} version ${saved.version} is invalid: ${formatIssues(parsed.error)}`,

@@ -60,12 +60,9 @@ const databaseLog = ['starting', 'FATAL dial tcp 10.0.4.9:5432: connect: connect
 
 export const emailFrom = 'mendgate@example.com';
 
-/** Writes the default configuration of a checkout. It hides the simulator's annotations, which would reveal the fault. */
-export function writeTestConfig(
-  config: Parameters<typeof writeFastConfig>[0] = {},
-  checkout = assetPaths.root,
-): string {
-  const defaults = join(checkout, 'layers', 'default-config');
+/** Writes the default configuration. It hides the simulator's annotations, which would reveal the fault. */
+function writeTestConfig(config: Parameters<typeof writeFastConfig>[0] = {}): string {
+  const defaults = join(assetPaths.root, 'layers', 'default-config');
   const diagnosis = { ignoredAnnotations: [simulatorAnnotationPrefix, 'kwok.x-k8s.io/'] };
   return writeFastConfig({ ...config, knowledge: lengthenDeadlines(defaults), diagnosis }, defaults);
 }
@@ -74,7 +71,6 @@ export function writeTestConfig(
 export async function startDeployment(
   config: Parameters<typeof writeFastConfig>[0] = {},
   overrides: Record<string, string> = {},
-  checkout?: string,
 ): Promise<RunningDeployment> {
   const cleanups: (() => Promise<void>)[] = [];
   const close = async (): Promise<void> => {
@@ -99,7 +95,7 @@ export async function startDeployment(
     const stack = await startMiniStack({ opensearch: opensearch.url, models: `${models.url}/v1` });
     cleanups.push(() => stack.close());
     recordTiming(timings, 'MiniStack up', stack.readyMs);
-    const defaultConfig = writeTestConfig(config, checkout);
+    const defaultConfig = writeTestConfig(config);
     cleanups.push(async () => rmSync(defaultConfig, { recursive: true, force: true }));
     const { issuer } = issuerServer;
     const context = {
@@ -110,7 +106,7 @@ export async function startDeployment(
     };
     await bootstrap(stack);
     const deployStart = performance.now();
-    const outputs = await deploy(stack, context, checkout);
+    const outputs = await deploy(stack, context);
     recordTiming(timings, 'cdk deploy', performance.now() - deployStart);
     const { dir, kubeconfigs } = controlPlane;
     const { endpoint } = stack;

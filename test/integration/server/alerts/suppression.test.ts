@@ -42,26 +42,19 @@ test('holds silenced alerts, and releases those that still fire when the silence
   expect((await server.get('incidents?status=active')).items).toMatchObject([{ title: 'HighErrorRate' }]);
 });
 
-test.for(['a silence', 'the setting of an earlier version'])(
-  'suppresses alerts at the weekly times in %s, apart from exceptions',
-  async (source) => {
-    const weekly = { days: [0], from: '08:00', to: '08:30' };
-    const selection = { match: { cluster: 'demo' }, except: [{ severity: 'critical' }] };
-    const maintenanceWindows = source === 'a silence' ? [] : [{ name: 'Patching', ...weekly, ...selection }];
-    const server = await startLifecycleServer({
-      config: (config) => ({ ...config, suppression: { ...config.suppression, maintenanceWindows } }),
-    });
-    const body = { ...selection, weekly, comment: 'Patching', durationSeconds: 30 * 86_400 };
-    if (source === 'a silence') await server.send('POST', '/api/v1/silences', { as: 'ada', body });
-    else expectProblem(await server.send('DELETE', '/api/v1/silences/setting-0', { as: 'ada' }), 422, 'Unprocessable');
-    expect((await server.get('silences')).items).toMatchObject([{ ...selection, weekly, comment: 'Patching' }]);
-    await server.fire(unexplained);
-    await server.fire({ ...unexplained, severity: 'critical' });
-    expect((await server.incident()).alerts).toBe(1);
-    await server.pass(1800);
-    expect((await server.incident()).alerts).toBe(2);
-  },
-);
+test('suppresses alerts at the weekly times of a silence, apart from exceptions', async () => {
+  const weekly = { days: [0], from: '08:00', to: '08:30' };
+  const selection = { match: { cluster: 'demo' }, except: [{ severity: 'critical' }] };
+  const server = await startLifecycleServer();
+  const body = { ...selection, weekly, comment: 'Patching', durationSeconds: 30 * 86_400 };
+  await server.send('POST', '/api/v1/silences', { as: 'ada', body });
+  expect((await server.get('silences')).items).toMatchObject([{ ...selection, weekly, comment: 'Patching' }]);
+  await server.fire(unexplained);
+  await server.fire({ ...unexplained, severity: 'critical' });
+  expect((await server.incident()).alerts).toBe(1);
+  await server.pass(1800);
+  expect((await server.incident()).alerts).toBe(2);
+});
 
 test('counts a heartbeat, escalates once when it stops and closes when it resumes', async () => {
   const server = await startLifecycleServer();

@@ -175,7 +175,7 @@ test('two plans that change the same object run one after the other', { tags: ['
       steps[0]?.ref.namespace === 'shop'
         ? { path: '/metadata/labels/tier', after: 'front' }
         : { path: '/spec/ports/0/name', before: 'http', after: 'web' };
-    return web === undefined ? [] : [...steps, { ...buildPatchStep(web, [change]), source: 'state' }];
+    return web === undefined ? [] : [...steps, buildPatchStep(web, [change], { source: 'state' })];
   };
   const server = await startTestServer({ config: checkRarely, wrapPorts: (ports) => withSteps(ports, labelWeb) });
   const other = { ...scenarios['demo-memory'], namespace: 'outlet' };

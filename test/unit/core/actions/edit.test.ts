@@ -53,7 +53,7 @@ test('the diff of any two templates can be applied and rolled back', { tags: ['s
       // The API server treats empty and absent metadata the same.
       if (changes.length === 0) return expect(normalize(from)).toEqual(normalize(to));
       const object = deployment(from as unknown as { [key: string]: Json });
-      const operation = buildPatchStep(object, changes);
+      const operation = buildPatchStep(object, changes, { source: 'state' });
       const after = structuredClone(object);
       expect(applyPatch(after, operation.patch).filter((error) => error !== null)).toEqual([]);
       const persisted = dropEmptyMaps(after);

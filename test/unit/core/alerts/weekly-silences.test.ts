@@ -1,10 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { openDatabase } from '../../../../src/adapters/store/sqlite/database.ts';
-import { createSqliteStore } from '../../../../src/adapters/store/sqlite/store.ts';
 import type { Alert } from '../../../../src/contracts/alerts/alert.ts';
 import { formatWeekly, parseWeekly, toInstant } from '../../../../src/contracts/common/time.ts';
-import { listSilences } from '../../../../src/core/alerts/silences.ts';
 import { findSuppression, isReleasable } from '../../../../src/core/alerts/suppression.ts';
 
 const formatTime = (minutes: number) =>
@@ -26,32 +23,35 @@ const instant = fc
   .tuple(fc.integer({ min: 0, max: 112 }), fc.constantFrom(-1, 0, 1))
   .map(([step, offset]) => new Date(Date.UTC(2027, 0, 1) + step * 10_800_000 + offset));
 
-/** The rule that earlier versions applied to a maintenance window. */
+/** A second implementation of weekly times, which the test compares with. */
 function isOpen({ days, from, to }: { days: number[]; from: string; to: string }, at: Date): boolean {
   const [day, clock] = [at.getUTCDay(), at.toISOString().slice(11, 16)];
   if (from < to) return days.includes(day) && from <= clock && clock < to;
   return (days.includes(day) && from <= clock) || (days.includes((day + 6) % 7) && clock < to);
 }
 
-test('the maintenance windows of a stored setting suppress the same alerts as before', async () => {
-  const store = createSqliteStore(openDatabase(':memory:'));
-  const property = fc.asyncProperty(
-    fc.array(window, { maxLength: 3 }),
-    labels,
-    instant,
-    async (windows, labels, at) => {
-      const matches = (entries: object) =>
-        Object.entries(entries).every(([name, text]) => Reflect.get(labels, name) === text);
-      const expected = windows.find((item) => matches(item.match) && !item.except.some(matches) && isOpen(item, at));
-      const now = toInstant(at.getTime());
-      const silences = await listSilences(store, 'default', now, { maintenanceWindows: windows });
-      const alert = { source: 'alertmanager', status: 'firing', labels } as Partial<Alert> as Alert;
-      const found = findSuppression({ heartbeats: [], filters: [], silences }, { alert, webhook: 'main' }, now);
-      expect(found?.reason).toEqual(expected && expect.stringContaining(expected.name));
-      if (found) expect(isReleasable({ ...found, alert })).toBe(true);
-    },
-  );
-  await fc.assert(property, { numRuns: 1000 });
+test('a weekly silence suppresses the alerts that it matches only at its times', () => {
+  const property = fc.property(fc.array(window, { maxLength: 3 }), labels, instant, (windows, labels, at) => {
+    const matches = (entries: object) =>
+      Object.entries(entries).every(([name, text]) => Reflect.get(labels, name) === text);
+    const expected = windows.find((item) => matches(item.match) && !item.except.some(matches) && isOpen(item, at));
+    const now = toInstant(at.getTime());
+    const silences = windows.map(({ name, match, except, ...times }) => ({
+      id: name,
+      match,
+      except,
+      weekly: times,
+      comment: name,
+      createdBy: 'ada',
+      startsAt: toInstant(0),
+      endsAt: toInstant(Date.UTC(2028, 0)),
+    }));
+    const alert = { source: 'alertmanager', status: 'firing', labels } as Partial<Alert> as Alert;
+    const found = findSuppression({ heartbeats: [], filters: [], silences }, { alert, webhook: 'main' }, now);
+    expect(found?.reason).toEqual(expected && expect.stringContaining(expected.name));
+    if (found) expect(isReleasable({ ...found, alert })).toBe(true);
+  });
+  fc.assert(property, { numRuns: 1000 });
 });
 
 test('weekly times are parsed as they are printed', () => {

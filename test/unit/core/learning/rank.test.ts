@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { readDefaultConfig } from '../../../../src/adapters/filesystem/default-config.ts';
 import { addSeconds, toInstant } from '../../../../src/contracts/common/time.ts';
 import type { Episode } from '../../../../src/contracts/learning/episode.ts';
-import { Strategy } from '../../../../src/contracts/learning/strategy.ts';
+import type { Strategy } from '../../../../src/contracts/learning/strategy.ts';
 import type { Plan } from '../../../../src/contracts/remediation/plan.ts';
 import { canEarnAutonomy, hashFix } from '../../../../src/core/learning/fixes.ts';
 import { rankPlans, type UnrankedPlan } from '../../../../src/core/learning/rank.ts';
@@ -152,9 +152,4 @@ test('a mitigation gains confidence and can run under autonomy only if no plan r
 test('mitigations count toward autonomy, but not as successes', () => {
   const strategy = recordResults(planImage('cart:3', 'cart:2'), '~'.repeat(21), today);
   expect(strategy).toMatchObject({ counts: { successes: 0, mitigations: 21 }, autonomy: { status: 'suggested' } });
-});
-
-test('counts that were stored without mitigations can be read', () => {
-  const { mitigations: _, ...counts } = recordResults(planImage('cart:3', 'cart:2'), '+', today).counts;
-  expect(Strategy.shape.counts.parse(counts)).toMatchObject({ successes: 1, mitigations: 0 });
 });

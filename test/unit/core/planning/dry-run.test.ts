@@ -8,7 +8,7 @@ import { app, deployment, podTemplate } from '../../../support/builders/actions.
 
 const memory = '/spec/template/spec/containers/0/resources/limits/memory';
 const original = deployment();
-const operation = buildPatchStep(original, [{ path: memory, before: '64Mi', after: '128Mi' }]);
+const operation = buildPatchStep(original, [{ path: memory, before: '64Mi', after: '128Mi' }], { source: 'state' });
 const set = (object: KubeObject, path: string, value: Json): KubeObject => {
   const copy = structuredClone(object);
   applyPatch(copy, [{ op: 'add', path, value }]);
@@ -16,7 +16,7 @@ const set = (object: KubeObject, path: string, value: Json): KubeObject => {
 };
 const dryRun = set(set(original, memory, '128Mi'), '/metadata/generation', 3);
 const bare = deployment(podTemplate(app({ resources: {} })));
-const adding = buildPatchStep(bare, [{ path: memory, after: '128Mi' }]);
+const adding = buildPatchStep(bare, [{ path: memory, after: '128Mi' }], { source: 'state' });
 
 describe('validateRollback', () => {
   test.each<[string, Parameters<typeof validateRollback>, boolean, RegExp]>([

@@ -30,7 +30,7 @@ const container = '/spec/template/spec/containers/0';
 const withOperation = (changed: Partial<PatchStep>): Plan => ({ ...plan, steps: [{ ...operation, ...changed }] });
 const withChanges = (changes: FieldChange[], object = deployment()): Plan => ({
   ...plan,
-  steps: [buildPatchStep(object, changes)],
+  steps: [buildPatchStep(object, changes, { source: 'state' })],
 });
 const bare = deployment(podTemplate(app({ resources: {} })));
 

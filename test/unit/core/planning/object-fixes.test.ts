@@ -118,11 +118,11 @@ test('rollbacks tolerate the changes that the cluster makes in response', () => 
     metadata,
     spec: { unschedulable: true, taints: [{ key: 'node.kubernetes.io/unschedulable' }] },
   };
-  const uncordon = buildPatchStep(node, [{ path: '/spec/unschedulable', before: true }]);
+  const uncordon = buildPatchStep(node, [{ path: '/spec/unschedulable', before: true }], { source: 'state' });
   expect(canRollBack({ ...node, spec: {} }, uncordon)).toBe(true);
 
   const annotations = { first: 'value' };
-  const annotate = buildPatchStep(node, [{ path: '/metadata/annotations', after: annotations }]);
+  const annotate = buildPatchStep(node, [{ path: '/metadata/annotations', after: annotations }], { source: 'state' });
   const dryRunResult = { ...node, metadata: { ...metadata, annotations, managedFields: [{ manager: 'mendgate' }] } };
   expect(validateRollback(annotate, node, dryRunResult).ok).toBe(true);
 });

@@ -30,7 +30,7 @@ const memory = '/spec/template/spec/containers/0/resources/limits/memory';
 describe('buildPatchStep', () => {
   test('tests the uid, element name and field before writing', () => {
     const object = container({ resources: { limits: { memory: '64Mi' } } });
-    const operation = buildPatchStep(object, [{ path: memory, before: '64Mi', after: '128Mi' }]);
+    const operation = buildPatchStep(object, [{ path: memory, before: '64Mi', after: '128Mi' }], { source: 'state' });
     expect(operation.patch).toEqual([
       { op: 'test', path: '/metadata/uid', value: 'u-1' },
       { op: 'test', path: '/spec/template/spec/containers/0/name', value: 'app' },
@@ -50,7 +50,7 @@ describe('buildPatchStep', () => {
     ['the whole resources', {}, '/spec/template/spec/containers/0'],
   ])('adds %s at the topmost missing level and reverts it exactly', (_, fields: { [key: string]: Json }, parent) => {
     const object = container(fields);
-    const operation = buildPatchStep(object, [{ path: memory, after: '128Mi' }]);
+    const operation = buildPatchStep(object, [{ path: memory, after: '128Mi' }], { source: 'state' });
     expect(operation.patch.some((op) => op.op === 'test' && op.path === parent)).toBe(true);
     const after = tryPatch(object, operation.patch) as KubeObject;
     expect(getValueAt(after, parsePointer(memory) ?? [])).toEqual({ found: true, value: '128Mi' });
@@ -62,7 +62,7 @@ describe('buildPatchStep', () => {
     const path = formatPointer(['spec', 'labels', key]);
     expect(path).toBe('/spec/labels/example.com~1a~01b');
     const object = buildObject({ labels: { [key]: 'old' } });
-    const operation = buildPatchStep(object, [{ path, before: 'old', after: 'new' }]);
+    const operation = buildPatchStep(object, [{ path, before: 'old', after: 'new' }], { source: 'state' });
     expect(tryPatch(object, operation.patch)?.spec).toEqual({ labels: { [key]: 'new' } });
   });
 
@@ -94,18 +94,20 @@ describe('buildPatchStep', () => {
     ['an invalid pointer', [{ path: 'spec', after: 1 }]],
     ['the whole object', [{ path: '', after: 1 }]],
   ])('refuses %s', (_, changes) => {
-    expect(() => buildPatchStep(object, changes)).toThrow(MendgateError);
+    expect(() => buildPatchStep(object, changes, { source: 'state' })).toThrow(MendgateError);
   });
 
   test('refuses an object without a uid', () => {
     const withoutUid = { ...object, metadata: { name: 'cart' } };
-    expect(() => buildPatchStep(withoutUid, [{ path: '/spec/a/b', before: 1, after: 2 }])).toThrow('uid');
+    expect(() => buildPatchStep(withoutUid, [{ path: '/spec/a/b', before: 1, after: 2 }], { source: 'state' })).toThrow(
+      'uid',
+    );
   });
 });
 
 describe('conflict detection', () => {
   const object = container({ image: 'a:1', resources: { limits: { memory: '64Mi' } } });
-  const operation = buildPatchStep(object, [{ path: memory, before: '64Mi', after: '128Mi' }]);
+  const operation = buildPatchStep(object, [{ path: memory, before: '64Mi', after: '128Mi' }], { source: 'state' });
   const patched = tryPatch(object, operation.patch) as KubeObject;
   const edited = (base: KubeObject, path: string, value: Json) =>
     tryPatch(base, [{ op: 'replace', path, value }]) as KubeObject;
@@ -136,7 +138,7 @@ describe('conflict detection', () => {
 
   test('the rollback fails if another client added a field to a parent that the patch created', () => {
     const bare = container({ resources: {} });
-    const addition = buildPatchStep(bare, [{ path: memory, after: '128Mi' }]);
+    const addition = buildPatchStep(bare, [{ path: memory, after: '128Mi' }], { source: 'state' });
     const externallyEdited = tryPatch(bare, [
       ...addition.patch,
       { op: 'add', path: memory.replace('memory', 'cpu'), value: '1' },
@@ -191,7 +193,7 @@ function pickValidChanges(
       ? { path, before: current.value as Json, ...(drop ? {} : { after: value }) }
       : { path, after: value };
     try {
-      buildPatchStep(object, [...chosen, change]);
+      buildPatchStep(object, [...chosen, change], { source: 'state' });
       chosen.push(change);
     } catch (error) {
       // An invalid candidate may throw only a MendgateError.
@@ -213,7 +215,7 @@ describe('for any object and any changes', () => {
   test('the patch writes only the changes and the inverse restores the object', () => {
     fc.assert(
       fc.property(cases, ({ object, changes }) => {
-        const operation = buildPatchStep(object, changes);
+        const operation = buildPatchStep(object, changes, { source: 'state' });
         const after = tryPatch(object, operation.patch) as KubeObject;
         expect(after).toBeDefined();
         expect(isPatchApplied(after, operation, 'forward')).toBe(true);
@@ -230,7 +232,7 @@ describe('for any object and any changes', () => {
   test('a patch cannot be applied twice', () => {
     fc.assert(
       fc.property(cases, ({ object, changes }) => {
-        const operation = buildPatchStep(object, changes);
+        const operation = buildPatchStep(object, changes, { source: 'state' });
         const once = tryPatch(object, operation.patch) as KubeObject;
         expect(tryPatch(once, operation.patch)).toBeUndefined();
         const reverted = tryPatch(once, operation.inverse) as KubeObject;
@@ -243,7 +245,7 @@ describe('for any object and any changes', () => {
   test('a rollback never overwrites an external edit', () => {
     fc.assert(
       fc.property(cases, fc.nat(), ({ object, changes }, pick) => {
-        const operation = buildPatchStep(object, changes);
+        const operation = buildPatchStep(object, changes, { source: 'state' });
         const after = tryPatch(object, operation.patch) as KubeObject;
         const change = changes[pick % changes.length] as FieldChange;
         const elsewhere = { ...after, status: { theirs: true } };

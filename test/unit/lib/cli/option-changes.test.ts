@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listLostParts, listOptionChanges } from '../../../../lib/cli/option-changes.ts';
+import { listOptionChanges } from '../../../../lib/cli/option-changes.ts';
 
 type Options = Record<string, unknown>;
 const service = (name: string) => `arn:aws:ecs:eu-west-1:111122223333:service/${name}`;
@@ -53,12 +53,4 @@ test.each<[string, Options, Options]>([
   ['an undefined field', { clusters: [prod] }, { clusters: [{ ...prod, executor: undefined }] }],
 ])('continues after %s', (_, before, after) => {
   expect(listOptionChanges(before, after)).toEqual([]);
-});
-
-test('compares with the list of names that earlier versions recorded', () => {
-  const parts = ['cluster prod.eu', 'cluster prod', 'vpc', 'openSearch', 'awsRegions', 'operator'];
-  const options = { clusters: [prod], vpc: { subnetIds: ['subnet-1'] }, openSearch: 'off', awsRegions: [] };
-  expect(listLostParts(parts, options)).toEqual(
-    ['clusters.prod', 'openSearch', 'awsRegions', 'operator'].map((name) => `${name} is no longer set`),
-  );
 });

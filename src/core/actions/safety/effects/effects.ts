@@ -40,7 +40,7 @@ export const listRemovedPods = (plan: EffectivePlan): Resource[] =>
 /** Policy reads the effects of a plan several times for each decision. */
 const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
   const direct = unwrapGitStep(step);
-  const { source = 'unknown', fieldSources = {} } = direct;
+  const { source, fieldSources = {} } = direct;
   const toEffect = (type: Effect['type'], resource: Resource = step.ref): Effect => ({ type, step, resource, source });
   const toEdits = (fields: readonly FieldEdit[]): Effect[] =>
     fields.map((field) => ({ ...toEffect('edit'), field, source: fieldSources[field.id] ?? source }));
@@ -76,7 +76,7 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
         ? toEdits(compareSides([{ ...direct.change, path: ['spec', 'resources', 'limits', 'memory'] }]))
         : [toEffect('restart')];
     case 'runbook.step':
-      return direct.effect === 'read_only' ? [] : [{ ...toEffect('opaque'), source: direct.source ?? 'runbook' }];
+      return direct.effect === 'read_only' ? [] : [toEffect('opaque')];
   }
 });
 

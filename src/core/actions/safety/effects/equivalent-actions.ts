@@ -69,7 +69,7 @@ export function listEquivalentActions({ type, step, resource: { kind }, field, s
   if (field.schema === 'spec.suspend') return [isOn ? 'job.suspend' : 'cron.resume'];
   if (field.schema === 'spec.unschedulable') return [isOn ? 'node.cordon' : 'node.uncordon'];
   // The fields of a new object belong to its creation, unless they are configuration or a later step edited them.
-  const isOriginal = createsObject(step) && source === (unwrapGitStep(step).source ?? 'unknown');
+  const isOriginal = createsObject(step) && source === unwrapGitStep(step).source;
   if (isOriginal && kind !== 'ConfigMap' && kind !== 'NetworkPolicy') return [];
   const actions = actionsByField.filter(([pattern]) => pattern.test(`${kind} ${field.schema}`)).map(([, id]) => id);
   return isRestored(source) && field.schema.includes('.template.') ? [...actions, 'workload.roll-back'] : actions;

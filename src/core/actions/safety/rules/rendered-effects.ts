@@ -23,7 +23,7 @@ export const renderedEffects: SafetyRule = {
   check({ plan }) {
     const steps = plan.steps.filter((step) => step.type === 'git.change');
     // One edit makes the changes of several steps, and rendering does not show which of them has an effect.
-    const sources = steps.flatMap(({ equivalent: { source = 'unknown', fieldSources = {} } }) => [
+    const sources = steps.flatMap(({ equivalent: { source, fieldSources = {} } }) => [
       source,
       ...Object.values(fieldSources),
     ]);

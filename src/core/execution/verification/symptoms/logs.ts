@@ -31,8 +31,6 @@ export type LogPart = { container: string; text: string; seconds: number };
 /** A summary, or why the logs could not be read. */
 export type LogReading = LogSummary | { reason: string; isTemporary?: boolean };
 
-/** Raise this when `toLogTemplate` changes, because running remediations have stored its results. */
-const templateVersion = 2;
 const maxErrors = 5;
 const maxUsualErrors = 20;
 /** Every service has some errors. Fewer than this are not a symptom. */
@@ -150,7 +148,6 @@ export function findLogSymptoms(
         type: 'log_error',
         object,
         template,
-        templateVersion,
         line,
         container,
         perSecond,
@@ -245,9 +242,6 @@ export function assessLogError(
 ): SymptomStatus | undefined {
   if ('reason' in log) return describeUnreadable(symptom.object, log.reason);
   const name = formatResource(symptom.object);
-  // Any error may be the one that an earlier version of Mendgate has recorded.
-  const [other] = symptom.templateVersion === templateVersion ? [] : log.errors.values();
-  if (other !== undefined) return toOpen(`${name} still logs "${other.line}"`);
   const { count = 0, perSecond = 0, line = symptom.line } = log.errors.get(symptom.template) ?? {};
   // More traffic lowers the share of an error that goes on, but not its rate.
   if (count > residualErrorShare * log.entries || perSecond >= fadingShare * symptom.perSecond) {

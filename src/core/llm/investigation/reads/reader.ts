@@ -114,7 +114,7 @@ export function createScopedReader(context: ToolContext): ScopedReader {
       if (typeof live !== 'string') return live;
       const known = now === undefined ? recorded.get(formatQuery({ verb: 'logs', ...query })) : undefined;
       if (known?.is !== 'text') return { records: [], failure: live };
-      const samples = known.earlier && 'samples' in known.earlier ? known.earlier.samples : [];
+      const samples = known.earlier?.samples ?? [];
       const parts = [...samples.map(({ text, age }) => ({ text, ...(age !== undefined && { ages: [age] }) })), known];
       return { records: parts.flatMap((part) => toRecords({ at }, part)), failure: live };
     },

@@ -58,7 +58,7 @@ async function listHeadsChangedSince(store: Store, tenant: string, since: Instan
   const heads: AuditLogHead[] = [];
   for await (const item of iterateIndex(store, { list: indexes.logs(tenant), newestFirst: true, limit: 500 })) {
     const head = parseItem(schemas.logHead, item).value;
-    if (head.at === undefined || head.at < since || heads.length >= maxHeads) break;
+    if (head.at < since || heads.length >= maxHeads) break;
     // The tenant's log holds the anchors and is protected by its own hash chain.
     if (head.incident !== tenantLogId) heads.push(head);
   }

@@ -17,8 +17,8 @@ const read = (lines: string[], seconds = 120) =>
 function record(lines: string[], evidence: string[] = [], earlier?: string[]) {
   const periods = { recent: read(lines), earlier: earlier && read(earlier), evidence };
   const { symptoms, watched } = findLogSymptoms(buildTarget(), periods);
-  const assess = (after: string[], seconds = 60, changes = {}) =>
-    assessLogError(watched, { ...(symptoms[0] as SymptomOf<'log_error'>), ...changes }, read(after, seconds), 2)?.is;
+  const assess = (after: string[], seconds = 60) =>
+    assessLogError(watched, symptoms[0] as SymptomOf<'log_error'>, read(after, seconds), 2)?.is;
   return { symptoms, assess };
 }
 
@@ -44,12 +44,6 @@ describe('an error that the diagnosis quotes', () => {
 });
 
 const refused = 'ERROR dial tcp 10.96.0.12:80: connect: connection refused';
-
-test('a template of an earlier version has ended only if the log has no error at all', () => {
-  const { assess } = record(repeat(refused, 12));
-  const stored = { template: 'connection-refused', templateVersion: undefined, container: undefined };
-  expect([assess([refused, ...work(99)], 60, stored), assess(work(9), 60, stored)]).toEqual(['open', 'ended']);
-});
 
 test('a log that was cut must still cover the time that the error takes to return', () => {
   const { assess } = record(repeat(refused, 12));

@@ -95,7 +95,9 @@ test.each([
 });
 
 test('a drain is verified by the workloads that it moves, not by the node or its DaemonSets', () => {
-  const step = buildEvictStep(build('Node', {}, { namespace: undefined }), [pod('cart-new-a'), pod('web-1-0')]);
+  const step = buildEvictStep(build('Node', {}, { namespace: undefined }), [pod('cart-new-a'), pod('web-1-0')], {
+    source: 'state',
+  });
   const plan: Partial<Plan> = { target: step.ref, preconditions: [], steps: [step] };
   const affected = [{ kind: 'DaemonSet', namespace: 'shop', name: 'agent' }];
   expect(listSubjects(plan as Plan, affected, createClusterState(record(shop(), 0)))).toEqual([
