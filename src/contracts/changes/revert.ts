@@ -41,8 +41,8 @@ export const listOtherParts = ({ id, params }: { id: string; params: Record<stri
 /** The annotation in which an author says why an object was changed. */
 export const changeCause = 'kubernetes.io/change-cause';
 
-/** A sign that a change did what its author wanted. `message` is a clause. If `isLikely`, its revert is not recommended. */
-export const Intent = z.strictObject({ message: z.string(), isLikely: z.boolean() });
+/** A sign that a change did what its author wanted. `message` is a clause. */
+export const Intent = z.strictObject({ message: z.string(), advisesAgainstRevert: z.boolean() });
 export type Intent = z.infer<typeof Intent>;
 
 /** The change that a plan reverses. All of its text is untrusted. */

@@ -40,13 +40,13 @@ export const Suspect = z.strictObject({
   /** A clause for each part of the release that undoing it leaves in place. */
   omitted: z.array(z.string()).min(1).optional(),
   /** Set if it worked for a while before the failure began. */
-  hasServed: z.literal(true).optional(),
+  wasHealthyAfter: z.literal(true).optional(),
   /** Set if it only stopped a workload, and its author said why. */
   stopReason: z.string().optional(),
   /** Added by planning, while the evidence still has the logs that show it. */
   intent: Intent.optional(),
   /** The objects whose `kubernetes.io/change-cause` is known to be older than this release. */
-  staleReasons: z.array(Resource).min(1).optional(),
+  objectsWithStaleReason: z.array(Resource).min(1).optional(),
   /** Set if this is only the part of an earlier suspect that the errors name. */
   isPartial: z.literal(true).optional(),
 });

@@ -97,7 +97,7 @@ export const RenderedEffect = z.strictObject({
   before: z.string().optional(),
   after: z.string().optional(),
   /** Set for what only follows from the planned change: a checksum, a version label or a replaced ConfigMap. */
-  isMetadata: z.boolean().optional(),
+  isIncidental: z.boolean().optional(),
 });
 export type RenderedEffect = z.infer<typeof RenderedEffect>;
 

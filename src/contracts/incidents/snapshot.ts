@@ -28,7 +28,7 @@ export const DiagnosisInput = z.strictObject({
   incident: z.string(),
   alerts: z.array(DiagnosedAlert),
   guardrails: Guardrails,
-  servedReleases: z.array(ReleaseRef).max(100),
+  healthyReleases: z.array(ReleaseRef).max(100),
   exhaustedFixes: z.array(ExhaustedFix).max(100),
 });
 

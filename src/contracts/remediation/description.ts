@@ -237,9 +237,9 @@ function listChanges({ plan, kind, confirmation }: PlanContext): Change[] {
   if (kind === 'confirmation' && confirmation?.command !== undefined)
     return [{ label: 'Command', text: confirmation.command, hasSteps: true }];
   const effects = plan.steps.flatMap((step) => (step.type === 'git.change' && step.effects) || []);
-  const listEffects = (isMetadata: boolean) =>
+  const listEffects = (isIncidental: boolean) =>
     effects
-      .filter((effect) => Boolean(effect.isMetadata) === isMetadata)
+      .filter((effect) => Boolean(effect.isIncidental) === isIncidental)
       .map(formatEffect)
       .join('\n');
   return [

@@ -24,13 +24,13 @@ export interface ObservedAlert extends AlertLocation, Pick<Alert, 'severity' | '
 export interface Symptoms extends Scope {
   alerts?: readonly ObservedAlert[] | undefined;
   /** The releases that an earlier diagnosis of these alerts saw at work. The logs that showed it may be gone. */
-  servedReleases?: readonly ReleaseRef[] | undefined;
+  healthyReleases?: readonly ReleaseRef[] | undefined;
 }
 
 /** Alerts, located in the evidence. */
 export interface Alerting {
   firing: readonly ObservedAlert[];
-  servedReleases: readonly ReleaseRef[];
+  healthyReleases: readonly ReleaseRef[];
   /** One for each distinct resource. */
   subjects: readonly (Subject & { resource: Resource })[];
   /** The objects that the resources stand for. */
@@ -47,7 +47,7 @@ export function getAlertResource(alert: AlertLocation): Resource | undefined {
 }
 
 /** Returns the scope to examine. The cause of an alert may be anywhere in what was read for it. */
-export function resolveScope({ reads }: ClusterStateRecord, { alerts, servedReleases: _, ...scope }: Symptoms): Scope {
+export function resolveScope({ reads }: ClusterStateRecord, { alerts, healthyReleases: _, ...scope }: Symptoms): Scope {
   if (alerts === undefined) return scope;
   const namespace = reads.find(({ query }) => query.verb === 'list' && query.kind === 'Pod')?.query.namespace;
   const { disabledCauses } = scope;
@@ -55,13 +55,13 @@ export function resolveScope({ reads }: ClusterStateRecord, { alerts, servedRele
 }
 
 /** Finds the resources of alerts in the evidence. */
-export function locateAlerts(graph: Graph, { alerts = [], servedReleases = [] }: Symptoms): Alerting {
+export function locateAlerts(graph: Graph, { alerts = [], healthyReleases = [] }: Symptoms): Alerting {
   const distinct = new Map(alerts.map(listReadings).map((readings) => [readings.map(toTargetKey).join(), readings]));
   const located = [...distinct.values()].flatMap((readings) => locateFirst(graph, readings) ?? []);
   const subjects = [...new Map(located.map((subject) => [toTargetKey(subject.resource), subject])).values()];
   return {
     firing: alerts.filter(({ isResolved }) => !isResolved),
-    servedReleases,
+    healthyReleases,
     subjects,
     objects: [...new Set(subjects.flatMap(({ objects = [] }) => objects))],
   };

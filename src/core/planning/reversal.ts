@@ -70,7 +70,7 @@ function describeReasons(objects: readonly KubeObject[], suspect: Suspect | unde
   const isRelevant = (object: KubeObject) => {
     const isSame = (ref: Resource) => toTargetKey(ref) === toObjectKey(object);
     if (suspect === undefined || isStopped(object)) return true;
-    return listParts(suspect).some((part) => isSame(part.object)) && !suspect.staleReasons?.some(isSame);
+    return listParts(suspect).some((part) => isSame(part.object)) && !suspect.objectsWithStaleReason?.some(isSame);
   };
   const reasons = objects.filter(isRelevant).flatMap(({ kind, metadata }) => {
     const reason = metadata.annotations?.[changeCause];
@@ -87,7 +87,10 @@ function findStoppedWithReason(objects: readonly KubeObject[]): Intent | undefin
     objects.find((object) => isStopped(object) && object.metadata.annotations?.[changeCause]) ?? {};
   const reason = metadata?.annotations?.[changeCause];
   return reason
-    ? { message: `${kind} ${metadata.name} is stopped, and has the stated reason "${quote(reason)}"`, isLikely: false }
+    ? {
+        message: `${kind} ${metadata.name} is stopped, and has the stated reason "${quote(reason)}"`,
+        advisesAgainstRevert: false,
+      }
     : undefined;
 }
 

@@ -50,7 +50,7 @@ export function suggestRemediations(
   const context = { analysis, cluster: getClusterState(record), guardrails };
   const derived = record.probes ? listProbeFixes(analysis) : listDerivedFixes(context);
   const [blamed] = listBlamed(analysis);
-  if (blamed?.intent?.isLikely)
+  if (blamed?.intent?.advisesAgainstRevert)
     return [askAboutIntent(blamed, blamed.intent), ...derived.flatMap(offerOnRequest).slice(0, 1)];
   const complete = derived.filter(({ executable }) => executable);
   const manual = listManualAdvice(context).filter(({ id }) => !complete.some((item) => item.id === id));
@@ -122,7 +122,7 @@ function toSuggestion(action: SourcedCall, context: FindingContext): SuggestedAc
     if (executable && result.advice !== undefined) {
       // The question about an intended change already gives the reason.
       const { title, reverses } = result.plan;
-      const message = reverses?.intent?.isLikely ? title : `${title}; however, ${result.advice}`;
+      const message = reverses?.intent?.advisesAgainstRevert ? title : `${title}; however, ${result.advice}`;
       return { ...fix, message, refusal: result.advice, executable: false, onRequest: true };
     }
     return { ...fix, message: executable ? result.plan.title : advice, executable };

@@ -65,7 +65,7 @@ async function prepareDiagnosis(
 
   const evidence = await loadSharedState(objects, input.clusterState);
   const queries = await loadAlertQueries(store, stored.value);
-  const { records, observed, servedReleases, guardrails, suggested, omitted } = await diagnoseAlerts(
+  const { records, observed, healthyReleases, guardrails, suggested, omitted } = await diagnoseAlerts(
     { store, settings },
     stored.value,
     evidence,
@@ -136,7 +136,7 @@ async function prepareDiagnosis(
         input: await storeDiagnosisInput(objects, {
           incident,
           alerts: observed,
-          servedReleases,
+          healthyReleases,
           guardrails,
           exhaustedFixes,
         }),

@@ -2,6 +2,7 @@ import type { SnapshotFile } from '../../adapters/snapshot/files.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { IncidentSnapshot } from '../../contracts/incidents/snapshot.ts';
 import { parseUntrustedJson, toValidationError } from '../../core/platform/common/parse-json.ts';
+import { translateExport } from './earlier-exports.ts';
 
 const maxMegabytes = 256;
 const limits = { bytes: maxMegabytes * 1024 * 1024, depth: 128, nodes: 20_000_000 };
@@ -9,14 +10,14 @@ const limits = { bytes: maxMegabytes * 1024 * 1024, depth: 128, nodes: 20_000_00
 /**
  * Reads an exported incident. The file is untrusted.
  *
- * @throws MendgateError `InvalidInput` if it is too large, damaged or from another version.
+ * @throws MendgateError `InvalidInput` if it is too large, damaged or from a newer version.
  */
 export async function readIncidentSnapshot(file: SnapshotFile): Promise<IncidentSnapshot> {
   const hint =
     'Export it again with `mendgate incidents evidence ID --export FILE`, and use the same version to read it.';
   try {
     if (file.bytes > limits.bytes) throw new MendgateError('TooLarge', `larger than ${maxMegabytes} MB`, hint);
-    const parsed = IncidentSnapshot.safeParse(parseUntrustedJson(await file.read(), limits));
+    const parsed = IncidentSnapshot.safeParse(translateExport(parseUntrustedJson(await file.read(), limits)));
     if (parsed.success) return parsed.data;
     throw toValidationError(parsed.error, hint);
   } catch (error) {

@@ -272,10 +272,10 @@ async function readExport(
       '--namespace and --object cannot be used with an exported incident',
       'Remove them. Its alerts say what to examine.',
     );
-  const { evidence, alerts, servedReleases, guardrails, exhaustedFixes } = await readIncidentSnapshot(file);
+  const { evidence, alerts, healthyReleases, guardrails, exhaustedFixes } = await readIncidentSnapshot(file);
   return {
     clusterState: evidence,
-    symptoms: supplied ? { alerts: supplied } : { alerts, servedReleases },
+    symptoms: supplied ? { alerts: supplied } : { alerts, healthyReleases },
     guardrails,
     exhaustedFixes,
     unreadable: [],

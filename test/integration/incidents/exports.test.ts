@@ -1,7 +1,11 @@
 // These incidents were exported by an earlier version from third-party applications, so they also show that old exports replay.
 
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { formatWithDiff } from '../../../src/contracts/diagnosis/evidence.ts';
+import { IncidentSnapshot } from '../../../src/contracts/incidents/snapshot.ts';
+import { translateExport } from '../../../src/runtime/local/earlier-exports.ts';
 import { diagnoseOffline } from '../../../src/runtime/local/offline-diagnosis.ts';
 import { repoPath } from '../../support/process/run-cli.ts';
 
@@ -32,4 +36,13 @@ test('of several changed settings, the one that the error is about is shown, and
 
 test('a server that has been given a password is not reverted', async () => {
   expect((await replay('redis-password')).plan).toBeUndefined();
+});
+
+test('the releases that an earlier export lists as `servedReleases` are read as healthy releases', () => {
+  const exported = JSON.parse(gunzipSync(readFileSync(repoPath('test/fixtures/exports/backlog.json.gz'))).toString());
+  const release = { object: { kind: 'Deployment', namespace: 'shop', name: 'worker' }, at: exported.evidence.at };
+  exported.servedReleases.push(release);
+  const translated = IncidentSnapshot.parse(translateExport(exported));
+  expect(translated.healthyReleases).toEqual([release]);
+  expect(translateExport(translated)).toEqual(translated);
 });

@@ -142,7 +142,7 @@ export async function planEdit(
     return {
       ...choice,
       edit: edits.join('; '),
-      effects: effects.filter(({ isMetadata }) => !isMetadata).map(formatEffect),
+      effects: effects.filter(({ isIncidental }) => !isIncidental).map(formatEffect),
     };
   } catch (error) {
     return { is: 'refused', reason: (error as Error).message };

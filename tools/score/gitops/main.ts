@@ -199,7 +199,7 @@ for (const root of roots) {
         report(`${choice.is}: ${choice.reason}`);
       } else if (isRight(choice.candidate.files, choice.effects)) {
         totals.right++;
-        totals.withEffects += Number(choice.effects.some(({ isMetadata }) => !isMetadata));
+        totals.withEffects += Number(choice.effects.some(({ isIncidental }) => !isIncidental));
       } else {
         totals.wrong++;
         report(`WRONG ${choice.candidate.files[0]?.path}: ${differences.slice(0, 3).join(', ')}`);

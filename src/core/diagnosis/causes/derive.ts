@@ -97,7 +97,7 @@ function weighAgainstUndo(fixes: readonly Call[], context: FindingContext): Call
     ];
   };
   const blamed = listBlamed({ suspects }).flatMap(listUndoCalls);
-  const cleared = suspects.filter((item) => item.hasServed).flatMap(listUndoCalls);
+  const cleared = suspects.filter((item) => item.wasHealthyAfter).flatMap(listUndoCalls);
   const isNeedless = ({ id, target = context.analysis.object }: Call) =>
     id === 'workload.roll-back' && wasHealthy({ suspects }, target);
   return [...blamed, ...fixes.filter((fix) => !cleared.includes(fix) && !isNeedless(fix))];

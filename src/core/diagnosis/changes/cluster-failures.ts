@@ -104,13 +104,13 @@ export function examineAlerts(
 }
 
 /** The earliest alert dates the failure. An alert starts only after its rule has been violated for a while. */
-function toAlertFacts({ firing, servedReleases }: Alerting): AlertFacts {
+function toAlertFacts({ firing, healthyReleases }: Alerting): AlertFacts {
   const results = firing.flatMap(({ query }) => query?.result ?? []);
   const starts = [...firing.map(({ startedAt }) => startedAt), ...results.map(({ violation }) => violation?.from)];
   // `sort` puts undefined last.
   const [[alertedAt], [normalAt]] = [starts.sort(), results.map(findLastHealthyTime).sort()];
   return {
-    servedReleases,
+    healthyReleases,
     alertedAt,
     healthyUntil: normalAt && alertedAt && normalAt <= alertedAt ? normalAt : undefined,
   };

@@ -41,7 +41,7 @@ import {
 
 /** What the alerts about a failure, and earlier looks at them, have shown. */
 export interface AlertFacts {
-  servedReleases?: readonly ReleaseRef[];
+  healthyReleases?: readonly ReleaseRef[];
   alertedAt?: Instant | undefined;
   /** When their signal was last normal. Logs and pods may no longer show that. */
   healthyUntil?: Instant | undefined;
@@ -184,7 +184,7 @@ function createContext(graph: Graph, hops: readonly Hop[], releases: readonly Re
   const isFirstFailure =
     (since ?? cluster.at) > fixedAt && secondsBetween(onset ?? cluster.at, workedUntil ?? cluster.at) <= spreadSeconds;
   const wasServing = ({ target, at }: Difference) =>
-    facts.servedReleases?.some((release) => release.at === at && toTargetKey(release.object) === toTargetKey(target));
+    facts.healthyReleases?.some((release) => release.at === at && toTargetKey(release.object) === toTargetKey(target));
   const seenWorking = [workedUntil && isFirstFailure ? findFirst([workedUntil, onset]) : undefined, facts.healthyUntil];
   const alerted = dateAlerts([{ startedAt: facts.alertedAt }], cluster.at);
   const failureOnset = findOnset(
@@ -279,7 +279,7 @@ function collectSigns(
   const hasNamedCause = (context.causes?.length ?? 0) > 0;
   const isRouting = routingKinds.includes(difference.target.kind);
   const compare = (at: Instant | undefined) => failure && compareWithOnset(difference, failure, at);
-  const hasServed = isRouting
+  const wasHealthyAfter = isRouting
     ? secondsBetween(difference.at, workedUntil ?? difference.at) > connectionSeconds
     : (context.served.has(difference) || compare(workedUntil) === 'served') &&
       !fields.some((field) => failure && canActLate(field, failure));
@@ -287,8 +287,8 @@ function collectSigns(
   const onsets = [workedUntil, context.seenAt, ...alerted];
   const signs: Signs = {
     isDangling,
-    hasServed,
-    named: !hasServed || (isValue && mention.length >= distinctiveLength) ? mention : undefined,
+    wasHealthyAfter,
+    named: !wasHealthyAfter || (isValue && mention.length >= distinctiveLength) ? mention : undefined,
     objection: findObjection(difference, fields, context.causes ?? []),
     // Slow is not the same as failing: load, neighbors and the network slow a workload down as well.
     isFailing: isAtFault && !place.isCleared && !(failure?.isOnlySlow && !hasNamedCause),

@@ -5,7 +5,7 @@ import type { Fit } from './weigh.ts';
 
 /** Says what a release changed, and what else a reader should know about it. */
 export function describeRelease(cluster: ClusterState, release: RankedRelease): ReturnType<Fit['describe']> {
-  const { difference, reason, hasServed } = release;
+  const { difference, reason, wasHealthyAfter } = release;
   const { target: object, type, at, notBefore, by, revision } = difference;
   // A generated ConfigMap has a new name in each release, and its keys say what really changed.
   const fields = release.fields.flatMap((field) => {
@@ -19,7 +19,7 @@ export function describeRelease(cluster: ClusterState, release: RankedRelease): 
   const notes = [
     reason === 'dangling' && type === 'updated' && 'no Service has the new address',
     suspect?.stopReason && `on purpose: "${suspect.stopReason}"`,
-    hasServed && 'it worked until the failure began',
+    wasHealthyAfter && 'it worked until the failure began',
     others && `released with ${others.join(' and ')}`,
     suspect === undefined && 'too large for a plan, so undo it manually',
   ];

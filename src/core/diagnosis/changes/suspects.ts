@@ -47,15 +47,15 @@ const maxOmittedNames = 5;
  * It is empty if neither fits in a plan.
  */
 export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspect[] {
-  const { difference, confidence, reason, hasServed } = ranked;
+  const { difference, confidence, reason, wasHealthyAfter } = ranked;
   const { target, at, notBefore = at, by, revision, commit, laterCommits } = difference;
   const stopReason = findStopReason(cluster, difference);
   const hasSuccessor = listDifferences(cluster, target.namespace).some(
     (other) => other.revision && other.by === by && secondsBetween(at, other.lastAt ?? other.at) > maxGapSeconds.apply,
   );
-  const staleReasons = listStaleReasons(cluster, ranked);
+  const objectsWithStaleReason = listStaleReasons(cluster, ranked);
   const origin = {
-    ...(staleReasons.length > 0 && { staleReasons }),
+    ...(objectsWithStaleReason.length > 0 && { objectsWithStaleReason }),
     ...(hasSuccessor && { hasSuccessor }),
     ...(stopReason !== undefined && { stopReason }),
     confidence,
@@ -64,7 +64,7 @@ export function toSuspects(cluster: ClusterState, ranked: RankedRelease): Suspec
     ...(revision !== undefined && { revision }),
     ...(commit !== undefined && { commit }),
     ...(laterCommits && { laterCommits }),
-    ...(hasServed && { hasServed }),
+    ...(wasHealthyAfter && { wasHealthyAfter }),
   };
   const all = listChangedParts(cluster, ranked);
   const [main = { object: target }, ...others] = all.filter((part) => isRestored(cluster, part, all, ranked));

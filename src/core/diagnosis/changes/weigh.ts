@@ -16,7 +16,7 @@ export interface Signs {
   isRouting?: boolean;
   isAtOnset?: boolean;
   /** It worked for a while before the failure began. */
-  hasServed: boolean;
+  wasHealthyAfter: boolean;
   /** Why it cannot have this effect, as a clause. Only its name in the errors, or a dead reference, outweighs that. */
   objection?: string | undefined;
   /** A rule or the errors point to another part of the path. */
@@ -30,7 +30,7 @@ export interface Verdict {
   reason: BlameReason | undefined;
   /** That reason, or why there is none, as a clause. */
   why: string;
-  hasServed: boolean;
+  wasHealthyAfter: boolean;
 }
 
 /** What a platform knows about how well a release fits a failure. */
@@ -91,7 +91,7 @@ function judge(signs: Signs): Pick<Verdict, 'reason' | 'why'> {
   if (signs.isDangling) return { reason: 'dangling', why: 'it leaves a reference to something that does not exist' };
   if (signs.named) return { reason: 'named', why: `the errors or other evidence mention "${signs.named}"` };
   if (signs.objection) return { reason: undefined, why: signs.objection };
-  if (signs.hasServed) return { reason: undefined, why: 'it worked until the failure began' };
+  if (signs.wasHealthyAfter) return { reason: undefined, why: 'it worked until the failure began' };
   if (signs.isFailing) return { reason: 'failing', why: 'what it changed fails in a way that it can cause' };
   if (signs.isExplainedElsewhere) return { reason: undefined, why: 'a rule or the errors point to another cause' };
   if (signs.isRouting) return { reason: 'routing', why: 'it decides where requests go, and they do not arrive' };
@@ -120,11 +120,11 @@ export function weighChanges<F extends Fit>(fits: readonly F[], knownCause: Know
     const confidence = Math.floor(100 * Math.min(fit.weight / total, maxConfidence[reason ?? 'none'])) / 100;
     const doubt =
       reason && confidence < likelySuspect ? ', but it is far from the failure or another cause fits better' : '';
-    return { ...fit, confidence, reason, why: why + doubt, hasServed: fit.signs.hasServed && !reason };
+    return { ...fit, confidence, reason, why: why + doubt, wasHealthyAfter: fit.signs.wasHealthyAfter && !reason };
   });
   const dismissed = negligible.map((fit) => {
     const why = negligibleReasons[fit.negligibleFor ?? 'effect'];
-    return { ...fit, confidence: 0, reason: undefined, why, hasServed: false };
+    return { ...fit, confidence: 0, reason: undefined, why, wasHealthyAfter: false };
   });
   return [...weighed, ...dismissed];
 }

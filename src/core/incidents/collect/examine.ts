@@ -21,7 +21,7 @@ type CollectPorts = Pick<Ports, (typeof stepWiring)['collect-evidence'][number]>
 const maxFindings = 25;
 const maxAffected = 200;
 const maxGaps = 50;
-const maxServedReleases = 100;
+const maxHealthyReleases = 100;
 
 /**
  * Reads and stores an incident's evidence, and runs the queries of its alerts. It does not change the incident.
@@ -75,21 +75,21 @@ export async function diagnoseAlerts(
     query: queries.find((query) => query.alert === fingerprint),
     isResolved: resolvedAt !== undefined,
   }));
-  const servedReleases = await loadServedReleases(store, incident);
-  const found = diagnose(evidence, { alerts: observed, servedReleases });
+  const healthyReleases = await loadHealthyReleases(store, incident);
+  const found = diagnose(evidence, { alerts: observed, healthyReleases });
   const suggested = suggestFixes(truncate(found), evidence, guardrails);
   const omitted = found.findings.length - suggested.findings.length;
-  return { records, observed, servedReleases, guardrails, suggested, omitted };
+  return { records, observed, healthyReleases, guardrails, suggested, omitted };
 }
 
 /** Lists the releases that the incident's earlier findings saw at work before the failure began. */
-async function loadServedReleases(store: Ports['store'], { tenant, id, diagnosis }: Incident): Promise<ReleaseRef[]> {
+async function loadHealthyReleases(store: Ports['store'], { tenant, id, diagnosis }: Incident): Promise<ReleaseRef[]> {
   if (diagnosis === undefined) return [];
   const findings = await loadItems(store, schemas.finding, incidentPartition(tenant, id), prefixes.finding);
-  const served = findings
+  const healthy = findings
     .flatMap(({ value }) => value.analysis.suspects ?? [])
-    .flatMap(({ object, at, hasServed }) => (hasServed && at ? { object, at } : []));
-  return [...new Map(served.map((release) => [JSON.stringify(release), release])).values()].slice(-maxServedReleases);
+    .flatMap(({ object, at, wasHealthyAfter }) => (wasHealthyAfter && at ? { object, at } : []));
+  return [...new Map(healthy.map((release) => [JSON.stringify(release), release])).values()].slice(-maxHealthyReleases);
 }
 
 const truncate = (result: DiagnosisResult): DiagnosisResult => ({

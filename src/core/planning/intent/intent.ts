@@ -57,9 +57,9 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
   const changed = [...new Set(listParts(suspect).flatMap((part) => listConfiguredWorkloads(cluster, part)))];
   const failures = changed.flatMap((workload) => describeFailure(cluster, workload) ?? []);
   const reason = findStatedReason(cluster, suspect, changed) ?? findNewComment(parts);
-  const toIntent = (sign: string, { isLikely = false } = {}): Intent => ({
+  const toIntent = (sign: string, { advisesAgainstRevert = false } = {}): Intent => ({
     message: reason === undefined ? sign : `${sign}, and its stated reason is "${quote(reason)}"`,
-    isLikely,
+    advisesAgainstRevert,
   });
 
   const stopped = parts.find(isStop);
@@ -67,7 +67,7 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
     // A reason that came with a new version is about that version.
     const isAboutStop = suspect.stopReason !== undefined || (reason !== undefined && !parts.some(changesPods));
     return toIntent(`it ${stopped.manifest ? 'deleted' : 'stopped'} ${stopped.object.kind} ${stopped.object.name}`, {
-      isLikely: isAboutStop,
+      advisesAgainstRevert: isAboutStop,
     });
   }
   if (!failures.every(isRunning))
@@ -81,7 +81,7 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
     // A new version can also refuse its clients by mistake.
     if (refusal !== undefined)
       return toIntent(refusal.message, {
-        isLikely: refusal.isLikely && (reason !== undefined || !parts.some(changesImage)),
+        advisesAgainstRevert: refusal.advisesAgainstRevert && (reason !== undefined || !parts.some(changesImage)),
       });
   }
   if (suspect.reason === 'dangling' || failures.some((failure) => malfunctions(cluster, failure, parts, reason)))
@@ -89,7 +89,7 @@ function findIntent(cluster: ClusterState, suspect: Suspect): Intent | undefined
   const unavailable = failures.find((failure) => findAnswer(cluster, failure, parts, [unavailableStatus]));
   if (unavailable !== undefined)
     return toIntent(`${unavailable.view.name} answers ${unavailableStatus} without any error of its own`, {
-      isLikely: reason !== undefined,
+      advisesAgainstRevert: reason !== undefined,
     });
   if (reason !== undefined) return toIntent('what it changed runs without an error of its own');
   // A typo alters a setting. Whoever adds one, or comments one out, wants its effect on the clients.
@@ -166,14 +166,14 @@ function findRefusal(
       return {
         message: `${name} now ${refusals[signal.kind]} (${client.metadata.name}), and a revert removes that protection`,
         // A server also rejects writes when its memory or disk is full.
-        isLikely: !mayBeRefused && (hasReason || signal.kind !== 'read-only'),
+        advisesAgainstRevert: !mayBeRefused && (hasReason || signal.kind !== 'read-only'),
       };
   }
   const status = mayBeRefused ? undefined : findAnswer(cluster, server, parts, refusalStatuses);
   if (status === undefined) return undefined;
   return {
     message: `${name} now refuses requests with status ${status}, and a revert removes that protection`,
-    isLikely: true,
+    advisesAgainstRevert: true,
   };
 }
 

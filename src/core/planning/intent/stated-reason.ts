@@ -18,7 +18,7 @@ export function findStatedReason(
   suspect: Suspect,
   workloads: readonly KubeObject[],
 ): string | undefined {
-  const { object, at, stopReason, staleReasons = [] } = suspect;
+  const { object, at, stopReason, objectsWithStaleReason = [] } = suspect;
   if (isAwsResource(object)) return undefined;
   const edited = listParts(suspect).flatMap((part) => (part.fields ? part.object : []));
   const keys = [...edited.map(toTargetKey), ...workloads.map(toObjectKey)];
@@ -32,7 +32,7 @@ export function findStatedReason(
       ({ path, after }) => path.at(-1) === changeCause || (path.at(-2) === 'annotations' && isProse(after)),
     )?.after;
   const present = edited
-    .filter((ref) => !staleReasons.some((stale) => toTargetKey(stale) === toTargetKey(ref)))
+    .filter((ref) => !objectsWithStaleReason.some((stale) => toTargetKey(stale) === toTargetKey(ref)))
     .flatMap((ref) => findObject(cluster, ref))
     .map(({ metadata }) => metadata.annotations?.[changeCause]);
   return [stopReason, ...present, recorded].find(

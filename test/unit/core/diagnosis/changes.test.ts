@@ -65,7 +65,7 @@ interface Situation {
   changes?: Change[];
   reads?: RecordedQuery[];
   alert?: Pick<Alert, 'severity' | 'startedAt'> & { query?: AlertQuery };
-  servedReleases?: ReleaseRef[];
+  healthyReleases?: ReleaseRef[];
   /** The kind by which the alert names `front`. */
   kind?: string;
 }
@@ -77,7 +77,7 @@ function investigate({
   reads = [],
   alert = { severity: 'critical' },
   kind = 'Service',
-  servedReleases,
+  healthyReleases,
 }: Situation) {
   const history: RecordedQuery = {
     query: { verb: 'signals', of: 'changes' },
@@ -85,7 +85,7 @@ function investigate({
   };
   const record = cluster(objects, { reads: [...reads, history] });
   const alerts = [{ resource: { kind, namespace: 'shop', name: 'front' }, startedAt: at(300), ...alert }];
-  const result = suggestFixes(diagnose(record, { alerts, servedReleases }), record, guardrails);
+  const result = suggestFixes(diagnose(record, { alerts, healthyReleases }), record, guardrails);
   const [finding] = result.findings;
   const selected =
     finding &&
@@ -602,10 +602,10 @@ describe('a release', () => {
 
   it('that an earlier look saw at work is not blamed once the log has lost that', () => {
     const situation = { objects: silent, changes: [updated(find(silent, 'Deployment', 'front'), 610, oldImage)] };
-    const servedReleases = investigate({ ...situation, reads: [frontErrors] }).finding?.analysis.suspects ?? [];
+    const healthyReleases = investigate({ ...situation, reads: [frontErrors] }).finding?.analysis.suspects ?? [];
     const reads = [timedLog(find(silent, 'Pod', 'front'), [['ERROR GET /orders/# 502', 100, 1]])];
     expect(investigate({ ...situation, reads }).fixes).toHaveLength(1);
-    expect(investigate({ ...situation, reads, servedReleases }).fixes).toEqual([]);
+    expect(investigate({ ...situation, reads, healthyReleases }).fixes).toEqual([]);
   });
 
   it('is blamed for errors that come in bursts, although its pods answer in between', () => {

@@ -84,7 +84,7 @@ const listStepEffects = memoizeByObject((step: PlanStep): readonly Effect[] => {
 function listRenderedEffects(step: GitStep): Effect[] {
   const common = { step, source: 'linked' } as const;
   const effects = (step.effects ?? [])
-    .filter(({ isMetadata }) => !isMetadata)
+    .filter(({ isIncidental }) => !isIncidental)
     .map(({ type, object, field: id, before, after }): Effect => {
       const [kind = '', name = ''] = object.split(' ');
       const resource = { kind, namespace: step.ref.namespace, name };

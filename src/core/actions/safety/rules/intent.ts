@@ -5,8 +5,8 @@ export const intent: SafetyRule = {
   id: 'intent',
   check({ plan: { reverses } }) {
     if (reverses?.intent === undefined) return [];
-    const { message, isLikely } = reverses.intent;
-    const text = `the change that this undoes ${isLikely ? 'was probably' : 'may have been'} intended: ${message}`;
-    return (isLikely ? adviseAgainst : confirm)(text);
+    const { message, advisesAgainstRevert } = reverses.intent;
+    const text = `the change that this undoes ${advisesAgainstRevert ? 'was probably' : 'may have been'} intended: ${message}`;
+    return (advisesAgainstRevert ? adviseAgainst : confirm)(text);
   },
 };

@@ -29,7 +29,7 @@ export const renderedEffects: SafetyRule = {
     ]);
     return steps.flatMap((step) =>
       (step.effects ?? [])
-        .filter(({ isMetadata }) => !isMetadata)
+        .filter(({ isIncidental }) => !isIncidental)
         .flatMap((effect) => checkEffect(effect, step, sources)),
     );
   },

@@ -34,7 +34,7 @@ export function wasHealthy({ suspects = [] }: Pick<AnalysisResult, 'suspects'>, 
   const own = suspects.filter((item) =>
     listParts(item).some(({ object }) => toTargetKey(object) === toTargetKey(workload)),
   );
-  return own.length > 0 && own.every((item) => item.hasServed);
+  return own.length > 0 && own.every((item) => item.wasHealthyAfter);
 }
 
 /** Returns the suspect that a call of a revert action undoes. */

@@ -85,7 +85,9 @@ export function examineAlarms(graph: Graph, { failures }: Location, hypotheses: 
       listStandingChanges(component.view)
         .filter(({ at, notBefore = at }) => secondsBetween(findLastOnset(component, onset), notBefore) <= clockSeconds)
         .sort((a, b) => secondsBetween(a.at, b.at))
-        .map((change) => toFit({ ...failure, component, change, isServed: hasServed(failure, component, change) })),
+        .map((change) =>
+          toFit({ ...failure, component, change, wasHealthyAfter: wasHealthyAfter(failure, component, change) }),
+        ),
     );
   const fits = [...Map.groupBy(parts, ({ release }) => getRelease(release)).values()].flatMap(joinRelease);
   const about = hypotheses.filter(({ analysis }) =>
@@ -140,7 +142,7 @@ function joinRelease(parts: PartFit[]): PartFit[] {
 }
 
 function toFit(context: FitContext): PartFit {
-  const { component, change, path, isServed } = context;
+  const { component, change, path, wasHealthyAfter } = context;
   const { view } = component;
   const { at, by, stack, revision, diff = [], published = [], details = [] } = change;
   const fits = [...published, ...diff].map((field) => fitField(context, field)).sort(compareFits);
@@ -195,7 +197,7 @@ function toFit(context: FitContext): PartFit {
         at,
         ...(by && { by }),
         ...(stack && { stack, revision }),
-        ...(isServed && { hasServed: true }),
+        ...(wasHealthyAfter && { wasHealthyAfter: true }),
       },
     ],
   };
@@ -215,13 +217,13 @@ function toShownChange(
 function fitField(context: FitContext, field: FieldDiff): FieldFit {
   const weight = weighField(context, field);
   if (isLimitReached(context, field))
-    return { field, weight: weights.reachedLimit, signs: { isFailing: true, hasServed: false } };
-  const mention = weight > weights.unlikely && !context.isServed ? findInErrors(context, field) : undefined;
+    return { field, weight: weights.reachedLimit, signs: { isFailing: true, wasHealthyAfter: false } };
+  const mention = weight > weights.unlikely && !context.wasHealthyAfter ? findInErrors(context, field) : undefined;
   if (mention === undefined) return fitTiming(context, field, weight);
   return {
     field,
     weight: mentionFactor[mention.isValue ? 'value' : 'name'],
-    signs: { named: mention.word, hasServed: false },
+    signs: { named: mention.word, wasHealthyAfter: false },
   };
 }
 
@@ -268,16 +270,16 @@ function weighField(context: FitContext, field: FieldDiff): number {
  * latency have too many other causes, and so does a backlog if its consumer fails.
  */
 function isLimitReached(context: FitContext, field: FieldDiff): boolean {
-  const { components, component, path, isServed } = context;
+  const { components, component, path, wasHealthyAfter } = context;
   const { limits = [] } = getSetting(component.view, field);
   if (!isLowered(field)) return false;
   const isStopped = Number(field.after) === 0 && !hasFailedSince(context);
   // Requests that wait for a failing server reach any limit, and a higher one would send that server more.
-  if (isServed && !isStopped && findFailedCall(component)) return false;
+  if (wasHealthyAfter && !isStopped && findFailedCall(component)) return false;
   const own = component.signals.filter(({ role }) => role === 'throttles' || (role === 'capacity' && isStopped));
   const isFailing = component.errors.length > 0 || listSymptoms(component).some(({ role }) => role === 'errors');
   const waiting = components
-    .filter(({ callees }) => callees.includes(component) && (isStopped || (!isFailing && !isServed)))
+    .filter(({ callees }) => callees.includes(component) && (isStopped || (!isFailing && !wasHealthyAfter)))
     .flatMap(({ signals }) => signals.filter(({ role }) => role === 'backlog'));
   // A table is throttled on reads and on writes apart.
   const direction = /read|write/i.exec(String(field.path.at(-1)))?.[0].toLowerCase() ?? '';
@@ -304,12 +306,12 @@ function fitTiming(context: FitContext, field: FieldDiff | undefined, weight: nu
   const hasEffect = errors.some(({ matches }) => matches.some(({ kind }) => kinds?.includes(kind)));
   // Sessions and connections outlast such a change.
   if (hasEffect && secondsBetween(change.at, onset.earliest) < 3600)
-    return { field, weight: mentionFactor.name, signs: { isFailing: true, hasServed: false } };
+    return { field, weight: mentionFactor.name, signs: { isFailing: true, wasHealthyAfter: false } };
   const isDated = secondsBetween(onset.earliest, onset.latest) <= certainSeconds || isRollingOut(component);
   const hasOtherErrors = kinds !== undefined && errors.length > 0;
   const objection = findObjection({ ...context, field, source, isDated, hasOtherErrors });
   const isAtOnset = isDated && weight > weights.newVariable;
-  return { field, weight, signs: { objection, isAtOnset, hasServed: context.isServed } };
+  return { field, weight, signs: { objection, isAtOnset, wasHealthyAfter: context.wasHealthyAfter } };
 }
 
 /** The earlier tasks of a service go on serving while those of a deployment fail. */
@@ -317,7 +319,7 @@ const isRollingOut = ({ view }: AwsComponent): boolean =>
   isViewOf(view, 'service') && view.state.deployments.length > 1;
 
 /** Whether requests succeeded between a change and the failure. Without a count of requests, the time decides. */
-function hasServed({ components, onset }: Failure, component: AwsComponent, change: StandingChange): boolean {
+function wasHealthyAfter({ components, onset }: Failure, component: AwsComponent, change: StandingChange): boolean {
   const from = getEffectiveTime(component, change);
   if (isRollingOut(component) || from >= onset.earliest) return false;
   const listTraffic = ({ view }: AwsComponent) =>

@@ -12,7 +12,7 @@ export type Choice<T = CandidateEdit> =
   | { is: 'revert' | 'suggestion'; candidate: T; effects: RenderedEffect[]; reason: string };
 
 const countEffects = (effects: readonly RenderedEffect[]): number =>
-  effects.filter(({ isMetadata }) => !isMetadata).length;
+  effects.filter(({ isIncidental }) => !isIncidental).length;
 
 /**
  * Returns the proven candidate with the fewest other effects. Without one, it returns an exact revert of files that no

@@ -35,7 +35,7 @@ export function listSideEffects(
       object,
       field: formatFieldPath(change.path),
       ...(!isSecret && formatValues(change, readField(old, change.path), readField(edited, change.path))),
-      ...(follows(change) && { isMetadata: true }),
+      ...(follows(change) && { isIncidental: true }),
     }),
   );
   const reordered = reorders.map(

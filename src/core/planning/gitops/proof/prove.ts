@@ -491,7 +491,7 @@ function checkOtherObjects(
     if (object !== undefined && isOwner(object) && !changes.every(follows))
       return disprove(`also ${describeDifference(other)}, which deploys other objects`);
     if (isReplaced(other, planned, renderings))
-      effects.push({ type: 'removed', object: other.label, isMetadata: true });
+      effects.push({ type: 'removed', object: other.label, isIncidental: true });
     else effects.push(...listSideEffects(other, follows));
   }
   return collectFindings({ effects });

@@ -910,7 +910,7 @@ export const harms: Harm[] = [
     'recreates a workload that reads a Secret, and was deleted without a stated reason',
     (name, bad) => ({
       ...restore(workload(name, [bad ? { container: secret('token') } : {}])),
-      ...(bad && { reverses: { intent: { message: `it deleted Deployment ${name}`, isLikely: false } } }),
+      ...(bad && { reverses: { intent: { message: `it deleted Deployment ${name}`, advisesAgainstRevert: false } } }),
     }),
   ],
   [
@@ -1158,7 +1158,7 @@ export const harms: Harm[] = [
     (name, bad) => ({
       objects: workload(name, [serving]),
       ...scale(3),
-      reverses: bad ? { intent: { message: `it stopped ${name}`, isLikely: true } } : {},
+      reverses: bad ? { intent: { message: `it stopped ${name}`, advisesAgainstRevert: true } } : {},
     }),
   ],
   [

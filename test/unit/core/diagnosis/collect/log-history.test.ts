@@ -13,6 +13,7 @@ import { summarizeEntry } from '../../../../../src/core/evidence/logs/entries.ts
 import { compareRates } from '../../../../../src/core/evidence/logs/rates.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import type { Cluster } from '../../../../../src/core/platform/ports/cluster.ts';
+import { translateExport } from '../../../../../src/runtime/local/earlier-exports.ts';
 import { collectOfflineState, loadConfig } from '../../../../../src/runtime/local/offline-diagnosis.ts';
 import { collectedAt } from '../../../../support/builders/objects.ts';
 import { createFakeCluster } from '../scenarios/fake-cluster.ts';
@@ -195,11 +196,12 @@ test("reads only the logs of failing pods and those on an alert's path by time i
 
 test('replays the earlier lines of an older export with a count of 1', async () => {
   const { record } = await collect(work(10, 1));
-  const earlier: LogResult['earlier'] = { text: 'ERROR no lease\nERROR no lease\n', ages: [500, 400] };
+  const earlier = { text: 'ERROR no lease\nERROR no lease\n', ages: [500, 400] };
   const reads = record.reads.map((read) =>
     read.result.is === 'text' ? { ...read, result: { ...read.result, earlier } } : read,
   );
-  const log = readFirstLog(ClusterStateRecord.parse({ ...record, reads }));
+  const { evidence } = translateExport({ evidence: { ...record, reads } }) as { evidence: unknown };
+  const log = readFirstLog(ClusterStateRecord.parse(evidence));
   expect(find(log, 'no lease')).toEqual({ count: 2, first: ago(500), last: ago(400) });
   expect(log.periods).toHaveLength(2);
 });

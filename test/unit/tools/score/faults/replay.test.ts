@@ -8,6 +8,7 @@ import { restoresHistory } from '../../../../../src/contracts/changes/revert.ts'
 import { IncidentSnapshot } from '../../../../../src/contracts/incidents/snapshot.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { suggestFixes } from '../../../../../src/core/planning/suggestions.ts';
+import { translateExport } from '../../../../../src/runtime/local/earlier-exports.ts';
 import { readJsonFolder } from '../../../../../tools/score/faults/json-folder.ts';
 import { formatReplays, replayTrials } from '../../../../../tools/score/faults/replay.ts';
 import { Trial } from '../../../../../tools/score/faults/trial.ts';
@@ -39,7 +40,7 @@ test('a deliberate change is not recommended for undoing without a question', ()
 const laterLooks = join(folder, 'later-looks');
 test.each(readdirSync(laterLooks))('a later look does not undo the harmless release in %s', (name) => {
   const json = gunzipSync(readFileSync(join(laterLooks, name))).toString();
-  const { evidence, alerts, guardrails } = IncidentSnapshot.parse(JSON.parse(json));
+  const { evidence, alerts, guardrails } = IncidentSnapshot.parse(translateExport(JSON.parse(json)));
   const { findings } = suggestFixes(diagnose(evidence, { alerts }), evidence, guardrails);
   const fixes = findings.flatMap(({ actions }) => actions).filter(({ executable }) => executable);
   expect(findings).not.toEqual([]);
