@@ -1,12 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { readText } from '../support/source-files.ts';
+import { listFiles, readText } from '../support/source-files.ts';
 
 interface LockedPackage {
   os?: string[];
   cpu?: string[];
   optional?: boolean;
   resolved?: string;
+  integrity?: string;
   link?: boolean;
+  /** Whether the package comes inside the archive of another one. */
+  inBundle?: boolean;
   optionalDependencies?: Record<string, string>;
 }
 
@@ -51,7 +54,25 @@ describe.each([
     expect(native.filter((path) => !hasBinary(path, os, cpu))).toEqual([]);
   });
 
+  // npm records no hash for a package that it locks from node_modules, and never adds the hash later.
+  test('has an integrity hash for every downloaded package', () => {
+    expect(
+      findPackages(({ integrity, link, inBundle }) => !link && !inBundle && !integrity?.startsWith('sha512-')),
+    ).toEqual([]);
+  });
+
   test('contains no registry URLs', () => {
     expect(findPackages(({ resolved, link }) => resolved !== undefined && !link)).toEqual([]);
   });
+});
+
+test('every Python requirement has an exact version and a hash', () => {
+  const requirements = listFiles('tools/**/requirements.txt').flatMap(
+    (file) =>
+      readText(file)
+        .replaceAll('\\\n', '')
+        .match(/^[^#\s].*/gm) ?? [],
+  );
+  expect(requirements).toContainEqual(expect.stringMatching(/^ministack==/));
+  expect(requirements.filter((line) => !/^[\w.-]+==.+ --hash=sha256:/.test(line))).toEqual([]);
 });

@@ -11,7 +11,6 @@ const ignoredRules = ['W3005'];
 const python = ensureVenv({
   python3: process.env.PYTHON ?? 'python3',
   requirements: join(import.meta.dirname, 'requirements.txt'),
-  noDeps: false,
 });
 const [assembly = '.stack/cdk.out'] = process.argv.slice(2);
 const args = ['--template', `${assembly}/**/*.template.json`, '--ignore-checks', ...ignoredRules];

@@ -18,7 +18,8 @@ export function ensureLocalStack(): { python: string; java: string; jars: string
   const jars = join(prefix, 'dynamodb');
   ensureCondaEnvironment(prefix, ['python=3.13', 'pip', 'openjdk>=21'], () => {
     // Few of the modules are ever imported, so compiling them all would waste a minute.
-    runInstaller(python, ['-m', 'pip', 'install', '--quiet', '--no-deps', '--no-compile', '-r', requirements]);
+    const pipFlags = ['--quiet', '--no-deps', '--require-hashes', '--no-compile'];
+    runInstaller(python, ['-m', 'pip', 'install', ...pipFlags, '-r', requirements]);
     runInstaller('mvn', ['-q', '-B', '-f', pom, 'dependency:copy-dependencies', `-DoutputDirectory=${jars}`]);
   });
   return { python, java: join(prefix, 'lib', 'jvm', 'bin', 'java'), jars };

@@ -27,7 +27,7 @@ export function getLlamaSkipReason(): string | undefined {
 
 function install(): void {
   ensureCondaEnvironment(home, [`llama.cpp=${llamaVersion}`], () => {
-    const python = ensureVenv({ python3, requirements: join(import.meta.dirname, 'requirements.txt'), noDeps: false });
+    const python = ensureVenv({ python3, requirements: join(import.meta.dirname, 'requirements.txt') });
     const download = join(home, model);
     const unquantized = join(download, 'bf16.gguf');
     const converter = join(import.meta.dirname, 'smollm_to_gguf.py');

@@ -25,7 +25,6 @@ const pollOptions = { timeoutMs: 60_000 };
 const python = ensureVenv({
   python3: process.env.PYTHON313 ?? 'python3.13',
   requirements: join(here, '..', 'localstack', 'requirements.txt'),
-  noDeps: true,
 });
 const workDir = mkdtempSync(join(tmpdir(), 'mendgate-oracle-'));
 const files = loadCaseFiles();

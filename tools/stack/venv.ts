@@ -8,24 +8,22 @@ import { join } from 'node:path';
 export interface VenvOptions {
   /** The base interpreter. */
   readonly python3: string;
+  /** The path of a file that lists every package, including indirect dependencies, with its hashes. */
   readonly requirements: string;
-  /** Installs only the listed packages (`pip install --no-deps`). */
-  readonly noDeps: boolean;
 }
 
 /**
- * Returns the path of a Python interpreter with MiniStack installed. Requires Python 3.10 or newer; set `PYTHON` to
+ * Returns the path of a Python interpreter with MiniStack installed. Requires Python 3.11 or newer; set `PYTHON` to
  * override `python3`.
  */
 export const ensureMiniStackVenv = (): string =>
   ensureVenv({
     python3: process.env.PYTHON ?? 'python3',
     requirements: join(import.meta.dirname, 'requirements.txt'),
-    noDeps: false,
   });
 
 /** Creates a virtual environment, cached by Python version and requirements, and returns its interpreter path. */
-export function ensureVenv({ python3, requirements, noDeps }: VenvOptions): string {
+export function ensureVenv({ python3, requirements }: VenvOptions): string {
   const version = run(python3, ['-c', 'import platform; print(platform.python_version())']).trim();
   const hash = createHash('sha256')
     .update(`${version}\n${readFileSync(requirements, 'utf8')}`)
@@ -38,7 +36,7 @@ export function ensureVenv({ python3, requirements, noDeps }: VenvOptions): stri
   const tempDir = mkdtempSync(join(cache, 'new-'));
   try {
     run(python3, ['-m', 'venv', tempDir]);
-    const pipFlags = ['--quiet', '--no-input', ...(noDeps ? ['--no-deps'] : [])];
+    const pipFlags = ['--quiet', '--no-input', '--no-deps', '--require-hashes'];
     run(join(tempDir, 'bin', 'python'), ['-m', 'pip', 'install', ...pipFlags, '-r', requirements]);
     // Publish the environment atomically. Moving it is safe because only `bin/python` is used.
     if (!existsSync(venvDir)) renameSync(tempDir, venvDir);
@@ -52,5 +50,5 @@ function run(command: string, args: readonly string[]): string {
   const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
   if (status === 0) return stdout;
   const output = `${error?.message ?? ''}${stdout ?? ''}${stderr ?? ''}`.trim();
-  throw new Error(`${command} ${args.join(' ')} failed. Python 3.10 or newer with venv is required:\n${output}`);
+  throw new Error(`${command} ${args.join(' ')} failed. Python 3.11 or newer with venv is required:\n${output}`);
 }
