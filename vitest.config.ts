@@ -88,6 +88,7 @@ const endToEnd = [
     unstubEnvs: true,
     globalSetup: ['test/e2e/package/setup.ts'],
   }),
+  project('e2e/site', {}),
   project('e2e/soak', {}),
   project('e2e/storm', { testTimeout: 10 * minutes }),
 ];
@@ -102,6 +103,7 @@ export default defineConfig({
     ],
     // Node's native TypeScript loader is faster than Vite's. Vitest's hook for it serves `vi.mock`, which no test uses.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    coverage: { provider: 'v8', include: ['{src,functions,lib}/**/*.ts'], reporter: ['text-summary', 'lcov'] },
     testTimeout: 2 * minutes,
     // The first run of an end-to-end suite downloads its servers.
     hookTimeout: 20 * minutes,

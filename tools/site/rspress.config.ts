@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { defineConfig, type RspressPlugin } from '@rspress/core';
 import { renderDiagrams } from './diagrams.ts';
+import { buildSearchIndex } from './search-index.ts';
 import { buildSidebar } from './sidebar.ts';
 import { linkSourceFiles } from './source-links.ts';
 
@@ -18,7 +19,7 @@ const frontPage: RspressPlugin = {
   addPages: () => [
     {
       routePath: '/',
-      content: `---\nsearch: false\n---\n\nimport Readme from ${JSON.stringify(join(root, 'README.md'))};\n\n<Readme />\n`,
+      content: `import Readme from ${JSON.stringify(join(root, 'README.md'))};\n\n<Readme />\n`,
     },
   ],
 };
@@ -36,7 +37,9 @@ export default defineConfig({
   route: { extensions: ['.md', '.mdx'], exclude: ['!(docs|tools)/**/*', 'tools/!(score)/*/**/*'] },
   // Rspress would report every link to a source file, so `linkSourceFiles` reports dead links in its place.
   markdown: { link: { checkDeadLinks: false, checkAnchors: true }, remarkPlugins: [renderDiagrams] },
-  plugins: [frontPage, linkSourceFiles(root, outDir)],
+  plugins: [frontPage, linkSourceFiles(root, outDir), buildSearchIndex(outDir)],
+  // The search of Rspress finds only exact phrases, so Pagefind replaces it.
+  search: false,
   globalStyles: join(import.meta.dirname, 'styles.css'),
   themeConfig: { sidebar: { '/': buildSidebar(join(root, 'docs/README.md'), root) } },
   llms: false,
