@@ -1,6 +1,7 @@
 // Usage: node tools/summarize-tests.ts DIR
 // Summarizes a run of .ci/run, and exits with code 1 if anything failed. DIR has the file `stages`, with lines of
-// "NAME EXIT_CODE SECONDS", and a Vitest report NAME.json for each stage that ran tests.
+// "NAME EXIT_CODE SECONDS", and a Vitest report NAME.json for each stage that ran tests. The line of a skipped stage
+// ends with the reason.
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
@@ -77,11 +78,21 @@ function parseReport(text: string | undefined): Report | undefined {
   }
 }
 
+function printSkippedStage(name: string, reason: string): void {
+  console.log(`${name.padEnd(18)}skipped, because ${reason}`);
+  // A job that has started cannot end as skipped, so GitHub shows a warning on the page of the run instead.
+  if (process.env.GITHUB_ACTIONS) console.log(`::warning::The stage ${name} was skipped, because ${reason}.`);
+}
+
 if (import.meta.main) {
   const directory = process.argv[2] ?? '.';
   const summaries: TestSummary[] = [];
   for (const line of readFileSync(join(directory, 'stages'), 'utf8').trim().split('\n')) {
-    const [name = '', code, seconds = ''] = line.split(' ');
+    const [name = '', code, seconds = '', ...skipReason] = line.split(' ');
+    if (skipReason.length > 0) {
+      printSkippedStage(name, skipReason.join(' '));
+      continue;
+    }
     const path = join(directory, `${name}.json`);
     const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
     const summary = summarizeStage({ name, code: Number(code), report });

@@ -1,6 +1,10 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { summarizeStage } from '../../tools/summarize-tests.ts';
+import { root } from '../support/source-files.ts';
 
 const report = (passed: number, files: readonly object[] = []): string =>
   JSON.stringify({ numPassedTests: passed, testResults: files });
@@ -40,4 +44,25 @@ test('lists failed and flaky tests with their errors', () => {
     'test/a.test.ts: AssertionError: expected 1 to be 2',
   ]);
   expect(flaky).toEqual(['test/a.test.ts > two: AssertionError: expected 1 to be 2']);
+});
+
+test.each([
+  ['in a terminal', {}, []],
+  ['on GitHub', { GITHUB_ACTIONS: 'true' }, ['::warning::The stage node was skipped, because it needs cgroup v1.']],
+])('says %s why a stage was skipped, and counts it neither as passed nor as failed', (_, env, warnings) => {
+  const directory = mkdtempSync(join(tmpdir(), 'mendgate-summary-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'stages'), 'test 0 12\nnode 0 0 it needs cgroup v1\n');
+  writeFileSync(join(directory, 'test.json'), report(3));
+  const output = execFileSync(process.execPath, ['tools/summarize-tests.ts', directory], {
+    cwd: root,
+    env,
+    encoding: 'utf8',
+  });
+  expect(output.trimEnd().split('\n')).toEqual([
+    'test                 12 s  tests: 3',
+    'node              skipped, because it needs cgroup v1',
+    ...warnings,
+    '3 passed, 0 failed',
+  ]);
 });

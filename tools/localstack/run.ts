@@ -3,9 +3,8 @@
 // their own network namespace. The command has another, where LocalStack is http://127.0.0.1:4566 and the bridge is
 // docker0. Neither can be reached from outside, and every process ends with the command.
 //
-// The command gets LOCALSTACK_LOGS, a directory that is kept if it fails. Where LocalStack cannot run, it gets
-// LOCALSTACK_UNAVAILABLE with the reason instead.
-import { spawn, spawnSync } from 'node:child_process';
+// The command gets LOCALSTACK_LOGS, a directory that is kept if it fails.
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, openSync, readlinkSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -15,17 +14,9 @@ import { pipeline } from 'node:stream';
 import { runInstaller } from '../conda.ts';
 import { pollUntil } from '../k8s/poll.ts';
 import { ensureLocalStack } from './install.ts';
+import { findUnsupportedReason, unshareFlags } from './prerequisites.ts';
 
-const unshareFlags = ['--map-root-user', '--net', '--pid', '--mount-proc', '--fork', '--kill-child'];
 const [bridgeAddress, containerAddress, port] = ['172.17.0.1', '172.17.0.2', 4566];
-
-/** Returns why LocalStack cannot run on this machine, if it cannot. */
-function findObstacle(): string | undefined {
-  if (spawnSync('unshare', [...unshareFlags, 'ip', 'link', 'add', 'type', 'veth']).status !== 0)
-    return 'needs Linux with iproute2 and permission to create user and network namespaces';
-  const missing = ['micromamba', 'mvn'].find((program) => spawnSync(program, ['--version']).status !== 0);
-  return missing && `needs ${missing}`;
-}
 
 async function run([program = '', ...args]: string[], env: NodeJS.ProcessEnv = {}): Promise<number> {
   const [code] = await once(spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } }), 'exit');
@@ -70,8 +61,8 @@ async function startLocalStack(dir: string): Promise<void> {
 }
 
 async function runIsolated(command: string[]): Promise<number> {
-  const obstacle = findObstacle();
-  if (obstacle !== undefined) return run(command, { LOCALSTACK_UNAVAILABLE: `LocalStack ${obstacle}` });
+  const reason = findUnsupportedReason();
+  if (reason !== undefined) throw new Error(`This machine cannot run LocalStack, because ${reason}.`);
   // The namespace has no route to the package registries.
   ensureLocalStack();
   const dir = mkdtempSync(join(tmpdir(), 'mendgate-localstack-'));

@@ -46,13 +46,10 @@ async function runOnContext(directory: string, [program, ...args]: string[], con
   }
 }
 
-async function run(command: string[], options: StartOptions & { context?: string; optional?: true }): Promise<number> {
+async function run(command: string[], options: StartOptions & { context?: string }): Promise<number> {
   const directory = join(tmpdir(), `mendgate-node-${randomBytes(4).toString('hex')}`);
   if (options.context) return runOnContext(directory, command, options.context);
-  const reason = options.optional && findUnsupportedReason();
-  if (!reason) return runOnNewNode(directory, command, options);
-  console.error(`Skipped. This machine cannot run a node: ${reason}. To use kind instead, see tools/node/README.md.`);
-  return 0;
+  return runOnNewNode(directory, command, options);
 }
 
 const program = new Command('npm run node --').description('A real Kubernetes node. See tools/node/README.md.');
@@ -73,7 +70,6 @@ program
 addStartCommand('run <command...>')
   .description('run a command on a new node, and remove the node afterwards')
   .addOption(new Option('--context <name>', 'use this disposable cluster instead').env('MENDGATE_TEST_CONTEXT'))
-  .option('--optional', 'print the reason and succeed if this machine cannot run a node')
   .passThroughOptions()
   .action(async (command, options) => process.exit(await run(command, options)));
 addStartCommand('up <directory>')

@@ -18,9 +18,7 @@ import { createSelfTestClient } from '../../support/self-test.ts';
 import { root } from '../../support/source-files.ts';
 import { type Demo, fetchJson, startDemo } from './demo.ts';
 
-const unavailable = process.env.LOCALSTACK_LOGS
-  ? undefined
-  : (process.env.LOCALSTACK_UNAVAILABLE ?? 'LocalStack is started by `.ci/run localstack`');
+const unavailable = process.env.LOCALSTACK_LOGS ? undefined : 'LocalStack is started by `.ci/run localstack`';
 const aws = getClientConfig({ endpoint: 'http://127.0.0.1:4566' });
 /** The timeout only detects hangs. */
 const waitOptions = { timeoutMs: 600_000, intervalMs: 5000 };
