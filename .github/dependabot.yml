@@ -12,10 +12,12 @@ updates:
     groups:
       aws:
         patterns: ["@aws-*", "@smithy/*", "aws-cdk*", cdk-nag, constructs]
+      vitest:
+        patterns: [vitest, "@vitest/*"]
       compatible:
         update-types: [minor, patch]
     ignore:
-      # Needs new hashes; see "Dependencies" in CONTRIBUTING.md.
+      # An update needs new hashes. See docs/contributing/dependencies.md.
       - dependency-name: node
       - dependency-name: "@types/node"
         update-types: ["version-update:semver-major"]
@@ -36,6 +38,8 @@ updates:
     directory: /
     schedule:
       interval: monthly
+    cooldown:
+      default-days: 7
     commit-message:
       prefix: ci
     groups:

@@ -1,5 +1,5 @@
 # A tag such as v0.1.0 tests, builds and publishes a release. A manual run only tests and builds.
-# See "Release" in CONTRIBUTING.md.
+# See docs/contributing/release.md.
 name: Release
 
 on:
@@ -21,10 +21,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
           package-manager-cache: false
@@ -45,7 +45,7 @@ jobs:
           sed -i -E "s|(docs/[a-z/-]+)\.md|${SITE_URL%/}/\1.html|; s|runbook:|runbook_url:|" \
             deploy/helm/mendgate/values.yaml deploy/monitoring/prometheus-rules.yaml
       - run: npm run site
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
         with:
           path: tools/site/dist
           # The release may wait this long for its reviewers.
@@ -64,20 +64,48 @@ jobs:
         run: |
           npm install --prefix "$RUNNER_TEMP/installed" ./release/package/*.tgz
           "$RUNNER_TEMP/installed/node_modules/.bin/mendgate" catalog sources
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: release
           path: release
+
+  build-image:
+    strategy:
+      matrix:
+        include:
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    env:
+      ARCH: ${{ matrix.arch }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm pkg set homepage="$SITE_URL"
+      - run: docker build -f deploy/Dockerfile -t "mendgate:$ARCH" .
+      - run: docker run --rm "mendgate:$ARCH" catalog sources
+      - run: docker save --output "$RUNNER_TEMP/image.tar" "mendgate:$ARCH"
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: image-${{ matrix.arch }}
+          path: ${{ runner.temp }}/image.tar
+          retention-days: 30
 
   test:
     needs: build
     uses: ./.github/workflows/ci.yml
     with:
-      stages: full
+      full: true
 
   publish:
     if: github.event_name == 'push'
-    needs: test
+    needs: [build-image, test]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     environment: release
@@ -89,17 +117,21 @@ jobs:
     env:
       REGISTRY: ${{ vars.REGISTRY }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
           path: ${{ runner.temp }}/release
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: image-*
+          path: ${{ runner.temp }}
       - name: Sign in to the registry
         env:
           USERNAME: ${{ vars.REGISTRY_USERNAME || github.actor }}
@@ -111,8 +143,13 @@ jobs:
       # Every step can run again after a failure. A version on npm cannot be replaced, so it comes last.
       - name: Publish the image
         run: |
-          npm pkg set homepage="$SITE_URL"
-          docker build -f deploy/Dockerfile -t "$REGISTRY/mendgate:${GITHUB_REF_NAME#v}" --push .
+          image="$REGISTRY/mendgate:${GITHUB_REF_NAME#v}"
+          for arch in amd64 arm64; do
+            docker load --input "$RUNNER_TEMP/image-$arch/image.tar"
+            docker tag "mendgate:$arch" "$image-$arch"
+            docker push "$image-$arch"
+          done
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
       - name: Publish the chart
         run: helm push "$RUNNER_TEMP"/release/chart/*.tgz "oci://$REGISTRY/charts"
       - name: Create the GitHub release
@@ -140,4 +177,4 @@ jobs:
       id-token: write
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
