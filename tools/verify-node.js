@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 
 /**
- * The SHA-256 hash of bin/node in each platform's package. CONTRIBUTING.md says how to update them.
+ * The SHA-256 hash of bin/node in each platform's package. docs/contributing/dependencies.md says how to update them.
  * @type {Record<string, string>}
  */
 const hashes = {

@@ -34,7 +34,7 @@ const findUnknownCommands = (text: string): string[] =>
 test('every command that is mentioned exists', () => {
   const files = listFiles(
     '{README,CONTRIBUTING,SECURITY}.md',
-    'docs/{.,guides,concepts,reference}/*.md',
+    'docs/{.,guides,concepts,contributing,reference}/*.md',
     '{src,console,bin,lib,tools,deploy,examples}/**/*.{ts,tsx,md,yaml,txt}',
     // The one exclusion has the label of a signature.
   ).filter((file) => file !== 'src/core/approvals/link.ts');
