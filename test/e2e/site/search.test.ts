@@ -46,10 +46,11 @@ test.each([
   ['gunzip acknowledge', 'manage-incidents'],
 ])('a search for "%s" leads to the guide %s', async (query, guide) => {
   const page = await search(query);
-  const path = `/docs/guides/${guide}.html`;
-  const result = page.getByRole('dialog').locator(`a[href="${path}"]`).first();
+  const path = `/docs/guides/${guide}`;
+  const result = page.getByRole('dialog').locator(`a[href="${path}.html"]`).first();
   const title = String(await result.textContent()).trim();
   await result.click();
-  await page.waitForURL(`${origin}${path}`);
+  // Rspress removes the extension from the address after the page has loaded.
+  await page.waitForURL(`${origin}${path}*`);
   expect(await page.title()).toContain(title);
 });

@@ -13,7 +13,7 @@ function closeOnLink({ target }: MouseEvent): void {
 export function Search() {
   const search = createElement(
     'div',
-    { onClick: closeOnLink, 'data-pf-theme': useDark() ? 'dark' : 'light' },
+    { style: { display: 'flex' }, onClick: closeOnLink, 'data-pf-theme': useDark() ? 'dark' : 'light' },
     createElement('pagefind-config', { 'bundle-path': withBase('/pagefind/'), 'base-url': withBase('/') }),
     createElement('pagefind-modal-trigger', { 'hide-shortcut': '' }),
     createElement('pagefind-modal'),
