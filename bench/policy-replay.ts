@@ -92,7 +92,15 @@ async function createHistory(): Promise<Store> {
     'plan',
   );
   const passed = { ok: true, message: '' };
-  const dryRun = { at: value.createdAt, ok: true, forward: passed, rollback: passed, warnings: [], limitations: [] };
+  const dryRun = {
+    at: value.createdAt,
+    ok: true,
+    methods: [],
+    forward: passed,
+    rollback: passed,
+    warnings: [],
+    limitations: [],
+  };
   const facts = buildPolicyFacts({ plan: value.plan, severity: 'high', dryRun });
   const policy = evaluatePolicy(defaults.policy, facts, { document: 'policy', version: 0, sha256: '' });
   for (let index = 0; index < size; index++) {

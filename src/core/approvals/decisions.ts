@@ -145,7 +145,7 @@ export function applyDecision(options: {
   now: string;
   /** Whether the kill switch is on. */
   stopped: boolean;
-}): { approvalRequest: ApprovalRequest; decision: Decision } {
+}): { approvalRequest: ApprovalRequest; decision: Omit<Decision, 'revocations' | 'stops'> } {
   const { proposal, request, user, now, stopped } = options;
   if (request.by !== undefined && request.by !== user.id)
     throw new MendgateError(
@@ -187,7 +187,7 @@ export function applyDecision(options: {
   const approvals =
     request.verdict === 'approved' ? [...approvalRequest.approvals, user.id] : approvalRequest.approvals;
   const schedule = request.verdict === 'approved' ? resolveSchedule(approvalRequest, request, now) : undefined;
-  const decision: Decision = {
+  const decision = {
     id: options.id,
     approvalRequest: approvalRequest.id,
     by: user.id,

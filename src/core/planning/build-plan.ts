@@ -22,7 +22,7 @@ import {
   type ValueSource,
   type ValueSources,
 } from '../../contracts/remediation/value-source.ts';
-import type { Action, ActionContext, ActionDraft, ActionRefusal, Write } from '../actions/action.ts';
+import type { Action, ActionContext, ActionDraft, ActionRefusal, AwsStepDraft, Write } from '../actions/action.ts';
 import { draftAction } from '../actions/draft.ts';
 import { findTarget } from '../actions/edit.ts';
 import { buildCreateStep, buildDeleteStep, buildEvictStep, buildPatchStep } from '../actions/kubernetes-steps.ts';
@@ -276,7 +276,7 @@ const withUid = (object: KubeObject): KubeObject => ({
 
 /** Builds the steps of a draft. Their values have the given source, unless a write names another. */
 export const toSteps = (
-  { writes, steps = [] }: Pick<ActionDraft, 'writes' | 'steps'>,
+  { writes, steps = [] }: { writes: readonly Write[]; steps?: readonly (PlanStep | AwsStepDraft)[] },
   source: ValueSource,
 ): PlanStep[] => [
   ...writes.map((write) => ({

@@ -48,7 +48,7 @@ async function seedDataDirectory({ anchored = false } = {}): Promise<{ data: str
       }));
   }
   await commit(store, { tenant, incident: 'B' }, async () => ({ output: null, log: [logDraft('more')] }));
-  const stop = { tenant, stopped: true, by: 'ada', at };
+  const stop = { tenant, stopped: true, stops: 1, by: 'ada', at };
   await commit(store, { tenant, incident: tenantLogId }, async () => ({
     output: null,
     writes: [createItem(schemas.killSwitch, keys.killSwitch(tenant), stop)],
@@ -283,7 +283,7 @@ describe('audit verify is read-only', () => {
     const { data, close } = await seedDataDirectory();
     close();
     const before = readFiles(data);
-    expect(Object.keys(before)).toEqual(['mendgate.db']);
+    expect(Object.keys(before)).toEqual(['mendgate.db', 'mendgate.json']);
     expect((await verify(data)).code).toBe(0);
     expect(readFiles(data)).toEqual(before);
   });
@@ -295,7 +295,7 @@ describe('audit verify is read-only', () => {
     cpSync(data, unusualPath, { recursive: true });
     const result = await verify(unusualPath);
     expect([result.code, result.stdout]).toEqual([0, expect.stringContaining('default/A  6 entries')]);
-    expect(readdirSync(unusualPath)).toEqual(['mendgate.db']);
+    expect(readdirSync(unusualPath)).toEqual(['mendgate.db', 'mendgate.json']);
   });
 
   test('leaves the database and write-ahead log of a running server unchanged', async () => {
@@ -325,7 +325,7 @@ describe('audit verify is read-only', () => {
     const result = await verify(data);
     expect([result.code, result.stdout]).toEqual([1, expect.stringContaining('the audit log is missing')]);
     const { 'mendgate.db-shm': __, ...after } = readFiles(data);
-    expect(Object.keys(before)).toEqual(['mendgate.db', 'mendgate.db-wal']);
+    expect(Object.keys(before)).toEqual(['mendgate.db', 'mendgate.db-wal', 'mendgate.json']);
     expect(after).toEqual(before);
   });
 

@@ -1,11 +1,12 @@
 // @module-tag slow
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { createCheckedStore, requireMarker } from '../../../src/adapters/store/dynamodb/table-format.ts';
 import { listChanges } from '../../../src/core/evidence/history/list-changes.ts';
 import { pruneHistory } from '../../../src/core/evidence/history/retention.ts';
 import { recordChanges } from '../../../src/core/steps/record-changes.ts';
 import { createRecorderHandler } from '../../../src/runtime/aws/handlers/recorder.ts';
 import { createRecorder, start } from '../../support/change-recorder.ts';
-import { dynoxideSkipReason } from '../../support/fakes/dynoxide.ts';
+import { dynoxideSkipReason, startDynoxide } from '../../support/fakes/dynoxide.ts';
 import { startFakeServer } from '../../support/fakes/fake-api-server.ts';
 import { captureLogs } from '../../support/functions/helpers.ts';
 import { createTestDeployment, tenant } from '../../support/functions/test-deployment.ts';
@@ -69,4 +70,14 @@ test('each cluster and Region gets its own invocation, so one that hangs delays 
   expect(events.map(({ only }) => only).toSorted()).toEqual([...ids, 'aws:eu-west-1', 'aws:us-east-1'].toSorted());
   const [_hanging, ...others] = ids.map((id) => handler(events.find(({ only }) => only === id)));
   expect(await Promise.all(others)).toEqual(Array(49).fill({ read: 1 }));
+});
+
+test.skipIf(dynoxideSkipReason)('the schedule does not fail before a new table is marked', async () => {
+  captureLogs();
+  const dynamo = await startDynoxide();
+  onTestFinished(dynamo.close);
+  const ports = { ...createRecorder().ports, store: createCheckedStore(dynamo, requireMarker) };
+  const factories = Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, () => port]));
+  const handler = createRecorderHandler(recordChanges, factories as never, { MENDGATE_TENANT: tenant });
+  expect(await handler({ tenant })).toEqual({ started: 0 });
 });

@@ -42,6 +42,7 @@ function toCommit(step: PlanStep): PlanStep {
     type: 'git.change',
     title,
     effect,
+    source: step.source,
     idempotent,
     ref,
     manager: 'Flux',

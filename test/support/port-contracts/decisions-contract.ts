@@ -137,6 +137,7 @@ const plan = (): Plan => ({
       type: 'kubernetes.patch',
       title: 'Patch',
       effect: 'reversible',
+      source: 'state',
       idempotent: true,
       ref: { kind: 'Deployment', name: 'cart' },
       uid: 'u',

@@ -72,6 +72,6 @@ export async function wouldNeedApproval(
   now: Instant,
 ): Promise<boolean> {
   const passed = { ok: true, message: '' };
-  const dryRun = { at: now, ok: true, forward: passed, rollback: passed, warnings: [], limitations: [] };
+  const dryRun = { at: now, ok: true, methods: [], forward: passed, rollback: passed, warnings: [], limitations: [] };
   return (await decideProposal(ports, incident, { ...proposal, dryRun }, now)).policy.verdict !== 'allow';
 }

@@ -18,6 +18,7 @@ async function connect(ref: AwsRef, change: AwsChange, operations: FakeAccount['
     type: 'aws.change',
     title: '',
     effect: 'reversible',
+    source: 'state',
     idempotent: true,
     arn: 'arn',
     ref: { ...ref, account, region },

@@ -67,7 +67,9 @@ test('names the host of a rollback, and the warnings of the dry run', () => {
   const [connection, rollbackConnection] = [{ address: 'db-1:22' }, { address: 'db-2:22' }];
   const step = { type: 'runbook.step', title: 'Fail over', effect: 'reversible', connection, rollbackConnection };
   const context = buildContext({ plan: { steps: [step] } });
-  Object.assign(context.approvalRequest, { dryRun: { warnings: ['violates PodSecurity'], rollback: { ok: true } } });
+  Object.assign(context.approvalRequest, {
+    dryRun: { methods: [], warnings: ['violates PodSecurity'], rollback: { ok: true } },
+  });
   const { text } = renderRequestEmail(context, url);
   expect(text).toContain('Host: db-1:22, db-2:22 (rollback)');
   expect(text).toContain('The dry run warns: violates PodSecurity');

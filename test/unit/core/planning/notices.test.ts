@@ -51,5 +51,5 @@ test.each([
 test('a dry run is server-side only if it is known to have been so for every step', () => {
   expect(describeDryRun({ ok: true, methods: ['server'] }).isServerSide).toBe(true);
   expect(describeDryRun({ ok: true, methods: ['server', 'runbook'] }).isServerSide).toBe(false);
-  expect(describeDryRun({ ok: true })).toEqual({ summary: 'The checks passed.', isServerSide: false });
+  expect(describeDryRun({ ok: true, methods: [] })).toEqual({ summary: 'The checks passed.', isServerSide: false });
 });

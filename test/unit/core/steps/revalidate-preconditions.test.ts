@@ -293,6 +293,7 @@ describe('revalidatePreconditions', () => {
         {
           tenant: 'another-tenant',
           stopped: true,
+          stops: 1,
           by: 'ada',
           at: input.now,
         },
@@ -309,6 +310,7 @@ describe('revalidatePreconditions', () => {
       createItem(schemas.killSwitch, keys.killSwitch('another'), {
         tenant: 'another',
         stopped: true,
+        stops: 1,
         by: 'eve',
         at: fixture.server.now(),
       }),

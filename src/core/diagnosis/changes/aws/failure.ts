@@ -16,8 +16,8 @@ export interface Failure {
   hasCause: boolean;
 }
 
-/** A failure and one change to one of its resources. `isServed` is set if requests succeeded in between. */
-export type FitContext = Failure & { component: AwsComponent; change: StandingChange; isServed: boolean };
+/** A failure and one change to one of its resources. `wasHealthyAfter` is set if requests succeeded in between. */
+export type FitContext = Failure & { component: AwsComponent; change: StandingChange; wasHealthyAfter: boolean };
 
 /** Lists the resources on the path whose errors can be about a resource: itself and its callers. */
 export const listCallersOnPath = ({ path, component }: FitContext): AwsComponent[] =>

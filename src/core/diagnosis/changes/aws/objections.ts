@@ -21,7 +21,7 @@ interface Case extends FitContext {
 }
 
 const objections: readonly [clause: string, applies: (item: Case) => boolean][] = [
-  ['requests succeeded after it', ({ isServed }) => isServed],
+  ['requests succeeded after it', ({ wasHealthyAfter }) => wasHealthyAfter],
   // The lines that an alarm counts need not be errors.
   [
     'nothing shows that requests fail',

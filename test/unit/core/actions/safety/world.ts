@@ -221,6 +221,7 @@ function inGit(step: PlanStep, effects: RenderedEffect[] | undefined): PlanStep 
     title,
     ref,
     effect,
+    source: step.source,
     idempotent,
     manager: 'Argo CD',
     changes: [],

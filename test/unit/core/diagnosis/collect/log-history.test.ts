@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../../src/contracts/common/time.ts';
-import { ClusterStateRecord, type LogResult } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
+import { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import { diagnose } from '../../../../../src/core/diagnosis/diagnose.ts';
 import { collectForAlerts } from '../../../../../src/core/diagnosis/on-demand.ts';
 import { toDiagnosis } from '../../../../../src/core/diagnosis/result.ts';

@@ -169,6 +169,7 @@ test('redactStep hides a variable value that is patched without its name', () =>
     type: 'kubernetes.patch' as const,
     title: 'Patch',
     effect: 'reversible' as const,
+    source: 'state' as const,
     idempotent: true,
     ref,
     uid: 'u',

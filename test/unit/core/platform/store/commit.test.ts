@@ -48,6 +48,7 @@ const key = keys.killSwitch(scope.tenant);
 const counter = (n: number): KillSwitch => ({
   tenant: scope.tenant,
   stopped: false,
+  stops: 0,
   by: String(n),
   at: '2026-03-01T08:00:00.000Z',
 });

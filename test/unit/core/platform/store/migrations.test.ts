@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
+import { assertCompatible } from '../../../../../src/core/platform/store/compatibility.ts';
 import { type ItemSchema, parseItem, updateItem } from '../../../../../src/core/platform/store/schemas.ts';
 
 const schema: ItemSchema<{ delay: number }> = {
@@ -19,4 +20,8 @@ test('applies each migration to an old item once', () => {
 
 test('refuses an item from a newer release', () => {
   expect(() => parseItem(schema, { ...item, v: 5 })).toThrow('expected TIMER v4');
+});
+
+test('refuses a store with an item that is too old to migrate', () => {
+  expect(() => assertCompatible([{ ...item, type: 'USER', v: 0 }], 'The table')).toThrow('too old to upgrade from');
 });

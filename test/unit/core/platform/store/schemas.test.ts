@@ -206,13 +206,13 @@ describe('stored items', () => {
   });
 
   test('are rejected if the type, version or fields do not match', () => {
-    const killSwitch = { tenant: 'default', stopped: true, by: 'ada', at: '2026-03-01T08:00:00.000Z' };
+    const killSwitch = { tenant: 'default', stopped: true, stops: 1, by: 'ada', at: '2026-03-01T08:00:00.000Z' };
     const write = createItem(schemas.killSwitch, { pk: 'default#KILLSWITCH', sk: 'KILLSWITCH' }, killSwitch);
     const item = 'put' in write ? write.put : undefined;
     if (item === undefined) throw new Error('expected a put');
     expect(parseItem(schemas.killSwitch, item).value).toEqual(killSwitch);
-    expect(() => parseItem(schemas.correlationKey, item)).toThrow(/KILLSWITCH version 2.*expected CORRELATION v1/);
-    expect(() => parseItem(schemas.killSwitch, { ...item, v: 3 })).toThrow(/version 3.*expected KILLSWITCH v2/);
+    expect(() => parseItem(schemas.correlationKey, item)).toThrow(/KILLSWITCH version 1.*expected CORRELATION v1/);
+    expect(() => parseItem(schemas.killSwitch, { ...item, v: 3 })).toThrow(/version 3.*expected KILLSWITCH v1/);
     expect(() => parseItem(schemas.killSwitch, { ...item, body: { ...item.body, until: 'noon' } })).toThrow();
     expect(() => parseItem(schemas.killSwitch, { ...item, body: { tenant: 'default' } })).toThrow();
   });
