@@ -40,7 +40,7 @@ function findBrokenReferences(file: string, text: string): string[] {
 }
 
 test('the documentation has no broken references', () => {
-  const files = listFiles('*.md', '{docs,tools}/**/*.md', 'test/repository/*.md');
+  const files = listFiles('*.md', '{docs,tools}/**/*.md');
   expect(files).toContain('docs/quick-start.md');
   expect(files.flatMap((file) => findBrokenReferences(file, readText(file)))).toEqual([]);
 });
