@@ -34,7 +34,8 @@ function toArguments(command: string): string[] | undefined {
 }
 
 /** Runs a page's commands in order, as a reader would, and returns the output of each. */
-async function follow(path: string, user: ReturnType<typeof createUser>, placeholders: Record<string, string> = {}) {
+async function follow(path: string, user: ReturnType<typeof createUser>) {
+  const placeholders: Record<string, string> = {};
   const page = readPage(path);
   const outputs = new Map<string, string>();
   let server: ReturnType<typeof user.start> | undefined;
@@ -54,8 +55,7 @@ async function follow(path: string, user: ReturnType<typeof createUser>, placeho
     }
     // A reader would confirm at the prompt, which needs a terminal.
     const { code, output } = await user.run(...args, ...(args[0] === 'approve' ? ['--yes'] : []));
-    // `diagnose` exits with 1 if it finds a problem.
-    expect(args[0] === 'diagnose' ? [0, 1] : [0], `${command}\n${output}`).toContain(code);
+    expect(code, `${command}\n${output}`).toBe(0);
     outputs.set(args.slice(0, 2).join(' '), output);
   }
   expect(server, `${path} starts no server`).toBeDefined();
@@ -68,13 +68,18 @@ test('the quick start leads from the alert to a verified fix', { tags: ['smoke']
   expect(outputs.get('audit verify')).toContain('OK');
 });
 
-test("the README's commands start the demo and diagnose a cluster and a snapshot", async () => {
+test("the README's command starts the demo, which asks for an approval", async () => {
+  await follow('README.md', createUser());
+});
+
+test('the installed package diagnoses a cluster and a snapshot', async () => {
   const plane = await startControlPlane({ nodes: 1 });
   onTestFinished(async () => void (await stopControlPlane(plane)));
   const archive = join(createTempDir(), 'dump.tar.gz');
   execFileSync('tar', ['-czf', archive, '-C', repoPath('test/fixtures/snapshots'), 'cluster-info-dump']);
   const user = createUser({ KUBECONFIG: plane.kubeconfigs.mendgate });
-  const outputs = await follow('README.md', user, { CONTEXT: 'reader', PATH: archive });
-  expect(outputs.get('diagnose --context')).toMatch(/no problems found/i);
-  expect(outputs.get('diagnose --snapshot')).toMatch(/OOMKilled/);
+  const live = await user.run('diagnose', '--context', 'reader');
+  expect(live.output).toMatch(/no problems found/i);
+  const offline = await user.run('diagnose', '--snapshot', archive);
+  expect(offline).toMatchObject({ code: 1, output: expect.stringContaining('OOMKilled') });
 });
