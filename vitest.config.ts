@@ -39,8 +39,8 @@ const sharedWorkers = {
   unstubEnvs: true,
   // Tests allocate many short-lived objects; a larger young generation reduces garbage collection.
   execArgv: ['--max-semi-space-size=64'],
-  // The longest tests mostly wait for I/O.
-  maxWorkers: availableParallelism() + 1,
+  // These tests keep a core busy, and each further worker has to load and optimize the same code again.
+  maxWorkers: availableParallelism(),
   hookTimeout: 2 * minutes,
 };
 
@@ -65,7 +65,8 @@ const inProcess = project('in-process', { ...sharedWorkers, include: [inProcessF
 
 const endToEnd = [
   project('e2e/browser', { retry, maxWorkers: 3, hookTimeout: minutes }),
-  project('e2e/cli', sharedWorkers),
+  // These tests mostly wait for the processes that they start.
+  project('e2e/cli', { ...sharedWorkers, maxWorkers: availableParallelism() + 1 }),
   project('e2e/cluster', { retry, maxWorkers: 2, maxConcurrency: 2, testTimeout: 3 * minutes }),
   project('e2e/connectors', { retry, maxWorkers: 2 }),
   project('e2e/faults', { testTimeout: 20 * minutes }),
