@@ -36,7 +36,6 @@ export const DiagnosisInput = z.strictObject({
 export const IncidentSnapshot = z.strictObject({
   schema: z.literal('mendgate.incident-snapshot/1'),
   ...DiagnosisInput.shape,
-  // Earlier exports can include user-written causes as `rules`, which a replay ignores.
-  evidence: ClusterStateRecord.extend({ rules: z.unknown().optional() }).transform(({ rules: _, ...record }) => record),
+  evidence: ClusterStateRecord,
 });
 export type IncidentSnapshot = z.infer<typeof IncidentSnapshot>;

@@ -20,11 +20,13 @@ export function translateExport(json: unknown): unknown {
   const { data } = AnyExport.safeParse(json);
   if (data === undefined) return json;
   const { servedReleases = [], evidence, ...fields } = data;
+  // A replay ignores the causes that users could once write themselves.
+  const { rules: _, ...record } = evidence;
   return {
     healthyReleases: servedReleases,
     exhaustedFixes: [],
     ...fields,
-    evidence: { ...evidence, reads: evidence.reads.map((read) => translateRead(read, evidence.at)) },
+    evidence: { ...record, reads: evidence.reads.map((read) => translateRead(read, evidence.at)) },
   };
 }
 
