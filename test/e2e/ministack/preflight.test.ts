@@ -56,7 +56,7 @@ function recorded(options: object): Responses {
 }
 const healthy: Responses = {
   GetCallerIdentity: caller(account),
-  DescribeStacks: stack('UPDATE_COMPLETE'),
+  ...recorded({}),
   ListStackResources: resources(),
   '/converse': reply('{"ready":true}'),
   '/v2/email/account': { ProductionAccessEnabled: true },

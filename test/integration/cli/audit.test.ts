@@ -71,7 +71,7 @@ const forged = (() => {
   for (let n = 0; n < 6; n++)
     entries.push(chainEntry({ tenant, incident: 'A' }, entries.at(-1), logDraft('forged entry')));
   const last = entries.at(-1);
-  const head = { tenant, incident: 'A', seq: 6, hash: last?.hash };
+  const head = { tenant, incident: 'A', seq: 6, hash: last?.hash, at };
   return [
     ...entries.map((entry) => ({ sk: keys.log(tenant, 'A', entry.seq).sk, type: 'LOG', body: JSON.stringify(entry) })),
     { sk: 'LOGHEAD', type: 'LOGHEAD', body: JSON.stringify(head) },
@@ -309,6 +309,7 @@ describe('audit verify is read-only', () => {
 
   test('reads the write-ahead log of a killed server without checkpointing it', async () => {
     const data = createTempDir();
+    initializeDataDirectory(data, getDataLayout(data));
     const database = pathToFileURL(repoPath('src/adapters/store/sqlite/database.ts')).href;
     const killed = spawnSync(process.execPath, [
       '--input-type=module',
