@@ -2,10 +2,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import * as z from 'zod';
-import { initializeTable } from '../../src/adapters/store/dynamodb/table-format.ts';
 import { account, region as defaultRegion, getClientEnvironment, type Stack } from './up.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -39,11 +36,13 @@ export const bootstrap = (stack: Emulator): Promise<void> =>
  * Creates or updates the stack with `cdk deploy`, and returns its outputs.
  *
  * @param context - CDK context values, without the `mendgate:` prefix.
+ * @param checkout - The version of Mendgate to deploy.
  * @throws Error with the CDK output if the command fails.
  */
 export async function deploy(
   stack: Emulator,
   context: Readonly<Record<string, string>>,
+  checkout = root,
 ): Promise<Record<string, string>> {
   const file = join(stack.dir, 'outputs.json');
   const config = getConfigPath(stack);
@@ -59,21 +58,12 @@ export async function deploy(
   ]);
   // Use a separate output directory so that the developer's cdk.out is not overwritten.
   const outputArgs = ['--outputs-file', file, '--output', join(stack.dir, 'cdk.out')];
-  await runCdk(stack, [
-    'deploy',
-    '--all',
-    '--require-approval',
-    'never',
-    '--progress',
-    'events',
-    ...outputArgs,
-    ...contextArgs,
-  ]);
-  const outputs = Object.values(Outputs.parse(JSON.parse(readFileSync(file, 'utf8'))))[0] ?? {};
-  // Callers use the stack at once, so they cannot wait for the first sweep to mark the table.
-  const client = DynamoDBDocumentClient.from(new DynamoDBClient(getClientConfig(stack)));
-  await initializeTable({ client, table: outputs.IncidentsTableName ?? '' });
-  return outputs;
+  await runCdk(
+    stack,
+    ['deploy', '--all', '--require-approval', 'never', '--progress', 'events', ...outputArgs, ...contextArgs],
+    checkout,
+  );
+  return Object.values(Outputs.parse(JSON.parse(readFileSync(file, 'utf8'))))[0] ?? {};
 }
 
 /**
