@@ -36,13 +36,11 @@ export const bootstrap = (stack: Emulator): Promise<void> =>
  * Creates or updates the stack with `cdk deploy`, and returns its outputs.
  *
  * @param context - CDK context values, without the `mendgate:` prefix.
- * @param checkout - The version of Mendgate to deploy.
  * @throws Error with the CDK output if the command fails.
  */
 export async function deploy(
   stack: Emulator,
   context: Readonly<Record<string, string>>,
-  checkout = root,
 ): Promise<Record<string, string>> {
   const file = join(stack.dir, 'outputs.json');
   const config = getConfigPath(stack);
@@ -58,11 +56,8 @@ export async function deploy(
   ]);
   // Use a separate output directory so that the developer's cdk.out is not overwritten.
   const outputArgs = ['--outputs-file', file, '--output', join(stack.dir, 'cdk.out')];
-  await runCdk(
-    stack,
-    ['deploy', '--all', '--require-approval', 'never', '--progress', 'events', ...outputArgs, ...contextArgs],
-    checkout,
-  );
+  const command = ['deploy', '--all', '--require-approval', 'never', '--progress', 'events'];
+  await runCdk(stack, [...command, ...outputArgs, ...contextArgs]);
   return Object.values(Outputs.parse(JSON.parse(readFileSync(file, 'utf8'))))[0] ?? {};
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { assetPaths } from '../../../../lib/paths.ts';
 import { type ControlPlane, startControlPlane, stopControlPlane } from '../../../../tools/k8s/kube.ts';
 import { startOpenSearch } from '../../../../tools/opensearch/server.ts';
+import { createInvoker } from '../../../../tools/stack/demo/invoke.ts';
 import { bootstrap, deploy, type Emulator, getMiniStackContext } from '../../../../tools/stack/deploy.ts';
 import { account, region, startMiniStack } from '../../../../tools/stack/up.ts';
 import { ensureMiniStackVenv } from '../../../../tools/stack/venv.ts';
@@ -108,6 +109,8 @@ export async function startDeployment(
     const deployStart = performance.now();
     const outputs = await deploy(stack, context);
     recordTiming(timings, 'cdk deploy', performance.now() - deployStart);
+    // The first sweep sets up the table, and its schedule would make the tests wait for up to a minute.
+    await createInvoker(stack, overrides.stack ?? 'mendgate')('sweeper', {});
     const { dir, kubeconfigs } = controlPlane;
     const { endpoint } = stack;
     const log = () => readFileSync(join(stack.dir, 'ministack.log'), 'utf8').split('\n').slice(-150).join('\n');
