@@ -18,13 +18,14 @@ const checks: Readonly<Record<string, readonly Command[]>> = {
 
 /** Runs a program of the repository's packages, prints its output if it fails, and returns whether it succeeded. */
 function run([program, ...args]: Command): boolean {
-  const { status, stdout, stderr } = spawnSync(join(root, 'node_modules', '.bin', program), args, {
+  const { status, stdout, stderr, error } = spawnSync(join(root, 'node_modules', '.bin', program), args, {
     cwd: root,
     encoding: 'utf8',
     // TypeScript is a Go program, whose heap otherwise grows to twice what it uses. The limit is a soft one.
     env: { GOMEMLIMIT: '1800MiB', ...process.env, NO_COLOR: '1' },
   });
-  if (status !== 0) console.log(`${stdout}${stderr}`.trimEnd());
+  if (error) console.log(`Could not run ${program}: ${error.message}. If it is missing, run \`npm ci\`.`);
+  else if (status !== 0) console.log(`${stdout}${stderr}`.trimEnd());
   return status === 0;
 }
 

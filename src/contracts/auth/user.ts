@@ -49,8 +49,8 @@ export function isRevoked(
   { revocations, at }: { revocations?: number | undefined; at?: Instant | undefined },
 ): boolean {
   if (revocations !== undefined) return revocations < (user.revocations ?? 0);
-  // The startup token has neither field. Anything else without a count is older than every counted revocation.
-  return at !== undefined && (user.revocations !== undefined || at <= (user.tokensValidAfter ?? ''));
+  // The startup token has neither field. Anything else that lacks a count ends with the first revocation.
+  return at !== undefined && user.revocations !== undefined;
 }
 
 /** Maps an OIDC subject to a user, until the primary tenant releases it. */

@@ -38,7 +38,7 @@ export async function listQuestions(store: Store, ref: IncidentRef, now: Instant
   return records.map(({ value }) => toQuestion(value, origins.get(value.id), now)).sort(compareByTime);
 }
 
-const unverifiedNote = 'Who asked this is not verified. Only questions from before an upgrade should have this note.';
+const unverifiedNote = 'Who asked this is not verified.';
 
 /** Joins a question and its origin, which overrides what the LLM worker can write. Overdue work counts as failed. */
 export function toQuestion(
