@@ -46,7 +46,7 @@ import { createIdGenerator } from './id-generator.ts';
 import { createJobQueues } from './job-queues.ts';
 import { createProbePorts, type HostAccess } from './probes/ports.ts';
 import { SlackSockets } from './slack-sockets.ts';
-import { createTaskHandlers, stateMachines } from './state-machines.ts';
+import { createTaskHandlers, loadStateMachines } from './state-machines.ts';
 import { createWorker, type Worker } from './worker.ts';
 
 /** The dependencies that differ between a real server and a simulated one. */
@@ -202,7 +202,7 @@ export function composeServer(dependencies: ServerDependencies): ServerComponent
     dependencies.bulkheadLimits,
   );
   const engine = createEngine({
-    machines: stateMachines,
+    machines: loadStateMachines(),
     executions,
     tasks: createTaskHandlers(ports, telemetry),
     clock,

@@ -17,15 +17,18 @@ const toPlaceholderName = (stateName: string): string =>
     .map((word) => word.charAt(0).toUpperCase() + word.slice(1).toLowerCase())
     .join('');
 
-/** Loads a definition, replacing each placeholder with its step ID. */
-function loadDefinition(definition: unknown): StateMachine {
-  const text = JSON.stringify(definition);
-  const usedSteps = workflowSteps.filter((step) => text.includes(`\${${toPlaceholderName(step.name)}}`));
-  return loadMachine(definition, Object.fromEntries(usedSteps.map((step) => [toPlaceholderName(step.name), step.id])));
+/** Loads the same definitions that are deployed to AWS, replacing each placeholder with its step ID. */
+export function loadStateMachines(): Record<'investigation' | 'remediation', StateMachine> {
+  const load = (definition: unknown): StateMachine => {
+    const text = JSON.stringify(definition);
+    const usedSteps = workflowSteps.filter((step) => text.includes(`\${${toPlaceholderName(step.name)}}`));
+    return loadMachine(
+      definition,
+      Object.fromEntries(usedSteps.map((step) => [toPlaceholderName(step.name), step.id])),
+    );
+  };
+  return { investigation: load(investigation), remediation: load(remediation) };
 }
-
-/** The same state machines that are deployed to AWS. */
-export const stateMachines = { investigation: loadDefinition(investigation), remediation: loadDefinition(remediation) };
 
 /** Creates the task handlers, keyed by function name. Each step receives only the ports it declares. */
 export function createTaskHandlers(
