@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import manifest from '../../package.json' with { type: 'json' };
@@ -27,6 +28,6 @@ test.each([
   ['', 'browser:smoke'],
   ['full', 'browser'],
 ])('the selection "%s", as the workflow passes it, lists the stages test and %s', (selection, stage) => {
-  const output = execFileSync('.ci/run', ['--list', selection], { cwd: root, encoding: 'utf8' });
+  const output = execFileSync(join(root, '.ci/run'), ['--list', selection], { cwd: root, encoding: 'utf8' });
   expect(output.trim().split(' ')).toEqual(expect.arrayContaining(['test', stage]));
 });
