@@ -3,12 +3,12 @@ import { routes } from '../../../src/contracts/api/routes/registry.ts';
 
 test('only webhooks, console configuration and health checks are unversioned', () => {
   const unversioned = routes.map((route) => route.path).filter((path) => !path.startsWith('/api/v1/'));
-  expect(unversioned).toEqual([
-    '/webhooks/:source/:webhook',
-    '/slack/:tenant/:credential',
+  expect(unversioned.toSorted()).toEqual([
     '/config.json',
     '/health',
     '/healthz',
     '/readyz',
+    '/slack/:tenant/:credential',
+    '/webhooks/:source/:webhook',
   ]);
 });
