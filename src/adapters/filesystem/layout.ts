@@ -48,7 +48,7 @@ export function validateDataDirectory(path: string): boolean {
     if (unrelatedFile !== undefined) {
       throw new MendgateError(
         'InvalidInput',
-        `${path} is not a Mendgate data directory: it contains ${unrelatedFile}`,
+        `${path} is not a Mendgate data directory: it contains ${unrelatedFile}, but no mendgate.json`,
         'Use a new or empty directory.',
       );
     }
