@@ -172,7 +172,7 @@ describe('rejects without modifying', () => {
     writeFileSync(join(path, 'thesis.txt'), 'years of work');
     const error = getOpenError(path);
     expect(error.code).toBe('InvalidInput');
-    expect(error.message).toMatch(/not a Mendgate data directory.*thesis\.txt/);
+    expect(error.message).toMatch(/not a Mendgate data directory.*thesis\.txt, but no mendgate\.json/);
     expect(readdirSync(path)).toEqual(['thesis.txt']);
     expect(getMode(path)).toBe(0o755);
   });
