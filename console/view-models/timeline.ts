@@ -143,7 +143,8 @@ function getTone({ event, detail }: AuditEntry): TimelineEntry['tone'] {
     case 'dry_run_completed':
       return detail.ok === true ? 'success' : 'error';
     case 'verification_completed':
-      return detail.verdict === 'recovered' ? 'success' : detail.verdict === 'not_recovered' ? 'error' : 'info';
+      if (detail.verdict === 'recovered') return 'success';
+      return detail.verdict === 'worse' || detail.verdict === 'no_effect' ? 'error' : 'info';
     case 'incident_closed':
     case 'execution_finished':
     case 'alert_stopped':

@@ -4,13 +4,11 @@ import { nameSchema } from '../common/schema-names.ts';
 import { Instant } from '../common/time.ts';
 import { EditQuestion } from '../gitops/suggestion.ts';
 import { Citation } from '../knowledge/citation.ts';
-import { FailureMode, UsageChange } from '../learning/episode.ts';
 import { RunbookRef } from '../runbooks/definition.ts';
 import { ActionCall, DryRunResult, Opinion, Plan, Risk } from './plan.ts';
 import { PolicyDecision } from './policy.ts';
 import { StepOutput } from './step.ts';
 import { listSubmitters, Submitted } from './submission.ts';
-import { SymptomRecord } from './symptom.ts';
 import { FollowUp, Schedule } from './timing.ts';
 
 /** The final result of a remediation, or `pending` while it is in progress. */
@@ -393,48 +391,3 @@ export function compareOperations(a: OperationRecord, b: OperationRecord): numbe
 /** The plan that last locked a resource. It holds the lock only while it is running or being verified. */
 export const ResourceLock = z.strictObject({ incident: z.string(), remediation: z.string(), proposal: z.string() });
 export type ResourceLock = z.infer<typeof ResourceLock>;
-
-/** The progress of verifying recovery after a plan was executed. */
-export const Verification = z.strictObject({
-  /** The state just before execution, in the verifier's own format. */
-  baseline: Json,
-  /** What must end besides the alerts. Absent if nothing of the incident is in a cluster. */
-  symptoms: SymptomRecord.optional(),
-  longestGapSeconds: z.number(),
-  /** When execution started. */
-  startedAt: Instant,
-  firstCheckAt: Instant.optional(),
-  /** When a check last repeated the incident's `Reading`. */
-  readAt: Instant.optional(),
-  /** When the next check is due. */
-  nextCheckAt: Instant.optional(),
-  /** Whether the end of the alerts brings that check forward. */
-  awaitsAlert: z.boolean().optional(),
-  /** The highest progress so far, and when it last rose. */
-  progress: z.number().optional(),
-  progressAt: Instant.optional(),
-  /** The start of the current run of successful checks, and the hash of their restart counts. */
-  stableSince: Instant.optional(),
-  restartsHash: z.string().optional(),
-  /** Since when every check has shown that the fix did not help. */
-  failingSince: Instant.optional(),
-  /** Set if the failure went on well after the fix had taken effect. */
-  hasPersisted: z.literal(true).optional(),
-  /** Set with the verdict `not_recovered`: how the state compares with that before the fix. */
-  effect: z.enum(['better', 'same', 'worse']).optional(),
-  /** Set if the symptoms of the plan have ended, and only another fault keeps the incident from recovering. */
-  awaitsOtherFault: z.literal(true).optional(),
-  /** Until when the checks continue after the remediation has ended without a recovery. */
-  recheckUntil: Instant.optional(),
-  /** Whether verification continued after a timeout. */
-  isExtended: z.boolean().optional(),
-  checks: z.int(),
-  /** Set with the verdict `not_recovered`, if the verifier can tell. */
-  failureMode: FailureMode.optional(),
-  /** From the latest check, if it passed. */
-  usage: UsageChange.optional(),
-  /** `unverified`: the target is healthy, but a symptom is not known to have ended. `unverifiable`: no check can tell. */
-  verdict: z.enum(['verifying', 'recovered', 'not_recovered', 'timed_out', 'unverified', 'unverifiable', 'stopped']),
-  message: z.string(),
-});
-export type Verification = z.infer<typeof Verification>;

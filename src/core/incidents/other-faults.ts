@@ -1,8 +1,7 @@
 import { secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { formatIncidentTitle } from '../../contracts/incidents/overview.ts';
-import { maxLeadSeconds } from '../execution/verification/remaining-fault.ts';
-import type { Observation } from '../execution/verification/verifier.ts';
+import { maxLeadSeconds } from '../execution/verification/readers/other-faults.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { incidentPartition, prefixes } from '../platform/store/keys.ts';
 import { loadItems } from '../platform/store/read.ts';
@@ -11,16 +10,12 @@ import { listNeighbors } from './related.ts';
 import { findFiringAlert } from './transitions.ts';
 
 /**
- * Adds to the result of a recovery check that another incident in the namespace still has an outage. Two faults of one
- * application open two incidents if their alerts name different workloads.
+ * Says that another incident in the namespace still has an outage, if so. Two faults of one application open two
+ * incidents if their alerts name different workloads.
  */
-export async function addOtherFault(store: Store, incident: Incident, observation: Observation): Promise<Observation> {
-  const { check, symptoms, otherFault } = observation;
-  if (check.is !== 'passed' || symptoms?.isPending || otherFault !== undefined || !incident.cluster) return observation;
-  const other = await findOtherOutage(store, incident);
-  return other
-    ? { ...observation, otherFault: `another incident in the namespace, "${formatIncidentTitle(other)}", is not over` }
-    : observation;
+export async function describeOtherOutage(store: Store, incident: Incident): Promise<string | undefined> {
+  const other = incident.cluster ? await findOtherOutage(store, incident) : undefined;
+  return other && `another incident in the namespace, "${formatIncidentTitle(other)}", is not over`;
 }
 
 /** Finds another recent incident in the namespace that still has an outage. */
@@ -44,6 +39,6 @@ async function isWaitingForOthers(store: Store, { tenant, id, status, investigat
     prefixes.verification,
   );
   return verifications.some(
-    ({ value }) => value.awaitsOtherFault && value.startedAt >= (investigation?.startedAt ?? ''),
+    ({ value }) => value.reason === 'other_fault' && value.startedAt >= (investigation?.startedAt ?? ''),
   );
 }

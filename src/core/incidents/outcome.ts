@@ -3,7 +3,7 @@ import { addSeconds } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
 import { hasOutage } from '../alerts/incoming.ts';
-import { recheckSeconds } from '../execution/verification/recheck.ts';
+import { recheckSeconds } from '../execution/verification/schedule.ts';
 import { isTemporary } from '../planning/mitigation.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
@@ -114,7 +114,7 @@ async function listRoutineChanges(store: Store, remediations: readonly Remediati
     if (source.type !== 'submission' || outcome !== 'unverified') continue;
     const { plan } = (await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, proposal)))?.value ?? {};
     const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-    if (plan?.preconditions.length === 0 && verification?.value.verdict === 'unverifiable') ids.push(id);
+    if (plan?.preconditions.length === 0 && verification?.value.reason === 'no_symptom') ids.push(id);
   }
   return ids;
 }

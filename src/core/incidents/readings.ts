@@ -1,5 +1,4 @@
 // Keeps the one record of an incident's present state up to date.
-
 import type { AlertQuery } from '../../contracts/alerts/query.ts';
 import type { MetricChart } from '../../contracts/diagnosis/impact.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
@@ -8,8 +7,7 @@ import { collectAlertQuery, openQueryContext } from '../diagnosis/alert-query/co
 import { continueChart } from '../diagnosis/impact.ts';
 import { describeState } from '../diagnosis/present-state.ts';
 import type { ClusterState } from '../evidence/types.ts';
-import { loadAlerts } from '../execution/verification/symptoms/check.ts';
-import type { CheckContext } from '../execution/verification/verifier.ts';
+import { type CheckContext, loadAlerts } from '../execution/verification/context.ts';
 import { isJsonEqual } from '../platform/common/json.ts';
 import type { Store, Write } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';

@@ -3,10 +3,11 @@ import type { SuppressionSettings } from '../../contracts/alerts/suppression.ts'
 import { addSeconds, type Instant, secondsBetween } from '../../contracts/common/time.ts';
 import { type AlertRecord, getAlertState, type Incident } from '../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../contracts/incidents/lifecycle.ts';
-import type { Remediation, Verification } from '../../contracts/remediation/remediation.ts';
+import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import type { OutboxRow } from '../../contracts/store/items.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
-import { isRechecked } from '../execution/verification/recheck.ts';
+import { isRechecked } from '../execution/verification/schedule.ts';
 import type { Ports } from '../platform/ports/ports.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { commit } from '../platform/store/commit.ts';
@@ -197,10 +198,10 @@ function decideResolved(state: State): NextStep {
 }
 
 /** Whether a fix failed because of symptoms that persisted after the alerts had resolved. */
-const hasOutlastedAlerts = ({ verdict, failingSince }: Verification, alerts: readonly AlertRecord[]): boolean =>
-  verdict === 'not_recovered' &&
-  failingSince !== undefined &&
-  alerts.every(({ resolvedAt = failingSince }) => resolvedAt <= failingSince);
+const hasOutlastedAlerts = (verification: Verification, alerts: readonly AlertRecord[]): boolean =>
+  haveSymptomsPersisted(verification) &&
+  verification.rollout.is === 'complete' &&
+  alerts.every(({ resolvedAt = '' }) => resolvedAt <= verification.checkedAt);
 
 const hasNewAlerts = ({ alerts, triagedAlerts = alerts }: Incident): boolean => alerts > triagedAlerts;
 

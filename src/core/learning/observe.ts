@@ -9,8 +9,13 @@ import type {
   OperationRecord,
   Proposal,
   Remediation,
-  Verification,
 } from '../../contracts/remediation/remediation.ts';
+import {
+  getFailureMode,
+  hasFixFailed,
+  haveSymptomsEnded,
+  type Verification,
+} from '../../contracts/remediation/verification.ts';
 import { formatBytes, formatMillicores } from '../evidence/format.ts';
 import { redactText } from '../platform/common/redaction.ts';
 import { listAmounts } from './amounts.ts';
@@ -88,10 +93,8 @@ const recoveryOutcomes = { fixed: 'success', mitigated: 'mitigated', unrelated: 
 function getOutcome(attempt: Attempt): Episode['outcome'] {
   const { verification, remediation } = attempt;
   if (verification === undefined) return 'not_run';
-  if (verification.verdict === 'recovered') return recoveryOutcomes[remediation.recovery ?? 'fixed'];
-  if (verification.effect === 'better') return 'unknown';
-  const wasGivenUp = verification.verdict === 'timed_out' && remediation.outcome === 'rolled_back';
-  return verification.verdict === 'not_recovered' || wasGivenUp || hasFailedStep(attempt) ? 'failure' : 'unknown';
+  if (haveSymptomsEnded(verification)) return recoveryOutcomes[remediation.recovery ?? 'fixed'];
+  return hasFixFailed(verification) || hasFailedStep(attempt) ? 'failure' : 'unknown';
 }
 
 const elapsed = (from: Instant | undefined, to: Instant | undefined): number | null =>
@@ -114,11 +117,12 @@ function buildObservation(attempt: Attempt, outcome: Episode['outcome']): Observ
     anomalies: [],
   };
   if (outcome === 'failure')
-    observation.failureMode = verification?.failureMode ?? (hasFailedStep(attempt) ? 'step_failed' : 'unhealthy');
+    observation.failureMode =
+      (verification && getFailureMode(verification)) ?? (hasFailedStep(attempt) ? 'step_failed' : 'unhealthy');
   if (hasEndedSymptom({ outcome }))
     observation.anomalies = findAnomalies(getDuration({ observation }), attempt.durations);
   if (usage) observation.anomalies.push(...findUsageAnomalies(usage));
-  if (verification?.verdict === 'unverified')
+  if (verification?.verdict === 'inconclusive' && (verification.reason === 'alert' || verification.reason === 'window'))
     observation.anomalies.push('The target is healthy, but a symptom is not known to have ended.');
   return observation;
 }

@@ -1,5 +1,6 @@
 import { truncateText } from '../../contracts/common/text.ts';
 import type { Episode } from '../../contracts/learning/episode.ts';
+import { getFailureMode, hasFixFailed } from '../../contracts/remediation/verification.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildNextInvestigation, combine, fromStep } from '../incidents/transitions.ts';
 import { buildLearning } from '../learning/memory.ts';
@@ -27,8 +28,9 @@ export const learnLateFailure = defineStep({
       const proposal = context.proposal.value.id;
       const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, proposal)))?.value;
       const verification = await loadItem(store, schemas.verification, keys.verification(tenant, incident, proposal));
-      if (episode?.outcome !== 'unknown' || verification?.value.verdict !== 'not_recovered') return { output: null };
-      const { message, failureMode = 'unhealthy' } = verification.value;
+      if (episode?.outcome !== 'unknown' || !verification || !hasFixFailed(verification.value)) return { output: null };
+      const { message } = verification.value;
+      const failureMode = getFailureMode(verification.value);
       const observation = { ...episode.observation, message: truncateText(message, 1000), failureMode, anomalies: [] };
       // The reflection was about an unknown result.
       const failed: Episode = { ...episode, outcome: 'failure', observation, reflection: undefined };

@@ -1,19 +1,21 @@
-import { secondsBetween } from '../../contracts/common/time.ts';
+import { addSeconds, secondsBetween } from '../../contracts/common/time.ts';
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import { awaitsOtherFault, type Remediation } from '../../contracts/remediation/remediation.ts';
+import { hasFixFailed, haveSymptomsPersisted, type Verification } from '../../contracts/remediation/verification.ts';
 import { hasFiringAlerts } from '../alerts/incoming.ts';
-import { describeRecovery } from '../execution/verification/conclude.ts';
-import { needsAllLogs } from '../execution/verification/kubernetes/verifier.ts';
+import { hasFaultReturned } from '../execution/verification/assess.ts';
+import { toRecovered } from '../execution/verification/conclude.ts';
+import { createCheckContext } from '../execution/verification/context.ts';
+import { hasLaterRelease } from '../execution/verification/later-release.ts';
+import { checkRecovery } from '../execution/verification/measure.ts';
 import {
-  getRecheckInterval,
+  getCheckInterval,
+  getTimeUntilCheck,
+  getWatchInterval,
   isRechecked,
-  reopenVerification,
-  updateRecheck,
-} from '../execution/verification/recheck.ts';
-import { createCheckContext } from '../execution/verification/registry.ts';
-import { observeRecovery } from '../execution/verification/run-check.ts';
-import { getWatchInterval, hasProblemAgain, hasSymptomAgain, settleSeconds } from '../execution/verification/watch.ts';
-import { addOtherFault } from '../incidents/other-faults.ts';
+  settleSeconds,
+} from '../execution/verification/schedule.ts';
+import { describeOtherOutage } from '../incidents/other-faults.ts';
 import { buildOutcome } from '../incidents/outcome.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
 import { loadRemediationContext, type RemediationContext, RemediationInput } from '../incidents/remediation.ts';
@@ -21,8 +23,8 @@ import { buildNextInvestigation, combine, fromStep, requireIncident, withChanges
 import { buildSystemEntry, commit } from '../platform/store/commit.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement } from '../platform/store/outbox.ts';
-import { requireItem } from '../platform/store/read.ts';
-import { schemas, updateItem } from '../platform/store/schemas.ts';
+import { loadItem, requireItem } from '../platform/store/read.ts';
+import { schemas, updateItem, upsertItem } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey, type StepPorts } from './step.ts';
 
 const id = 'recheck-recovery';
@@ -60,16 +62,20 @@ export const recheckRecovery = defineStep({
     const previous = (await loadVerification()).value;
     if (!isRechecked(previous, now) || !isCurrent(initial.incident.value, input.remediation)) return done;
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
-    const checks = createCheckContext(ports, proposal, now, previous.startedAt);
-    const own = await observeRecovery(checks, initial.incident.value, reopenVerification(previous, now), settings);
-    const observation = await addOtherFault(store, initial.incident.value, own);
-    const hasRecovered = updateRecheck(previous, observation).verdict === 'recovered';
-    const reading = await readTarget(checks, initial.incident.value, hasRecovered);
+    const dueInSeconds = getTimeUntilCheck(previous, now);
+    if (dueInSeconds > 0) return { verdict: 'continue', waitSeconds: dueInSeconds };
+    const checks = createCheckContext(ports, proposal, ports.clock.now(), previous.startedAt);
+    const checked = await checkRecovery(checks, initial.incident.value, previous, settings, () =>
+      describeOtherOutage(store, initial.incident.value),
+    );
+    const outcome = getLateOutcome(checked, initial.remediation.value);
+    const verification = outcome === undefined ? checked : { ...checked, recheckUntil: undefined };
+    const reading = await readTarget(checks, initial.incident.value, outcome === 'recovered');
+
     return commit<Output>(store, { tenant, incident, receipt: getStepIdempotencyKey(id, input) }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);
       if (!isCurrent(context.incident.value, input.remediation)) return { output: done };
-      const verification = updateRecheck(stored.value, observation, awaitsOtherFault(context.remediation.value));
       const { verdict, message } = verification;
       if (reading) verification.readAt = now;
       const writes = [
@@ -82,25 +88,24 @@ export const recheckRecovery = defineStep({
         ...item,
         reason: item.reason.replace(stored.value.message, () => message),
       });
-      if (isRechecked(verification, now)) {
+      if (outcome === undefined) {
         if (message !== stored.value.message)
           writes.push(
             update(refresh(context.remediation.value)),
             updateItem(schemas.incident, context.incident, refresh(context.incident.value)),
           );
         return {
-          output: { verdict: 'continue', waitSeconds: getRecheckInterval(verification, settings, now) },
+          output: { verdict: 'continue', waitSeconds: getCheckInterval(proposal.plan, verification) },
           writes,
         };
       }
-      const outcome = verdict === 'recovered' ? verdict : verdict === 'not_recovered' ? 'recurred' : 'unverified';
       const remediation: Remediation = {
         ...context.remediation.value,
         outcome,
         reason: message,
         recovery: undefined,
         verifiedRevision: initial.incident.value.alertRevision ?? 0,
-        ...(outcome === 'recovered' && describeRecovery(proposal.plan, verification)),
+        ...(outcome === 'recovered' && toRecovered(proposal.plan, verification)),
       };
       const detail = { verdict, message, checks: verification.checks };
       const log = [buildSystemEntry(id, now, 'verification_completed', proposal.id, detail)];
@@ -114,6 +119,14 @@ export const recheckRecovery = defineStep({
   },
 });
 
+/** Returns the outcome that ends the measuring. A fix that has helped in part may still end the other symptoms. */
+function getLateOutcome(verification: Verification, remediation: Remediation): keyof typeof nextVerdicts | undefined {
+  if (verification.verdict === 'recovered') return 'recovered';
+  if (verification.reason === 'no_symptom') return 'unverified';
+  const hasReturned = awaitsOtherFault(remediation) && haveSymptomsPersisted(verification);
+  return hasReturned || hasFixFailed(verification) ? 'recurred' : undefined;
+}
+
 /** Reopens the incident if its problem returns without an alert. The investigation then corrects the verdict. */
 async function watchRecovery(
   ports: StepPorts<typeof id>,
@@ -125,24 +138,28 @@ async function watchRecovery(
   const settings = (await ports.settings.read(tenant, 'recovery')).value;
   const recoveredAt = incident.value.closedAt ?? remediation.value.endedAt ?? now;
   const key = keys.verification(tenant, input.incident, proposal.value.id);
-  const { baseline, symptoms } = (await requireItem(store, schemas.verification, key, 'verification')).value;
-  const waitSeconds = getWatchInterval(proposal.value.plan, symptoms, settings, recoveredAt, now);
+  const waitSeconds = getWatchInterval(proposal.value.plan, settings, secondsBetween(recoveredAt, now));
   if (waitSeconds === undefined || !isCurrent(incident.value, input.remediation)) return done;
   const next: Output = { verdict: 'continue', waitSeconds };
   // Until the incident has recovered, its other fixes are at work or a user has to look at it anyway.
   if (incident.value.status !== 'recovered') return next;
-  const checks = createCheckContext(ports, proposal.value, now, recoveredAt);
+  const checks = createCheckContext(ports, proposal.value, ports.clock.now(), recoveredAt);
+  // The watch has an item of its own, so that the measurements of the verdict stay as they were.
+  const watchKey = keys.recoveryWatch(tenant, input.incident, proposal.value.id);
+  const loadWatch = () => loadItem(store, schemas.verification, watchKey);
+  const previous = (await loadWatch()) ?? (await requireItem(store, schemas.verification, key, 'verification'));
+  const measured = await checkRecovery(checks, incident.value, previous.value, settings);
+  const watched = { ...measured, nextCheckAt: addSeconds(measured.checkedAt, waitSeconds) };
   // A cluster that cannot be read now may be readable at the next check.
-  const findRelapse = async () =>
-    (await hasProblemAgain(checks, needsAllLogs(baseline), recoveredAt)) ||
-    (await hasSymptomAgain(checks, symptoms, settings, recoveredAt));
-  const hasReturned = await findRelapse().catch(() => false);
+  const hasReturned =
+    hasFaultReturned(watched) && !(await hasLaterRelease(checks, watched, recoveredAt).catch(() => true));
   const isDue = hasReturned || secondsBetween(recoveredAt, now) <= metricLagSeconds;
   const reading = isDue ? await readTarget(checks, incident.value, !hasReturned) : undefined;
   return commit<Output>(store, { tenant, incident: input.incident }, async () => {
     const stored = await requireIncident(store, input);
     const isWatched = stored.value.status === 'recovered' && isCurrent(stored.value, input.remediation);
     const writes = isWatched ? await buildReadingWrites(store, stored.value, reading) : [];
+    if (isWatched) writes.push(upsertItem(schemas.verification, watchKey, await loadWatch(), watched));
     if (!hasReturned || !isWatched) return { output: next, writes };
     const changed = withChanges(stored, { recurredAt: now, correction: undefined });
     const restart = { reason: 'the fixed object has a problem again' };

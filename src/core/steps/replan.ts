@@ -2,7 +2,7 @@ import { secondsBetween } from '../../contracts/common/time.ts';
 import { hasFailed } from '../../contracts/learning/episode.ts';
 import type { ApprovalRequest, PlanSource, Proposal, Remediation } from '../../contracts/remediation/remediation.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
-import { settleSeconds } from '../execution/verification/watch.ts';
+import { settleSeconds } from '../execution/verification/schedule.ts';
 import { addCitations } from '../incidents/proposals/citations.ts';
 import { draftRevision } from '../incidents/proposals/edit.ts';
 import { getRunbookRef } from '../incidents/proposals/open-remediation.ts';

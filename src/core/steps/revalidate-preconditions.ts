@@ -8,11 +8,11 @@ import { deriveApprovalId, isOpen } from '../approvals/requests.ts';
 import { findApprovalLapse } from '../execution/authorization.ts';
 import { prepareLocks } from '../execution/locks.ts';
 import { getPollDelay } from '../execution/operations.ts';
+import { checkPrecondition } from '../execution/precondition-checks.ts';
 import { checkPreconditions, type PreconditionVerdict, toRemediationUpdate } from '../execution/preconditions.ts';
-import { checkPrecondition, createCheckContext, getVerifier } from '../execution/verification/registry.ts';
-import { recordSymptoms } from '../execution/verification/symptoms/check.ts';
-import type { CheckContext } from '../execution/verification/verifier.ts';
-import { defaultAlertResolveSeconds, getStabilityWindow, startVerification } from '../execution/verification/verify.ts';
+import { type CheckContext, createCheckContext } from '../execution/verification/context.ts';
+import { startVerification } from '../execution/verification/measure.ts';
+import { defaultAlertResolveSeconds, getStabilityWindow } from '../execution/verification/window.ts';
 import {
   buildRemediationUpdate,
   loadRemediationContext,
@@ -92,7 +92,7 @@ export const revalidatePreconditions = defineStep({
       if ('blocked' in start) return holdPlan(ports, input, start.blocked);
       const update = { ...toRemediationUpdate(verdict, message), blockedSince: undefined, quietSince: undefined };
       const writes = await buildRemediationUpdate(store, context, now, update);
-      if (verdict === 'valid') writes.push(...locks.writes, ...start.writes, await buildBaseline(checks));
+      if (verdict === 'valid') writes.push(...locks.writes, ...start.writes, await buildBaseline(checks, context));
       // Approvers must see why a plan that was auto-approved now needs them.
       if (verdict === 'needs_approval' && context.proposal.value.policy?.verdict === 'allow')
         writes.push(updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, policy: decision }));
@@ -125,17 +125,12 @@ async function checkStart({ store, settings, clock }: StepPorts<typeof id>, cont
   return prepareStart(store, proposal, { policy, facts: getProposalFacts(context), now: clock.now() });
 }
 
-async function buildBaseline(checks: CheckContext): Promise<Write> {
-  const { proposal, ports, now } = checks;
-  const spec = proposal.plan.verification;
-  const baseline = (await getVerifier(spec).captureBaseline?.(spec, checks)) ?? null;
-  const symptoms = await recordSymptoms(checks);
+async function buildBaseline(checks: CheckContext, { incident }: RemediationContext): Promise<Write> {
+  const { proposal, ports } = checks;
+  const settings = (await ports.settings.read(proposal.tenant, 'recovery')).value;
+  const verification = await startVerification(checks, incident.value, settings);
   const key = keys.verification(proposal.tenant, proposal.incident, proposal.id);
-  const stored = await loadItem(ports.store, schemas.verification, key);
-  return upsertItem(schemas.verification, key, stored, {
-    ...startVerification(baseline, spec.longestGapSeconds ?? 0, now),
-    symptoms,
-  });
+  return upsertItem(schemas.verification, key, await loadItem(ports.store, schemas.verification, key), verification);
 }
 
 /**

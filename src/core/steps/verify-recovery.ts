@@ -1,19 +1,22 @@
-import { addSeconds } from '../../contracts/common/time.ts';
 import { describeStopRequest } from '../../contracts/incidents/control.ts';
-import type { StopRequest, Verification } from '../../contracts/remediation/remediation.ts';
-import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
-import { scheduleRecheck } from '../execution/verification/recheck.ts';
-import { createCheckContext, getVerifier } from '../execution/verification/registry.ts';
-import { observeRecovery } from '../execution/verification/run-check.ts';
+import type { Incident } from '../../contracts/incidents/incident.ts';
+import type { StopRequest } from '../../contracts/remediation/remediation.ts';
 import {
-  getMinInterval,
+  haveSymptomsEnded,
+  haveSymptomsPersisted,
+  type Verification,
+} from '../../contracts/remediation/verification.ts';
+import { type Conclusion, concludeVerification } from '../execution/verification/conclude.ts';
+import { createCheckContext } from '../execution/verification/context.ts';
+import { checkRecovery } from '../execution/verification/measure.ts';
+import {
+  getCheckInterval,
   getTimeUntilCheck,
   getWakeInterval,
   isReadingDue,
-  scheduleCheck,
+  scheduleRecheck,
 } from '../execution/verification/schedule.ts';
-import { updateVerification } from '../execution/verification/verify.ts';
-import { addOtherFault } from '../incidents/other-faults.ts';
+import { describeOtherOutage } from '../incidents/other-faults.ts';
 import { buildReadingWrites, readTarget } from '../incidents/readings.ts';
 import {
   buildConfirmationWrites,
@@ -46,68 +49,59 @@ export const verifyRecovery = defineStep({
     const loadVerification = () => requireItem(store, schemas.verification, key, `verification of ${proposal.id}`);
     const settings = (await ports.settings.read(tenant, 'recovery')).value;
     const previous = (await loadVerification()).value;
-    const { minIntervalSeconds = 0 } = getVerifier(proposal.plan.verification);
-    const minSeconds = Math.max(minIntervalSeconds, getMinInterval(settings, previous, now));
-    const getWait = (seconds: number, awaitsAlert = false) =>
-      Math.min(seconds, getWakeInterval(settings, previous, now), awaitsAlert ? minSeconds : seconds);
     // Between two checks of the target, the workflow wakes only to see whether the alerts have resolved or an approver
     // has asked it to stop.
     const dueInSeconds = proposal.stopRequest ? 0 : getTimeUntilCheck(previous, now);
-    if (dueInSeconds > 0 && (!previous.awaitsAlert || (await findFiringAlert(store, initial.incident.value))))
-      return { verdict: 'continue', waitSeconds: getWait(dueInSeconds, previous.awaitsAlert) } satisfies Output;
+    if (dueInSeconds > 0 && !(await hasAwaitedAlertResolved(store, initial.incident.value, previous)))
+      return { verdict: 'continue', waitSeconds: Math.min(dueInSeconds, getWakeInterval(previous)) } satisfies Output;
     const receipt = getStepIdempotencyKey('verify-recovery', input);
     const { stopRequest } = proposal;
     if (stopRequest)
       return commit(store, { tenant, incident, receipt }, async () =>
         buildStop(store, input, await loadVerification(), stopRequest),
       );
-    const checkContext = createCheckContext(ports, proposal, now, previous.startedAt);
-    const own = await observeRecovery(checkContext, initial.incident.value, previous, settings);
-    const observation = await addOtherFault(store, initial.incident.value, own);
-    const expected = updateVerification({ ...observation, previous });
-    const reading = isReadingDue(proposal.plan, previous, expected, now)
-      ? await readTarget(checkContext, initial.incident.value, expected.verdict === 'recovered')
+    // The step's own time stays the same across retries, and measurements must have the time at which they were taken.
+    const checkContext = createCheckContext(ports, proposal, ports.clock.now(), previous.startedAt);
+    const verification = await checkRecovery(checkContext, initial.incident.value, previous, settings, () =>
+      describeOtherOutage(store, initial.incident.value),
+    );
+    const reading = isReadingDue(proposal.plan, previous, verification)
+      ? await readTarget(checkContext, initial.incident.value, haveSymptomsEnded(verification))
       : undefined;
+    if (reading) verification.readAt = now;
+
     return commit<Output>(store, { tenant, incident, receipt }, async () => {
       const stored = await loadVerification();
       const context = await loadRemediationContext(store, input);
       // A request that arrived during the check was accepted, so it overrides the result.
       const lateRequest = context.proposal.value.stopRequest;
       if (lateRequest) return buildStop(store, input, stored, lateRequest);
-      const verification = updateVerification({ ...observation, previous: stored.value });
-      if (reading) verification.readAt = now;
       const readingWrites = await buildReadingWrites(store, context.incident.value, reading);
       const { verdict, message, checks } = verification;
       // Only verdicts go to the audit log.
-      if (verdict === 'verifying') {
-        const next = scheduleCheck(verification, observation);
-        const seconds = Math.max(minSeconds, next.seconds);
+      if (verdict === 'pending') {
         const writes = [
-          updateItem(schemas.verification, stored, {
-            ...verification,
-            nextCheckAt: addSeconds(now, seconds),
-            awaitsAlert: next.awaitsAlert,
-          }),
+          updateItem(schemas.verification, stored, verification),
           ...(await buildRemediationUpdate(store, context, now, { reason: message })),
           ...readingWrites,
         ];
-        const awaitsOnlyAlert = next.awaitsAlert && observation.symptoms?.statuses.every(({ is }) => is === 'ended');
-        if (awaitsOnlyAlert && !proposal.hasReleasedLocks)
+        if (verification.reason === 'alert' && !proposal.hasReleasedLocks)
           writes.push(
             updateItem(schemas.proposal, context.proposal, { ...context.proposal.value, hasReleasedLocks: true }),
           );
-        return { output: { verdict: 'continue', waitSeconds: getWait(seconds, next.awaitsAlert) }, writes };
+        const waitSeconds = Math.min(getCheckInterval(proposal.plan, verification), getWakeInterval(verification));
+        return { output: { verdict: 'continue', waitSeconds }, writes };
       }
       const conclusion = concludeVerification(proposal.plan, verification);
       const mayRecover = conclusion.next === 'close' && conclusion.mayRecover;
       const writes = [
         updateItem(schemas.verification, stored, mayRecover ? scheduleRecheck(verification, now) : verification),
       ];
-      if (verdict !== 'recovered' && verdict !== 'unverifiable')
+      if (!haveSymptomsEnded(verification) && verification.reason !== 'no_symptom')
         writes.push(...(await buildSuspension(store, proposal)));
       // An alert also resolves when its pod is replaced, which must not close an incident that goes on.
       const hasOutlastedAlerts =
-        verdict === 'not_recovered' &&
+        haveSymptomsPersisted(verification) &&
         conclusion.next === 'close' &&
         conclusion.update.outcome === 'kept' &&
         context.incident.value.alerts > 0 &&
@@ -135,6 +129,12 @@ export const verifyRecovery = defineStep({
   },
 });
 
+/** Whether the last check waited only for firing alerts, and none of them fires now. */
+async function hasAwaitedAlertResolved(store: Store, incident: Incident, { reason, indicators }: Verification) {
+  const wasFiring = indicators.some(({ kind, measurements }) => kind === 'alert' && measurements.at(-1)?.is === 'bad');
+  return reason === 'alert' && wasFiring && !(await findFiringAlert(store, incident));
+}
+
 /** Ends the verification as an approver asked. It shows nothing about the fix, so no further checks follow. */
 async function buildStop(
   store: Store,
@@ -150,7 +150,7 @@ async function buildStop(
   return {
     output: { verdict: isKept ? 'close' : 'roll_back', waitSeconds: 1 },
     writes: [
-      updateItem(schemas.verification, stored, { ...stored.value, ...result }),
+      updateItem(schemas.verification, stored, { ...stored.value, ...result, reason: undefined }),
       ...(await buildRemediationUpdate(store, context, now, update)),
     ],
     log: [buildSystemEntry('verify-recovery', now, 'verification_completed', context.proposal.value.id, result)],

@@ -23,10 +23,6 @@ export function revalidateChange({ object: target, facts }: Precondition, cluste
   return { is: 'changed', message: `${formatResource(target)} has changed again since the diagnosis` } as const;
 }
 
-/** Whether the pods that a change broke fail again after it was undone. */
-export const failsAgain = ({ facts }: Precondition, cluster: ClusterState): boolean =>
-  (ChangeFacts.parse(facts).failing ?? []).some((workload) => findFailure(cluster, workload)?.shows === 'pods');
-
 function findFailure(cluster: ClusterState, target: Target) {
   const found = findTarget({ cluster, target });
   return 'object' in found ? describeFailure(cluster, found.object) : undefined;

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import type { Change } from '../../../contracts/changes/change.ts';
-import type { Instant } from '../../../contracts/common/time.ts';
+import { addSeconds, type Instant } from '../../../contracts/common/time.ts';
 import type { DiagnosisSettings } from '../../../contracts/config/settings.ts';
 import {
   type ClusterStateRecord,
@@ -11,8 +11,7 @@ import {
 import { kinds } from '../../../contracts/kubernetes/core.ts';
 import { workloadKinds } from '../../evidence/cluster/workloads/kinds.ts';
 import { createClusterState, listCollectedNamespaces } from '../../evidence/state/cluster-state.ts';
-import type { ClusterState, LogQuery } from '../../evidence/types.ts';
-import { collectedNamespaces } from '../../evidence/types.ts';
+import { type ClusterState, collectedNamespaces, type LogQuery } from '../../evidence/types.ts';
 import { createEvidenceRedactor } from '../../platform/common/evidence-redactor.ts';
 import type { Cluster, LogPeriod } from '../../platform/ports/cluster.ts';
 import type { RequestCounts } from '../../platform/ports/evidence-sources.ts';
@@ -53,8 +52,14 @@ export interface StateReader {
    * @returns The results. `isCut` is set if only the end of the period was read.
    */
   readLogs(queries: readonly LogQuery[], period: LogPeriod): Promise<(RecordedQuery & { isCut: boolean })[]>;
-  /** Counts a namespace's requests in the last `seconds`, with the sources that can. One that fails adds nothing. */
-  countRequests(namespace: string, seconds: number): Promise<RequestCounts[]>;
+  /** Whether any of the cluster's sources can count requests. */
+  canCountRequests(): Promise<boolean>;
+  /**
+   * Counts a namespace's requests in the `seconds` that ended `ageSeconds` ago, with the sources that can.
+   *
+   * @throws MendgateError if any of them fails, because the others alone could make a workload look healthy.
+   */
+  countRequests(namespace: string, seconds: number, ageSeconds?: number): Promise<RequestCounts[]>;
   /** Whether a check has run `withAllLogs`. */
   hasReadAllLogs(): boolean;
   /** Returns what checks have read, if anything. It adds the workloads, whose secrets a stored event must not repeat. */
@@ -78,6 +83,8 @@ const kindsWithSecrets = ['Pod', 'ConfigMap'] as const;
 
 /** Bounds the work if a configuration names very many namespaces. */
 const maxOtherQueries = 300;
+/** A period of a log must be long enough to show the pauses of a fault. */
+const minPeriodLines = 1000;
 
 /** Creates a reader for one moment. Later checks need a new one. */
 export function createStateReader({ source, at, open }: ReaderOptions): StateReader {
@@ -161,11 +168,11 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     }
   }
 
-  async function countRequests(namespace: string, seconds: number): Promise<RequestCounts[]> {
+  async function countRequests(namespace: string, seconds: number, ageSeconds: number): Promise<RequestCounts[]> {
     const { cluster, settings } = await getContext();
-    const query = { namespace, at, seconds, budget: settings.signals ?? signalBudget };
+    const query = { namespace, at: addSeconds(at, -ageSeconds), seconds, budget: settings.signals ?? signalBudget };
     const sources = cluster.evidenceSources ?? [];
-    return (await Promise.all(sources.map((item) => item.countRequests?.(query).catch(() => []) ?? []))).flat();
+    return (await Promise.all(sources.map((item) => item.countRequests?.(query) ?? []))).flat();
   }
 
   // Checks take turns, so that none takes a read that is under way for one that has failed.
@@ -174,15 +181,19 @@ export function createStateReader({ source, at, open }: ReaderOptions): StateRea
     evaluate: (scope, check) => inTurn(() => evaluate(scope, check)),
     async readLogs(queries, logPeriod) {
       const logs = queries.map((query) => ({ verb: 'logs', ...query }) as const);
-      const context = { ...(await getContext()), logPeriod };
+      const shared = await getContext();
+      const logLines = Math.max(shared.settings.logLines, minPeriodLines);
+      const context = { ...shared, settings: { ...shared.settings, logLines }, logPeriod };
       return (await runQueries(context, logs, {})).map((read) => ({
         ...read,
         isCut: read.result.is === 'text' && isLogCut(read.result.text, context.settings.logLines),
       }));
     },
-    countRequests(namespace, seconds) {
-      const key = `${namespace} ${seconds}`;
-      const counted = requestCounts.get(key) ?? countRequests(namespace, seconds);
+    canCountRequests: async () =>
+      (await getContext()).cluster.evidenceSources?.some((item) => item.countRequests) === true,
+    countRequests(namespace, seconds, ageSeconds = 0) {
+      const key = `${namespace} ${seconds} ${ageSeconds}`;
+      const counted = requestCounts.get(key) ?? countRequests(namespace, seconds, ageSeconds);
       requestCounts.set(key, counted);
       return counted;
     },

@@ -1,41 +1,43 @@
+import { formatDuration } from '../../../contracts/common/time.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import type { Confirmation, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
+import type { Confirmation, Recovery, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
-import { explainRecovery } from './compare.ts';
-import { recheckNotice } from './recheck.ts';
+import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { hasEndedByItself } from './credit.ts';
+import { recheckSeconds } from './schedule.ts';
 
-/** What the workflow does after a verification verdict. */
+/** What the workflow does after a verdict. With `mayRecover`, measuring goes on after the remediation has ended. */
 export type Conclusion =
   | { next: 'close' | 'roll_back'; update: Partial<Remediation>; mayRecover?: true }
   | { next: 'confirm'; confirmation: Confirmation };
 
-/**
- * Decides what follows a verdict. A fix that helped stays, and so does a restored healthy state unless things got worse,
- * because a second fault can hide its gain. Only evidence of failure starts a rollback; on a timeout, a human is asked once.
- */
+/** Decides what follows any verdict but `pending`. Doubt never writes: only `worse` and `no_effect` roll back. */
 export function concludeVerification(plan: Plan, verification: Verification): Conclusion {
-  const { steps, isRestore } = plan;
-  const { verdict, message, isExtended, effect } = verification;
-  if (verification.awaitsOtherFault)
-    return { next: 'close', update: { ...describeRecovery(plan, verification), outcome: 'kept' }, mayRecover: true };
-  if (verdict === 'recovered') return { next: 'close', update: describeRecovery(plan, verification) };
-  if (effect === 'better' || (effect === 'same' && isRestore)) {
-    const why = effect === 'better' ? 'it ended part of the problem' : 'it restored a state that has worked';
-    return { next: 'close', update: { outcome: 'kept', reason: `${message} The fix stays, because ${why}.` } };
+  const { verdict, reason, message } = verification;
+  switch (verdict) {
+    case 'recovered':
+      return { next: 'close', update: toRecovered(plan, verification) };
+    case 'better':
+      if (reason !== 'other_fault') return keep(message, 'it ended part of the problem');
+      return { next: 'close', update: { ...toRecovered(plan, verification), outcome: 'kept' }, mayRecover: true };
+    case 'no_effect':
+      // A second fault can hide the gain of a restored state.
+      return plan.isRestore ? keep(message, 'it restored a state that has worked') : rollBack(plan, verification);
+    case 'worse':
+      return rollBack(plan, verification);
+    default: {
+      if (reason === 'no_symptom')
+        return { next: 'close', update: { outcome: 'unverified', reason: describeUnmeasured(plan, verification) } };
+      const notice = `Checks continue for up to ${formatDuration(recheckSeconds)}.`;
+      return { next: 'close', update: { outcome: 'unverified', reason: `${message} ${notice}` }, mayRecover: true };
+    }
   }
-  if (verdict === 'not_recovered')
-    return steps.some((step) => step.confirmRollback)
-      ? { next: 'confirm', confirmation: offerRollback(message) }
-      : { next: 'roll_back', update: { reason: message } };
-  if (verdict === 'timed_out' && !isExtended && steps.some(hasRollback))
-    return { next: 'confirm', confirmation: askToKeep(message) };
-  if (verdict === 'unverifiable') return { next: 'close', update: { outcome: 'unverified', reason: message } };
-  return { next: 'close', update: { outcome: 'unverified', reason: `${message} ${recheckNotice}` }, mayRecover: true };
 }
 
 /** Returns the outcome of a remediation whose symptoms have ended. */
-export function describeRecovery(plan: Plan, verification: Verification): Partial<Remediation> {
-  const recovery = explainRecovery(plan, verification);
+export function toRecovered(plan: Plan, verification: Verification): Partial<Remediation> {
+  const credit = plan.remainingCause === undefined ? 'fixed' : 'mitigated';
+  const recovery: Recovery = hasEndedByItself(verification) ? 'unrelated' : credit;
   const note = {
     fixed: '',
     mitigated: ` It is only mitigated: ${plan.remainingCause}.`,
@@ -44,24 +46,28 @@ export function describeRecovery(plan: Plan, verification: Verification): Partia
   return { outcome: 'recovered', recovery, reason: `${verification.message}${note}` };
 }
 
-function askToKeep(message: string): Confirmation {
-  const keep = { label: 'Keep the change and check again', next: 'verify' } as const;
-  return {
-    topic: 'verification timeout',
-    message: `Keep the change? ${message}`,
-    approved: keep,
-    rejected: { label: 'Roll back', next: 'roll_back' },
-    expired: keep,
-  };
+function describeUnmeasured({ verification: { type } }: Plan, { indicators, message }: Verification): string {
+  if (type === 'none') return 'The fix was undone.';
+  const lacksChecks = type === 'runbook' && indicators.length === 0;
+  return lacksChecks ? 'All steps ran. The runbook has no verification, so review their output.' : message;
 }
 
-function offerRollback(message: string): Confirmation {
-  const keep = { label: 'Keep the change', next: 'close' } as const;
-  return {
+const keep = (message: string, why: string): Conclusion => ({
+  next: 'close',
+  update: { outcome: 'kept', reason: `${message} The fix stays, because ${why}.` },
+});
+
+function rollBack({ steps }: Plan, { message, isRollbackSafe }: Verification): Conclusion {
+  const isDoubtful = !isRollbackSafe && steps.some(hasRollback);
+  if (!isDoubtful && !steps.some((step) => step.confirmRollback))
+    return { next: 'roll_back', update: { reason: message } };
+  const keepChange = { label: 'Keep the change', next: 'close' } as const;
+  const confirmation: Confirmation = {
     topic: 'rollback offer',
-    message: `Roll back the change? ${message}`,
+    message: `Roll back the change? ${message}${isDoubtful ? ' The state before the change may have been worse.' : ''}`,
     approved: { label: 'Roll back', next: 'roll_back' },
-    rejected: keep,
-    expired: keep,
+    rejected: keepChange,
+    expired: keepChange,
   };
+  return { next: 'confirm', confirmation };
 }

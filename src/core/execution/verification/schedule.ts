@@ -1,96 +1,105 @@
-import { type Instant, secondsBetween } from '../../../contracts/common/time.ts';
+// When a fix is measured again.
+import { addSeconds, type Instant, secondsBetween } from '../../../contracts/common/time.ts';
 import type { RecoverySettings } from '../../../contracts/config/settings.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
-import type { Verification } from '../../../contracts/remediation/remediation.ts';
-import type { Observation } from './verifier.ts';
-import { getStabilityWindow } from './verify.ts';
+import type { Verification } from '../../../contracts/remediation/verification.ts';
+import { listTrends } from './trend.ts';
+import { getWindow } from './window.ts';
+
+/** For how long a fix that is not verified is measured after its remediation has ended. */
+export const recheckSeconds = 6 * 3600;
+/** After an undo or a rollback, this leaves time for pods to be replaced and to fail, and for a metric to show it. */
+export const settleSeconds = 120;
 
 /** Keeps an execution below the Step Functions limit of 25,000 history events. */
 const maxChecksPerWindow = 200;
 /** The shortest interval grows to this share of the elapsed time, for the same reason. */
 const elapsedShare = 0.02;
-/** The longer nothing has changed, the less likely it is to change now. */
-const backoff = { share: 0.25, maxSeconds: 60 };
-/** A verdict is near while requests or logs show that a fix has not helped. */
-const failingIntervalSeconds = 15;
-/** Enough samples for the trend of a usage. */
-const checksPerWindow = 3;
-/** The target is still checked this often after a long time, or if an alert's query has a longer period. */
-const maxPeriodSeconds = 300;
+/** The longer nothing has changed, the less likely it is to change now. Six hours take about 100 checks. */
+const backoff = { share: 0.25, maxSeconds: 60, recheckShare: 0.1 };
+const intervalSeconds = { failing: 15, window: 20, max: 300 };
+/** CloudWatch charges for each read and has one new datapoint a minute. */
+const cloudWatchSeconds = 60;
 const wakeSeconds = 10;
 /** A reading of the present state queries metrics, which change more slowly than checks are repeated. */
 const readingSeconds = 60;
+/** A problem that returns usually does so soon. The interval grows with the elapsed time, which makes about 10 checks. */
+const watch = { defaultSeconds: 1800, minIntervalSeconds: 30 };
 
 /** Returns the shortest wait in whole seconds: the configured interval, or more for a long window or a long rollout. */
-export function getMinInterval(
-  settings: RecoverySettings,
-  { longestGapSeconds, firstCheckAt }: Pick<Verification, 'longestGapSeconds' | 'firstCheckAt'>,
-  now: Instant,
-): number {
+export function getMinInterval(verification: Verification): number {
+  const { settings, checkedAt, firstCheckAt = checkedAt } = verification;
   return Math.max(
     settings.checkIntervalSeconds,
-    Math.ceil(getStabilityWindow(settings, longestGapSeconds) / maxChecksPerWindow),
+    Math.ceil(getWindow(verification) / maxChecksPerWindow),
     // After a step of the clock, the elapsed time can be months.
-    Math.min(maxPeriodSeconds, Math.floor(secondsBetween(firstCheckAt ?? now, now) * elapsedShare)),
+    Math.min(backoff.maxSeconds, Math.floor(secondsBetween(firstCheckAt, checkedAt) * elapsedShare)),
   );
 }
 
-/**
- * Decides when the target is checked again.
- *
- * @returns The whole seconds until then, and whether the end of the alerts brings that check forward.
- */
-export function scheduleCheck(
-  verification: Verification,
-  { settings, now, seesPastFailures, firingAlert, symptoms, periodSeconds = 0 }: Observation,
-): { seconds: number; awaitsAlert: boolean } {
-  const { stableSince, progressAt, firstCheckAt = now, longestGapSeconds } = verification;
-  const after = (seconds: number, awaitsAlert = false) => {
-    const floor = Math.max(getMinInterval(settings, verification, now), Math.min(periodSeconds, maxPeriodSeconds));
-    return { seconds: Math.ceil(Math.max(floor, Math.min(seconds, backoff.maxSeconds))), awaitsAlert };
-  };
-  if (
-    symptoms?.statuses.some((status) => status.is !== 'ended' && status.is !== 'open' && status.shownBy) &&
-    verification.failingSince
-  )
-    return {
-      seconds: Math.max(getMinInterval(settings, verification, now), failingIntervalSeconds),
-      awaitsAlert: false,
-    };
-  const unchangedSeconds = secondsBetween(stableSince ?? progressAt ?? firstCheckAt, now);
-  if (stableSince === undefined) return after(unchangedSeconds * backoff.share);
-  const window = getStabilityWindow(settings, longestGapSeconds);
-  if (unchangedSeconds < window)
-    return after(seesPastFailures ? Math.min(window / checksPerWindow, window - unchangedSeconds) : 0);
-  const awaitsAlert = firingAlert !== undefined;
-  const awaitsOnlyAlert = awaitsAlert && seesPastFailures && symptoms?.statuses.every(({ is }) => is === 'ended');
-  return after(awaitsOnlyAlert ? unchangedSeconds : unchangedSeconds * backoff.share, awaitsAlert);
+/** Returns the whole seconds from the latest check to the next. */
+export function getCheckInterval(plan: Plan, verification: Verification): number {
+  const floor = Math.max(getMinInterval(verification), plan.verification.type === 'aws' ? cloudWatchSeconds : 0);
+  return Math.ceil(Math.max(floor, getUsefulInterval(verification)));
+}
+
+function getUsefulInterval(verification: Verification): number {
+  const { rollout, reason, recheckUntil, checkedAt, settings } = verification;
+  if (recheckUntil !== undefined) {
+    const elapsed = recheckSeconds - secondsBetween(checkedAt, recheckUntil);
+    return Math.min(intervalSeconds.max, Math.max(settings.stabilityWindowSeconds / 2, elapsed * backoff.recheckShare));
+  }
+  const trends = listTrends(verification).filter(({ indicator }) => indicator.relation === 'affected');
+  if (rollout.effectAt === undefined) return Math.min(backoff.maxSeconds, rollout.waitedSeconds * backoff.share);
+  if (rollout.is !== 'complete') return Math.min(intervalSeconds.failing, rollout.waitedSeconds * backoff.share);
+  if (reason === 'alert') return Math.min(backoff.maxSeconds, rollout.waitedSeconds);
+  // A probe that fails between two checks leaves no trace, unlike a pod, a log or a metric.
+  if (trends.some(({ indicator }) => indicator.kind === 'check')) return 0;
+
+  const window = getWindow(verification);
+  const direct = trends.filter(({ indicator, after }) => indicator.evidence === 'direct' && after.length > 0);
+  if (direct.some(({ after }) => after.at(-1)?.is === 'bad')) return Math.min(window, intervalSeconds.failing);
+  const remaining = Math.max(0, ...direct.map(({ goodSeconds }) => window - goodSeconds));
+  const relaxed = Math.min(backoff.maxSeconds, rollout.waitedSeconds * backoff.share);
+  return remaining > 0 ? Math.min(remaining, Math.max(relaxed, Math.min(window / 3, intervalSeconds.window))) : relaxed;
 }
 
 /** Returns the whole seconds until the next check is due. It is due at once if the clock has been set back. */
-export function getTimeUntilCheck({ nextCheckAt }: Verification, now: Instant): number {
-  const seconds = Math.ceil(secondsBetween(now, nextCheckAt ?? now));
-  return seconds > maxPeriodSeconds ? 0 : Math.max(0, seconds);
-}
+export const getTimeUntilCheck = ({ checkedAt, nextCheckAt }: Verification, now: Instant): number =>
+  secondsBetween(now, checkedAt) > wakeSeconds ? 0 : Math.max(0, Math.ceil(secondsBetween(now, nextCheckAt ?? now)));
 
-/**
- * Whether a check may leave out the search for other problems, because a later one decides about recovery. After a
- * relapse, that search must pass before a new stability window starts.
- */
-export function isInterimCheck(previous: Verification, settings: RecoverySettings, now: Instant): boolean {
-  const { stableSince, restartsHash, longestGapSeconds } = previous;
-  const hasRelapsed = stableSince === undefined && restartsHash !== undefined;
-  return !hasRelapsed && secondsBetween(stableSince ?? now, now) < getStabilityWindow(settings, longestGapSeconds);
-}
+/** Returns the longest wait between two reads of the store, which may have a resolved alert or a request to stop. */
+export const getWakeInterval = (verification: Verification): number =>
+  Math.max(verification.reason === 'alert' ? 0 : wakeSeconds, getMinInterval(verification));
 
 /** Whether a check also reads the incident's present state. An undo is read later, when it has taken effect. */
-export const isReadingDue = (plan: Plan, previous: Verification, next: Verification, now: Instant): boolean =>
+export const isReadingDue = (plan: Plan, previous: Verification, next: Verification): boolean =>
   plan.verification.type !== 'none' &&
-  (next.verdict !== 'verifying' ||
-    Boolean(next.stableSince) !== Boolean(previous.stableSince) ||
+  (next.verdict !== 'pending' ||
+    next.rollout.is !== previous.rollout.is ||
     previous.readAt === undefined ||
-    secondsBetween(previous.readAt, now) >= readingSeconds);
+    secondsBetween(previous.readAt, next.checkedAt) >= readingSeconds);
 
-/** Returns the longest wait between two reads of the store, which may have an approver's request to stop. */
-export const getWakeInterval = (settings: RecoverySettings, verification: Verification, now: Instant): number =>
-  Math.max(wakeSeconds, getMinInterval(settings, verification, now));
+/** Marks a verification so that measuring goes on after its remediation has ended. */
+export const scheduleRecheck = (verification: Verification, now: Instant): Verification => ({
+  ...verification,
+  recheckUntil: addSeconds(now, recheckSeconds),
+});
+
+/** Whether the verdict can still become `recovered`. */
+export const isRechecked = ({ recheckUntil }: Verification, now: Instant): boolean =>
+  recheckUntil !== undefined && now < recheckUntil;
+
+/**
+ * Returns the whole seconds until a recovered target is measured again, or undefined if the watch is over. Only a
+ * cluster is watched, because its reads are free and run no commands.
+ */
+export function getWatchInterval(
+  plan: Plan,
+  { watchSeconds = watch.defaultSeconds }: RecoverySettings,
+  elapsedSeconds: number,
+): number | undefined {
+  if (elapsedSeconds >= watchSeconds || plan.verification.type !== 'kubernetes') return undefined;
+  const interval = Math.max(watch.minIntervalSeconds, elapsedSeconds);
+  return Math.ceil(Math.min(interval, intervalSeconds.max, watchSeconds - elapsedSeconds));
+}

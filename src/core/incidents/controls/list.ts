@@ -7,8 +7,9 @@ import type { Control, PlanRequest, StopVerificationRequest } from '../../../con
 import type { FindingRecord, Incident } from '../../../contracts/incidents/incident.ts';
 import { hasEnded } from '../../../contracts/incidents/lifecycle.ts';
 import type { ActionCall, SourcedCall, Target } from '../../../contracts/remediation/plan.ts';
-import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
+import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
 import { hasRollback } from '../../../contracts/remediation/step.ts';
+import type { Verification } from '../../../contracts/remediation/verification.ts';
 import { toTargetKey } from '../../evidence/format.ts';
 import { canUndo, listAppliedSteps } from '../../execution/applied-steps.ts';
 import { findOpinion } from '../../planning/opinions.ts';
@@ -46,7 +47,7 @@ export const isBeingVerified = (
   { status, outcome }: Remediation,
   { stopRequest }: Proposal,
   verification: Verification | undefined,
-): boolean => status === 'verifying' && outcome === 'pending' && verification?.verdict === 'verifying' && !stopRequest;
+): boolean => status === 'verifying' && outcome === 'pending' && verification?.verdict === 'pending' && !stopRequest;
 
 /** Lists what an approver can ask for. Live state can still rule a request out. */
 export function listControls(records: Records): Control[] {

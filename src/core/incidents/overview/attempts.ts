@@ -10,6 +10,7 @@ import {
   type Proposal,
   type Remediation,
 } from '../../../contracts/remediation/remediation.ts';
+import { hasFixFailed } from '../../../contracts/remediation/verification.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { getDryRunRefusal } from '../../learning/spent-fixes.ts';
@@ -134,9 +135,9 @@ function describeRun(attempt: Attempt): Sentences {
       other.attempt > proposal.attempt &&
       facts.verifications.has(other.id),
   );
-  if (verification?.verdict === 'not_recovered')
+  if (verification && hasFixFailed(verification))
     return [
-      `${name} ${verification.effect === 'worse' ? 'made things worse' : 'did not help'}${isUndone ? ' and was rolled back' : ''}.`,
+      `${name} ${verification.verdict === 'worse' ? 'made things worse' : 'did not help'}${isUndone ? ' and was rolled back' : ''}.`,
       // The details of every attempt would not fit on a phone.
       !isSuperseded && quote(attempt, verification.message),
       ...leftovers,

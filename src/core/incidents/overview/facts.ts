@@ -1,5 +1,6 @@
 import type { IncidentRecords } from '../../../contracts/api/incidents.ts';
-import type { Proposal, Remediation, Verification } from '../../../contracts/remediation/remediation.ts';
+import type { Proposal, Remediation } from '../../../contracts/remediation/remediation.ts';
+import type { Verification } from '../../../contracts/remediation/verification.ts';
 
 /** What an overview is derived from. */
 export interface OverviewFacts extends IncidentRecords {

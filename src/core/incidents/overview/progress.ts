@@ -7,6 +7,7 @@ import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
 import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
+import { haveSymptomsPersisted } from '../../../contracts/remediation/verification.ts';
 import { isOpen } from '../../approvals/requests.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
 import { isTemporary } from '../../planning/mitigation.ts';
@@ -78,8 +79,8 @@ function describeVerifying(facts: OverviewFacts, plan: CurrentPlan): Progress {
   if (plan.proposal.stopRequest?.type === 'roll_back') return describeRunning(facts, plan);
   const check = facts.verifications.get(plan.proposal.id);
   // The remediation keeps its status until the next attempt starts or it ends.
-  if (check?.verdict === 'not_recovered') {
-    const label = check.effect === 'better' ? 'Fix was not enough' : 'Fix did not help';
+  if (check && haveSymptomsPersisted(check)) {
+    const label = check.verdict === 'better' ? 'Fix was not enough' : 'Fix did not help';
     return { state: 'investigating', label, text: 'Wait while Mendgate decides what to try next.' };
   }
   const latest = facts.canQuote && check?.checks ? ` ${check.message}` : '';
@@ -168,7 +169,7 @@ const listUnprovenFixes = (facts: OverviewFacts): Plan[] =>
   listPlans(
     facts,
     ({ outcome, recovery, proposal }) =>
-      recovery === 'unrelated' || (outcome === 'kept' && facts.verifications.get(proposal)?.effect === 'same'),
+      recovery === 'unrelated' || (outcome === 'kept' && facts.verifications.get(proposal)?.verdict === 'no_effect'),
   );
 
 /** Returns the two most important things that are left to do after an incident has ended. */

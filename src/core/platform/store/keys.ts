@@ -79,6 +79,9 @@ export const keys = {
   operation: (tenant: string, incident: string, id: string) => incidentKey(tenant, incident, `OPERATION#${id}`),
   verification: (tenant: string, incident: string, proposal: string) =>
     incidentKey(tenant, incident, `VERIFICATION#${proposal}`),
+  /** The measurements that go on after a recovery. */
+  recoveryWatch: (tenant: string, incident: string, proposal: string) =>
+    incidentKey(tenant, incident, `RECOVERY_WATCH#${proposal}`),
   outbox: (tenant: string, incident: string, id: string) =>
     buildKey((id.startsWith(answerOutboxPrefix) ? llmPartition : incidentPartition)(tenant, incident), `OUTBOX#${id}`),
   /** Has the key of an outbox row, so that the same IAM conditions and stream filter apply. */

@@ -56,8 +56,8 @@ import {
   Proposal,
   Remediation,
   ResourceLock,
-  Verification,
 } from '../../../contracts/remediation/remediation.ts';
+import { Verification } from '../../../contracts/remediation/verification.ts';
 import { DraftJob } from '../../../contracts/runbooks/drafting.ts';
 import { Runbook, RunbookVersion } from '../../../contracts/runbooks/runbook.ts';
 import {

@@ -1,0 +1,153 @@
+// What is measured around a fix, and the verdict on it. Times are seconds since the plan started, so that a step of the
+// clock cannot reorder them. Negative times are before the fix.
+import * as z from 'zod';
+import { Json } from '../common/json.ts';
+import { Resource } from '../common/resource.ts';
+import { nameSchema } from '../common/schema-names.ts';
+import { Instant } from '../common/time.ts';
+import { RecoverySettings } from '../config/settings.ts';
+import { type FailureMode, UsageChange } from '../learning/episode.ts';
+
+/** What an indicator showed in one period. A time that no measurement covers was not observed. */
+export const Measurement = z.strictObject({
+  from: z.number(),
+  to: z.number(),
+  /** `pending` was read and does not tell yet, as with a pod that is starting. `unknown` could not be read. */
+  is: z.enum(['good', 'bad', 'pending', 'unknown']),
+  /** The size of the problem: the share of requests or pods that fail, errors per second, or a metric's excess. */
+  value: z.number().optional(),
+  /** The number of requests or log entries that were counted. */
+  total: z.number().optional(),
+  /** A clause that says what was seen, or why nothing was. Only the latest measurement of each state keeps it. */
+  message: z.string().optional(),
+});
+export type Measurement = z.infer<typeof Measurement>;
+
+/** One thing that is measured before and after a fix. */
+export const Indicator = z.strictObject({
+  id: z.string(),
+  /** The reader that measures it. */
+  reader: z.string(),
+  /** A noun phrase, such as "the logged requests to Deployment shop/web". */
+  name: z.string(),
+  resource: Resource.optional(),
+  /** An `alert` and a `trend` have periods of their own, so only their latest measurement must be good. */
+  kind: z.enum(['availability', 'cause', 'requests', 'errors', 'metric', 'check', 'alert', 'trend']),
+  /**
+   * - `affected`: the plan or the fault can reach it.
+   * - `control`: neither can, so its failure shows a disturbance.
+   * - `neighbor`: they might, so it is a control that must also be good for a recovery.
+   * - `other_fault`: it fails for a reason that the plan is not for.
+   */
+  relation: z.enum(['affected', 'control', 'neighbor', 'other_fault']),
+  /**
+   * Any indicator withholds a recovery until it is good. An `indirect` one can also show that a fix has helped, and
+   * only a `direct` one can show that it has failed.
+   */
+  evidence: z.enum(['direct', 'indirect', 'weak']),
+  /** The ID of a more direct indicator. This one is ignored while that one is good. */
+  outrankedBy: z.string().optional(),
+  /** For how long after a right fix it can still be bad. */
+  lagSeconds: z.number().optional(),
+  /** By how much the resolution of its source can lengthen a failure or shorten a pause. */
+  stepSeconds: z.number().optional(),
+  /** The longest pause of the fault that is known from something other than these measurements. */
+  pauseSeconds: z.number().optional(),
+  /** What its reader must remember, such as the usual share of errors. No verdict depends on it. */
+  state: Json.optional(),
+  /** Oldest first. */
+  measurements: z.array(Measurement),
+});
+export type Indicator = z.infer<typeof Indicator>;
+nameSchema({ Indicator }, 'Something that is measured before and after a fix.');
+
+/** How far a fix has taken effect. */
+export const Rollout = z.strictObject({
+  /** `stalled`: its pods or checks fail, and nothing progresses. `failed`: new pods, tasks or Jobs crash. */
+  is: z.enum(['running', 'complete', 'stalled', 'failed']),
+  /** When the fix took effect. While the rollout runs, this is set only if new pods already serve. */
+  effectAt: z.number().optional(),
+  /** The highest progress so far, and when it last rose. */
+  progress: z.number().optional(),
+  progressAt: z.number().optional(),
+  /** The observed time since the last progress. */
+  waitedSeconds: z.number(),
+  /** How long the target may need between two signs of progress, if it says so. */
+  deadlineSeconds: z.number().optional(),
+  /** For how long after the last progress new pods went on crashing. */
+  crashedSeconds: z.number().optional(),
+  /** The sum of the workloads' generations, which rises when one is scaled or changed. */
+  generation: z.number().optional(),
+});
+export type Rollout = z.infer<typeof Rollout>;
+
+/** Everything that a verdict depends on. */
+export const RecoveryEvidence = z.strictObject({
+  indicators: z.array(Indicator),
+  rollout: Rollout,
+  /** The time of the latest check. */
+  elapsedSeconds: z.number(),
+  settings: RecoverySettings,
+  /** Set if the symptoms go on until the plan's objects have worked off a queue. */
+  hasBacklog: z.literal(true).optional(),
+  /** Set if the incident has another unfinished fix. A `blocked` one waits for this plan's locks. */
+  otherFix: z.enum(['pending', 'blocked']).optional(),
+});
+export type RecoveryEvidence = z.infer<typeof RecoveryEvidence>;
+
+/** The verdict on a fix. */
+export const Assessment = z.strictObject({
+  /** `stopped` is not measured: an approver ended the verification. */
+  verdict: z.enum(['recovered', 'worse', 'pending', 'inconclusive', 'better', 'no_effect', 'stopped']),
+  /** Which of the conditions of `pending`, `inconclusive` or `better` applies. */
+  reason: z
+    .enum(['rollout', 'window', 'alert', 'unreadable', 'disturbed', 'mixed', 'no_symptom', 'partial', 'other_fault'])
+    .optional(),
+  message: z.string(),
+  /** Set if the measurements show that the state before the fix was no worse than the present one. */
+  isRollbackSafe: z.literal(true).optional(),
+});
+export type Assessment = z.infer<typeof Assessment>;
+
+/** A workload whose logs and metrics are measured. */
+export const WatchedWorkload = z.strictObject({ object: Resource, relation: Indicator.shape.relation });
+export type WatchedWorkload = z.infer<typeof WatchedWorkload>;
+
+/** The measurements of one plan, and the latest verdict on them. */
+export const Verification = z.strictObject({
+  ...RecoveryEvidence.shape,
+  ...Assessment.shape,
+  /** The Kubernetes objects just before execution, in their reader's own format. */
+  baseline: Json,
+  workloads: z.array(WatchedWorkload),
+  /** When execution started. */
+  startedAt: Instant,
+  firstCheckAt: Instant.optional(),
+  checkedAt: Instant,
+  nextCheckAt: Instant.optional(),
+  /** When a check last repeated the incident's `Reading`. */
+  readAt: Instant.optional(),
+  /** Until when measuring goes on after the remediation has ended without a recovery. */
+  recheckUntil: Instant.optional(),
+  checks: z.int(),
+  /** From the latest check, if the plan's objects were healthy. */
+  usage: UsageChange.optional(),
+});
+export type Verification = z.infer<typeof Verification>;
+
+/** Whether the measurements show that a fix was useless or harmful. */
+export const hasFixFailed = ({ verdict }: Assessment): boolean => verdict === 'worse' || verdict === 'no_effect';
+
+/** Whether the measurements show that symptoms go on, whatever the fix has done. */
+export const haveSymptomsPersisted = (assessment: Assessment): boolean =>
+  hasFixFailed(assessment) || assessment.reason === 'partial';
+
+/** Whether the symptoms that a fix was for have ended. Another fault may remain. */
+export const haveSymptomsEnded = ({ verdict, reason }: Assessment): boolean =>
+  verdict === 'recovered' || reason === 'other_fault';
+
+/** Says how a fix has failed, if it has. */
+export function getFailureMode({ verdict }: Assessment): FailureMode | undefined {
+  if (verdict === 'worse') return 'new_problem';
+  return verdict === 'no_effect' ? 'cause_persisted' : undefined;
+}

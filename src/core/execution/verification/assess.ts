@@ -1,0 +1,186 @@
+// Gives every verdict on a fix. docs/concepts/verification.md has these rules as a table.
+import { formatResource } from '../../../contracts/common/resource.ts';
+import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import { describeProblems, describeRecovery, describeWindow } from './messages.ts';
+import { isBad, selectBefore, selectLastRun, selectSince, sumSeconds, sumTotals } from './timeline.ts';
+import { listTrends, type Trend } from './trend.ts';
+import { defaultAlertResolveSeconds, getWindow, isStray } from './window.ts';
+
+/**
+ * For how many seconds something must last before it decides a verdict. `lingering` is for a failure that has shrunk or
+ * had ended, because that may be a right fix that needs time, or noise.
+ */
+export const patience = { worse: 40, unchanged: 60, unknown: 120, lingering: 240 };
+/** Pods that failed this share of their requests were of no use, so losing them makes nothing worse. */
+const outageShare = 0.9;
+
+/** The trends of a verification, grouped by what they mean for the verdict. */
+interface Groups {
+  affected: Trend[];
+  /** Those that a recovery needs, and that have not been good for the whole window. */
+  open: Trend[];
+  /** Those whose latest read has failed. */
+  unknown: Trend[];
+  /** The controls that have failed recently. */
+  disturbed: Trend[];
+  otherFaults: Trend[];
+}
+
+/** Judges a fix by its measurements. It is pure, so the evidence in an exported incident gives the same verdict again. */
+export function assess(evidence: RecoveryEvidence): Assessment {
+  const groups = groupTrends(evidence);
+  if (evidence.rollout.is === 'complete' && groups.open.length === 0) return assessHealth(groups, evidence);
+  const failing = groups.affected.filter((trend) => hasStayedBad(trend, evidence));
+  const assessment = failing.length > 0 ? assessFailure(failing, groups, evidence) : undefined;
+  return assessment ?? assessWait(groups, evidence);
+}
+
+/** Every indicator has been good for the whole window. */
+function assessHealth({ affected, otherFaults }: Groups, evidence: RecoveryEvidence): Assessment {
+  const ended = affected.filter(provesRecovery);
+  if (ended.length === 0)
+    return inconclusive('no_symptom', 'nothing that was measured showed the problem before the plan ran');
+  if (otherFaults.length === 0) return { verdict: 'recovered', message: describeRecovery(ended, affected, evidence) };
+  const message = `The symptoms that this fix was for have ended, but ${describeProblems(otherFaults)}.`;
+  return { verdict: 'better', reason: 'other_fault', message };
+}
+
+/** Direct measurements have stayed bad. Returns undefined while it is too early to say whether others got better. */
+function assessFailure(failing: Trend[], groups: Groups, evidence: RecoveryEvidence): Assessment | undefined {
+  const { affected, unknown, disturbed, otherFaults } = groups;
+  const { rollout, otherFix } = evidence;
+  const problems = describeProblems(failing);
+  if (disturbed.length > 0)
+    return inconclusive(
+      'disturbed',
+      `${problems}. The cause may lie elsewhere, because ${describeProblems(disturbed)}`,
+    );
+  if (unknown.length > 0) return inconclusive('unreadable', `${problems}; ${describeProblems(unknown)}`);
+  if (rollout.is === 'running') return inconclusive('rollout', `${problems}, and the rollout has not ended`);
+
+  const hopeful = affected.filter((trend) => mayHaveImproved(trend, evidence));
+  const isComparable = failing.every(({ before }) => before !== 'unknown') && !affected.some(hasUnreadPeriod);
+  const failure = {
+    message: `Not recovered: ${problems}.`,
+    ...(hopeful.length === 0 && isComparable && { isRollbackSafe: true as const }),
+  };
+  if (failing.some((trend) => isWorse(trend, affected))) {
+    const [improved] = hopeful;
+    if (improved === undefined) return { verdict: 'worse', ...failure };
+    return inconclusive('mixed', `${problems}, although ${improved.indicator.name} got better after the fix`);
+  }
+  const isUndecided = (trend: Trend) => !failing.includes(trend) && (trend.hasRelapsed || trend.change === 'paused');
+  if (rollout.is === 'complete' && hopeful.some(isUndecided)) return undefined;
+  const hasHelped = hopeful.some((trend) => trend.change === 'reduced' || hasEnded(trend, failing));
+  if (hasHelped || otherFaults.length > 0 || otherFix !== undefined)
+    return { verdict: 'better', reason: 'partial', message: failure.message };
+  return { verdict: 'no_effect', ...failure };
+}
+
+/** Nothing shows yet that the fix has worked or failed. */
+function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
+  const { rollout, settings, otherFix } = evidence;
+  const { deadlineSeconds, alertResolveSeconds = defaultAlertResolveSeconds } = settings;
+  const window = getWindow(evidence);
+  const notGood = open.filter(({ after }) => after.length > 0 && after.at(-1)?.is !== 'good');
+  const waitUpTo = (seconds: number, reason: Assessment['reason'], trends: Trend[]): Assessment =>
+    rollout.waitedSeconds >= seconds
+      ? inconclusive(reason, describeProblems(trends))
+      : { verdict: 'pending', reason, message: `Not recovered yet: ${describeProblems(trends)}.` };
+
+  const lost = open.filter(({ after }) => sumSeconds(selectLastRun(after, 'unknown')) >= patience.unknown);
+  if (lost.length > 0) return waitUpTo(patience.unknown, 'unreadable', lost);
+  if (rollout.is !== 'complete')
+    return waitUpTo(Math.max(deadlineSeconds, rollout.deadlineSeconds ?? 0), 'rollout', notGood);
+  // The plan that waits for this one may be what ends the alert.
+  if (open.every(({ indicator }) => indicator.kind === 'alert'))
+    return waitUpTo(otherFix === 'blocked' ? 0 : window + alertResolveSeconds, 'alert', open);
+
+  const deadline = window + Math.max(deadlineSeconds, alertResolveSeconds, rollout.deadlineSeconds ?? 0);
+  const problems = notGood.filter(({ indicator }) => indicator.kind !== 'alert');
+  if (problems.length > 0) return waitUpTo(deadline, 'window', problems);
+  const filling = open.filter(({ after, goodSeconds }) => after.at(-1)?.is === 'good' && goodSeconds < window);
+  if (filling.length === 0 || rollout.waitedSeconds >= deadline) return waitUpTo(deadline, 'window', open);
+  return { verdict: 'pending', reason: 'window', message: describeWindow(filling, evidence) };
+}
+
+const inconclusive = (reason: Assessment['reason'], problems: string): Assessment => ({
+  verdict: 'inconclusive',
+  reason,
+  message: `Applied, not verified: ${problems}.`,
+});
+
+/** Whether a fault is back after a recovery. That only starts an investigation, so a relapse gets no extra time. */
+export function hasFaultReturned(evidence: RecoveryEvidence): boolean {
+  const { affected, disturbed } = groupTrends(evidence);
+  const isBack = (trend: Trend) =>
+    trend.indicator.kind === 'cause'
+      ? trend.after.at(-1)?.is === 'bad'
+      : hasStayedBad({ ...trend, hasRelapsed: false }, evidence);
+  return disturbed.length === 0 && affected.some(isBack);
+}
+
+function groupTrends(evidence: RecoveryEvidence): Groups {
+  const all = listTrends(evidence);
+  const isOutranked = ({ indicator }: Trend) =>
+    all.some((other) => other.indicator.id === indicator.outrankedBy && other.isGood);
+  const trends = all.filter((trend) => trend.isGood || !isOutranked(trend));
+  const select = (...relations: Trend['indicator']['relation'][]) =>
+    trends.filter(({ indicator }) => relations.includes(indicator.relation));
+  const recently = evidence.elapsedSeconds - patience.lingering;
+  return {
+    affected: select('affected'),
+    open: select('affected', 'neighbor').filter(({ isGood }) => !isGood),
+    unknown: select('affected', 'neighbor', 'control').filter(({ after }) => after.at(-1)?.is === 'unknown'),
+    disturbed: trends.filter((trend) => showsDisturbance(trend, recently)),
+    otherFaults: select('other_fault').filter(({ after }) => after.at(-1)?.is === 'bad'),
+  };
+}
+
+/** Whether a control has failed since a time. One that was never good has a problem of its own. */
+export function showsDisturbance({ indicator }: Trend, since: number): boolean {
+  const { relation, measurements } = indicator;
+  if (relation !== 'control' && relation !== 'neighbor') return false;
+  const bad = selectSince(measurements, Math.max(0, since)).filter(isBad);
+  const wasEverGood = measurements.some(({ is, total }) => is === 'good' && total !== 0);
+  return bad.length > 0 && !isStray(indicator, bad) && wasEverGood;
+}
+
+/** Whether a direct indicator has been bad for long enough to count against the fix. */
+function hasStayedBad(trend: Trend, { rollout, hasBacklog }: RecoveryEvidence): boolean {
+  const { indicator, change, hasRelapsed, badSeconds, after } = trend;
+  if (indicator.evidence !== 'direct' || rollout.effectAt === undefined) return false;
+  const isPartOfRollout = indicator.kind === 'availability' || indicator.kind === 'check';
+  // A rollout that has stalled or failed has had its time already.
+  if (isPartOfRollout && rollout.is !== 'complete') return rollout.is !== 'running' && after.at(-1)?.is === 'bad';
+  if (change === 'worse') return badSeconds >= patience.worse;
+  if (rollout.is === 'running' || hasBacklog) return false;
+  return badSeconds >= (change === 'reduced' || hasRelapsed ? patience.lingering : patience.unchanged);
+}
+
+/** Whether anything speaks for the fix. Pods that are healthy only until they crash do not. */
+function mayHaveImproved({ indicator, change, hasRelapsed }: Trend, { rollout }: RecoveryEvidence): boolean {
+  if (indicator.evidence === 'weak') return false;
+  if (change === 'ended') return true;
+  return rollout.is !== 'failed' && (change === 'paused' || change === 'reduced' || hasRelapsed);
+}
+
+/** A workload that still fails has not got better because its pods became ready, or because one error has stopped. */
+function hasEnded({ indicator: { resource }, change }: Trend, failing: readonly Trend[]): boolean {
+  const names = failing.flatMap(({ indicator }) => (indicator.resource ? formatResource(indicator.resource) : []));
+  return change === 'ended' && !(resource && names.includes(formatResource(resource)));
+}
+
+function isWorse({ indicator, change }: Trend, affected: readonly Trend[]): boolean {
+  const wasDown = ({ indicator: { kind, measurements } }: Trend) =>
+    kind === 'requests' && (selectBefore(measurements).findLast(({ total }) => total)?.value ?? 0) >= outageShare;
+  return change === 'worse' && !(indicator.kind === 'availability' && affected.some(wasDown));
+}
+
+/** A process that hangs logs no error either, so an empty log proves nothing. */
+const provesRecovery = ({ indicator, before, after }: Trend): boolean =>
+  before === 'bad' && (indicator.kind !== 'errors' || sumTotals(selectLastRun(after, 'good')) > 0);
+
+/** Whether an improvement could have been missed. */
+const hasUnreadPeriod = ({ before, after }: Trend): boolean =>
+  before === 'bad' && after.some(({ is }) => is === 'unknown');

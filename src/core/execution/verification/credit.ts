@@ -1,0 +1,39 @@
+// A plan gets credit for a recovery only if the failure ended as the plan took effect.
+import type { RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
+import { patience, showsDisturbance } from './assess.ts';
+import { selectBefore, selectLastRun, sumSeconds } from './timeline.ts';
+import { hasEnoughRequests, listTrends, type Trend } from './trend.ts';
+import { getLongestPause } from './window.ts';
+
+/** Whether the measurements show that the failure ended before the fix, or well after it. */
+export function hasEndedByItself(evidence: RecoveryEvidence): boolean {
+  const { rollout, hasBacklog, otherFix, settings } = evidence;
+  const trends = listTrends(evidence);
+  const isDelayExplained =
+    hasBacklog ||
+    otherFix !== undefined ||
+    trends.some((trend) => trend.indicator.relation === 'other_fault' || showsDisturbance(trend, 0));
+  if (!isDelayExplained && (rollout.crashedSeconds ?? 0) >= patience.worse) return true;
+
+  const symptoms = trends.filter(({ indicator, before }) => indicator.relation === 'affected' && before === 'bad');
+  // A fix that made pods ready or gave a Service endpoints has done something, whatever the requests show.
+  if (symptoms.some(({ indicator }) => indicator.kind === 'availability')) return false;
+  const requests = symptoms.filter(({ indicator }) => indicator.kind === 'requests');
+  if (requests.length > 0 && requests.every((trend) => hadEndedBefore(trend, settings.gapFactor))) return true;
+  const prompt = requests.length > 0 ? requests : symptoms.filter(({ indicator }) => indicator.kind === 'errors');
+  return !isDelayExplained && prompt.length > 0 && prompt.every(hasOutlastedFix);
+}
+
+function hadEndedBefore({ indicator }: Trend, gapFactor: number): boolean {
+  const good = selectLastRun(selectBefore(indicator.measurements), 'good');
+  return sumSeconds(good) > gapFactor * getLongestPause(indicator) && hasEnoughRequests(indicator, good);
+}
+
+/** Whether a failure went on after the fix, with no longer pauses than before. */
+function hasOutlastedFix({ indicator, after }: Trend): boolean {
+  const { lagSeconds = 0, stepSeconds = 0 } = indicator;
+  const start = after[0]?.from ?? 0;
+  let end = start;
+  for (const { is, from, to } of after) if (is === 'bad' && from - end <= getLongestPause(indicator)) end = to;
+  return end - start >= patience.worse + lagSeconds + stepSeconds;
+}

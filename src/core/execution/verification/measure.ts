@@ -1,0 +1,236 @@
+// Runs the readers before a fix and at each check after it, and has their measurements assessed.
+import { MendgateError } from '../../../contracts/common/errors.ts';
+import { addSeconds, secondsBetween } from '../../../contracts/common/time.ts';
+import type { RecoverySettings } from '../../../contracts/config/settings.ts';
+import type { Incident } from '../../../contracts/incidents/incident.ts';
+import type { Indicator, Verification } from '../../../contracts/remediation/verification.ts';
+import { assess, patience } from './assess.ts';
+import { type CheckContext, loadAlerts } from './context.ts';
+import { readAlertQueries } from './readers/alert-queries.ts';
+import { readAlerts } from './readers/alerts.ts';
+import { readAwsTargets } from './readers/aws.ts';
+import { readAwsSignals } from './readers/aws-signals.ts';
+import { readCounts } from './readers/counts.ts';
+import { readExternalChecks } from './readers/external-checks.ts';
+import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './readers/kubernetes/targets.ts';
+import { readLogs } from './readers/logs.ts';
+import { readMetrics } from './readers/metrics.ts';
+import { findOtherFixes, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
+import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
+import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
+import { readRunbookChecks } from './readers/runbook.ts';
+import { combineStates, type TargetReader, type TargetReading } from './readers/target-state.ts';
+import { readUsage } from './readers/usage.ts';
+import { selectWorkloads } from './readers/workloads.ts';
+import { advanceRollout } from './rollout.ts';
+import { getCheckInterval } from './schedule.ts';
+import { compact, isBad, round as roundTime, selectSince } from './timeline.ts';
+import { getWindow } from './window.ts';
+
+/** These measure what the plan changes, and so tell when it has taken effect. */
+const targetReaders: Record<string, TargetReader> = {
+  kubernetes: readKubernetesTargets,
+  aws: readAwsTargets,
+  'plan probes': readPlanProbes,
+  runbook: readRunbookChecks,
+};
+/** These measure the symptoms. Each sees what those before it have measured. */
+const symptomReaders: Record<string, Reader> = {
+  probes: readConfiguredProbes,
+  'alert queries': readAlertQueries,
+  alerts: readAlerts,
+  'request counts': (round) => readCounts(round, 'affected'),
+  logs: (round) => readLogs(round, 'affected', 'neighbor'),
+  metrics: readMetrics,
+  'external checks': readExternalChecks,
+  usage: readUsage,
+  'AWS metrics': readAwsSignals,
+};
+/** These matter only while something fails. Their sources have a history, so they are not read otherwise. */
+const controlReaders: Record<string, Reader> = {
+  'control request counts': (round) => readCounts(round, 'control'),
+  'control logs': (round) => readLogs(round, 'control'),
+};
+
+/** Keeps a verification well within the 400 KB of a DynamoDB item. */
+const maxMeasurements = { total: 1800, perIndicator: 80 };
+/** Covers the time that a check itself takes. */
+const toleratedDelaySeconds = 15;
+
+/**
+ * Measures the state just before a plan runs. A source that fails is recorded as unknown, and read again later.
+ *
+ * @throws MendgateError if the Kubernetes objects that the plan changes cannot be read. The plan must not run then.
+ */
+export async function startVerification(
+  context: CheckContext,
+  incident: Incident,
+  settings: RecoverySettings,
+): Promise<Verification> {
+  const { proposal, now } = context;
+  const spec = proposal.plan.verification;
+  const empty: Verification = {
+    indicators: [],
+    rollout: { is: 'running', waitedSeconds: 0 },
+    elapsedSeconds: 0,
+    settings,
+    ...(spec.type === 'kubernetes' && spec.hasBacklog && { hasBacklog: true }),
+    verdict: 'pending',
+    message: 'not checked yet',
+    baseline: null,
+    workloads: [],
+    startedAt: now,
+    checkedAt: now,
+    checks: 0,
+  };
+  if (!isMeasurable(context)) return empty;
+  const round: Round = { ...(await openRound(context, incident, empty)), isBeforeFix: true };
+  round.baseline = await capturePlanBaseline(round);
+  await updateWorkloads(round);
+  await readTargets(round);
+  await runReaders(round, symptomReaders);
+  return { ...empty, baseline: round.baseline, workloads: round.workloads, indicators: limitSize(round.indicators) };
+}
+
+/** Measures again after a plan has run, and returns the verification with its new verdict. */
+export async function checkRecovery(
+  context: CheckContext,
+  incident: Incident,
+  previous: Verification,
+  settings: RecoverySettings,
+  findOtherOutage?: OtherOutageFinder,
+): Promise<Verification> {
+  const { now, proposal } = context;
+  const round = await openRound(context, incident, { ...previous, settings });
+  const { otherFix, isOwn, otherFault } = await findOtherFixes(context);
+  round.isOwn = isOwn;
+  const targets = isMeasurable(context) ? await readTargets(round) : [];
+  round.rollout = advanceRollout(previous.rollout, combineStates(targets.map(({ state }) => state)), round);
+
+  if (isMeasurable(context) && round.rollout.effectAt !== undefined) {
+    if (round.mayRecover) await updateWorkloads(round);
+    await runReaders(round, symptomReaders);
+    const isFailing = hasRecentFailure(round);
+    if (isFailing) await runReaders(round, controlReaders);
+    if (isFailing || round.mayRecover)
+      await runReaders(round, { 'other faults': (current) => readOtherFaults(current, otherFault, findOtherOutage) });
+  }
+  const { rollout, workloads, elapsedSeconds } = round;
+  const indicators = limitSize(round.indicators).map(
+    (indicator): Indicator => (isOwn(indicator.resource) ? indicator : { ...indicator, relation: 'other_fault' }),
+  );
+  const evidence = { indicators, rollout, elapsedSeconds, settings, hasBacklog: previous.hasBacklog, otherFix };
+  const { verdict, reason, message, isRollbackSafe } = assess(evidence);
+  const next: Verification = {
+    ...previous,
+    ...evidence,
+    verdict,
+    reason,
+    message,
+    isRollbackSafe,
+    workloads,
+    firstCheckAt: previous.firstCheckAt ?? now,
+    checkedAt: now,
+    checks: previous.checks + 1,
+    usage: targets.find(({ usage }) => usage)?.usage,
+  };
+  return { ...next, nextCheckAt: addSeconds(now, getCheckInterval(proposal.plan, next)) };
+}
+
+/** An undo is not meant to end a symptom, and commands without checks do not say when they have taken effect. */
+function isMeasurable({ proposal: { plan } }: CheckContext): boolean {
+  const spec = plan.verification;
+  return spec.type === 'runbook' ? spec.checks.length > 0 || changesCluster(plan) : spec.type !== 'none';
+}
+
+async function openRound(context: CheckContext, incident: Incident, previous: Verification): Promise<Round> {
+  const {
+    checkedAt,
+    nextCheckAt = checkedAt,
+    rollout,
+    settings,
+    baseline,
+    workloads,
+    indicators,
+    startedAt,
+  } = previous;
+  const passedSeconds = Math.max(0, secondsBetween(checkedAt, context.now));
+  const plannedSeconds = secondsBetween(checkedAt, nextCheckAt);
+  const elapsedSeconds = roundTime(previous.elapsedSeconds + passedSeconds);
+  const windowSeconds = getWindow(previous);
+  return {
+    ...context,
+    incident,
+    alerts: await loadAlerts(context.ports.store, context.proposal),
+    settings,
+    baseline,
+    workloads,
+    indicators,
+    rollout,
+    startedAt,
+    elapsedSeconds,
+    // Nothing was observed while a check was late, whether the server was down or its clock stepped forward.
+    observedSeconds: Math.min(passedSeconds, plannedSeconds + toleratedDelaySeconds),
+    windowSeconds,
+    isBeforeFix: false,
+    mayRecover: rollout.is === 'complete' && roundTime(elapsedSeconds - (rollout.effectAt ?? 0)) >= windowSeconds,
+    isOwn: () => true,
+    reader: '',
+  };
+}
+
+/** The graph is read again before a recovery, because a failed read may have hidden a caller. */
+async function updateWorkloads(round: Round): Promise<void> {
+  try {
+    round.workloads = await selectWorkloads(round);
+  } catch (error) {
+    // A runbook may be what repairs a cluster that cannot be reached. Otherwise, the readers report that failure.
+    if (round.isBeforeFix && !(error instanceof MendgateError)) throw error;
+  }
+}
+
+async function readTargets(round: Round): Promise<TargetReading[]> {
+  const readings: TargetReading[] = [];
+  for (const [reader, read] of Object.entries(targetReaders)) {
+    const own = { ...round, reader };
+    const reading = await read(own).catch((error): TargetReading => {
+      const message = describeError(error);
+      return { state: { is: 'unknown', message }, indicators: markUnknown(own, message) };
+    });
+    replaceIndicators(round, reader, reading?.indicators ?? []);
+    if (reading) readings.push(reading);
+  }
+  return readings;
+}
+
+/** An error does not show that the fix has failed or worked, so it makes the reader's indicators unknown. */
+async function runReaders(round: Round, readers: Record<string, Reader>): Promise<void> {
+  for (const [reader, read] of Object.entries(readers)) {
+    const own = { ...round, reader };
+    const relation = readers === controlReaders ? 'control' : 'affected';
+    replaceIndicators(
+      round,
+      reader,
+      await read(own).catch((error) => markUnknown(own, describeError(error), relation)),
+    );
+  }
+}
+
+/** Keeps the order of the readers, so that messages name the plan's own targets first. */
+function replaceIndicators(round: Round, reader: string, indicators: readonly Indicator[]): void {
+  const groups = Map.groupBy(round.indicators, (indicator) => indicator.reader).set(reader, [...indicators]);
+  round.indicators = [...groups.values()].flat();
+}
+
+function hasRecentFailure({ indicators, rollout, elapsedSeconds, windowSeconds }: Round): boolean {
+  const since = Math.max(rollout.effectAt ?? 0, elapsedSeconds - Math.max(windowSeconds, patience.lingering));
+  return indicators.some(
+    ({ relation, evidence, measurements }) =>
+      relation === 'affected' && evidence === 'direct' && selectSince(measurements, since).some(isBad),
+  );
+}
+
+function limitSize(indicators: readonly Indicator[]): Indicator[] {
+  const limit = Math.min(maxMeasurements.perIndicator, maxMeasurements.total / indicators.length);
+  return indicators.map((indicator) => ({ ...indicator, measurements: compact(indicator.measurements, limit) }));
+}

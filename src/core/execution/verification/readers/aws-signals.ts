@@ -1,0 +1,160 @@
+// Measures the requests to AWS resources by the roles of their CloudWatch metrics.
+import * as z from 'zod';
+import { findResourceType } from '../../../../contracts/aws/resource-types/registry.ts';
+import type { SignalRole } from '../../../../contracts/aws/resource-types/resource-type.ts';
+import { formatAwsRef } from '../../../../contracts/aws/resources.ts';
+import type { Resource } from '../../../../contracts/common/resource.ts';
+import { addSeconds, type Instant, parseInstant } from '../../../../contracts/common/time.ts';
+import type { ClusterStateRecord } from '../../../../contracts/diagnosis/cluster-state.ts';
+import type { Indicator, Measurement } from '../../../../contracts/remediation/verification.ts';
+import { getMedian } from '../../../diagnosis/alert-query/series.ts';
+import { type AwsView, findAwsView, isViewOf, listRelated } from '../../../evidence/aws/view.ts';
+import { listPlanResources } from '../context.ts';
+import { addMeasurements, isBad, isConclusive, selectBefore } from '../timeline.ts';
+import { minFailures } from '../window.ts';
+import { describeAwsGap, restoresAwsState } from './aws.ts';
+import { maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
+import {
+  type Definition,
+  findIndicator,
+  getIncidentStart,
+  getUnreadPeriod,
+  listOwnIndicators,
+  type Round,
+  recordPeriods,
+  recordSample,
+  toElapsed,
+  toUnreadable,
+} from './round.ts';
+
+const periodSeconds = 60;
+/** CloudWatch can publish a datapoint this late. */
+const publishingSeconds = 180;
+const baselineSeconds = 900;
+/** The share of failures may be this much above the usual one. */
+const tolerance = { factor: 1.5, share: 0.01 };
+const maxResources = 12;
+
+/** The usual share is recorded once, because the metrics that are read move on. */
+const State = z.object({ usualShare: z.number(), toleratedShare: z.number(), wasActive: z.boolean() });
+
+/** Measures the resources that a plan changes, those that must recover, and the target groups of their services. */
+export async function readAwsSignals(round: Round): Promise<Indicator[]> {
+  const { plan } = round.proposal;
+  if (plan.verification.type !== 'aws') return [];
+  const record = await round.readAwsState();
+  const named = listPlanResources(plan);
+  const groups = named.flatMap((resource) => {
+    const view = findAwsView(record, resource);
+    return isViewOf(view, 'service')
+      ? listRelated(view, 'targetGroup').map(({ ref }) => ({
+          ...ref,
+          account: resource.account,
+          region: resource.region,
+        }))
+      : [];
+  });
+  const known = listOwnIndicators(round).flatMap(({ resource }) => resource ?? []);
+  const resources = new Map([...named, ...known, ...groups].map((resource) => [formatAwsRef(resource), resource]));
+  return [...resources.values()]
+    .slice(0, maxResources)
+    .flatMap((resource) => readResource(round, record, resource) ?? []);
+}
+
+function readResource(round: Round, record: ClusterStateRecord, resource: Resource): Indicator | undefined {
+  const roles = Object.values(findResourceType(resource.kind)?.signals ?? {}).map(({ role }) => role);
+  // Messages arrive in a queue whether or not anything consumes them.
+  const role = (['work', 'traffic'] as const).find((item) => roles.includes(item));
+  if (role === undefined) return undefined;
+  const label = formatAwsRef(resource);
+  const id = `signals ${label}`;
+  const previous = findIndicator(round, id);
+  const definition: Definition = {
+    id,
+    name: `the requests to ${label}`,
+    resource,
+    kind: 'requests',
+    lagSeconds: periodSeconds,
+    stepSeconds: periodSeconds,
+    state: previous?.state,
+  };
+  const view = findAwsView(record, resource);
+  const counts = view && Object.keys(view.metrics).length > 0 ? countMinutes(round, view, role) : undefined;
+  if (counts === undefined || counts.some(({ total, failed }) => !Number.isFinite(total) || failed < 0)) {
+    const reason = counts ? 'they have impossible values' : (describeAwsGap(record) ?? 'none were returned');
+    return recordSample(round, definition, toUnreadable(`the metrics of ${label}`, reason));
+  }
+  const { plan } = round.proposal;
+  const brokenAt = toElapsed(round, parseInstant(plan.action.params.at) ?? getIncidentStart(round));
+  const state = State.safeParse(previous?.state).data ?? findNorm(counts, brokenAt);
+  // The minute in which the plan started is neither before nor after it.
+  const before = counts.filter(
+    ({ from, to }) => to <= 0 && from >= Math.max(-baselineSeconds, brokenAt - publishingSeconds),
+  );
+  const after = counts.filter(({ from }) => from >= 0);
+  // Only a plan that restores a state says that its target must be in use. A dead-letter queue, for example, is idle.
+  const isTarget = label === formatAwsRef(plan.target);
+  const mustWork = restoresAwsState(plan) && (isTarget || state.wasActive);
+  const recorded = selectBefore(previous?.measurements ?? []).filter(isConclusive);
+  const timeline = addMeasurements(recorded, measureRequests([], before, state));
+  const stoppedAt = Math.max(brokenAt, timeline.findLast(({ total }) => total)?.to ?? brokenAt);
+  const hasStopped =
+    mustWork && state.wasActive && !timeline.some(isBad) && -stoppedAt > publishingSeconds + periodSeconds;
+  if (hasStopped) timeline.push({ from: stoppedAt, to: 0, is: 'bad', message: `${label} had no ${role}` });
+  timeline.push(...measureRequests(timeline, after, state));
+  const silence = {
+    message: `${label} has had no ${role} since the change`,
+    mustWork: mustWork || timeline.some(isBad),
+  };
+  return {
+    ...recordPeriods(round, { ...definition, state }, []),
+    measurements: [...timeline, ...measureSilence(round, timeline, silence)],
+  };
+}
+
+/** Says what the time after the last datapoint shows. CloudWatch has no datapoint for a minute without requests. */
+function measureSilence(
+  round: Round,
+  timeline: readonly Measurement[],
+  { message, mustWork }: { message: string; mustWork: boolean },
+): Measurement[] {
+  const unread = getUnreadPeriod(round, timeline);
+  if (unread === undefined) return [];
+  const isOverdue = unread.to - unread.from > publishingSeconds + periodSeconds;
+  if (mustWork) return isOverdue ? [{ ...unread, is: 'unknown', message }] : [];
+  return isOverdue || timeline.length === 0 ? [{ ...unread, is: 'good', total: 0 }] : [];
+}
+
+function findNorm(counts: readonly RequestCount[], brokenAt: number): z.infer<typeof State> {
+  const getShare = (minutes: readonly RequestCount[]) => getMedian(minutes.map(({ failed, total }) => failed / total));
+  const usual = getShare(counts.filter(({ to }) => to <= brokenAt));
+  const usualShare = usual === undefined || usual > maxUsualShare ? 0 : usual;
+  const normal = tolerance.factor * usualShare;
+  const excess = (getShare(counts.filter(({ to }) => to > brokenAt && to <= 0)) ?? 0) - normal;
+  // A failure can be within the tolerance, as throttled writes are in a table that mostly serves reads.
+  const margin = excess > 0 ? Math.min(tolerance.share, excess / 2) : tolerance.share;
+  return { usualShare, toleratedShare: normal + margin, wasActive: usual !== undefined };
+}
+
+/** Lists the minutes with requests. The present one is incomplete, so it can only show a failure. */
+function countMinutes(round: Round, view: AwsView, role: SignalRole): RequestCount[] {
+  const [activity, failures] = [sumRoles(view, role), sumRoles(view, 'errors', 'throttles')];
+  return [...new Set([...activity.keys(), ...failures.keys()])].sort().flatMap((at) => {
+    const failed = failures.get(at) ?? 0;
+    // Throttled requests are not counted as traffic.
+    const total = Math.max(activity.get(at) ?? 0, failed);
+    const from = toElapsed(round, at);
+    const to = Math.min(toElapsed(round, addSeconds(at, periodSeconds)), round.elapsedSeconds);
+    const isComplete = addSeconds(at, periodSeconds) <= round.now;
+    return total !== 0 && from < to && (isComplete || failed >= minFailures) ? { from, to, total, failed } : [];
+  });
+}
+
+/** Adds up the signals with these roles, for each minute. */
+function sumRoles({ ref, metrics }: AwsView, ...roles: SignalRole[]): Map<Instant, number> {
+  const totals = new Map<Instant, number>();
+  for (const [name, { role }] of Object.entries(findResourceType(ref.kind)?.signals ?? {}))
+    for (const { at, value } of (roles.includes(role) && metrics[name]) || [])
+      totals.set(at, (totals.get(at) ?? 0) + value);
+  return totals;
+}

@@ -1,0 +1,124 @@
+// Measures requests as a metrics source counts them. Counts of a short period do not lag as a rate over minutes does.
+import pMap from 'p-map';
+import * as z from 'zod';
+import { MendgateError } from '../../../../contracts/common/errors.ts';
+import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
+import { toGapReason } from '../../../diagnosis/collect/run-queries.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import { addMeasurements } from '../timeline.ts';
+import { getToleratedShare, maxUsualShare, measureRequests, type RequestCount } from './requests.ts';
+import {
+  findIndicator,
+  getEarlierPeriods,
+  getUnreadPeriod,
+  inspect,
+  type Period,
+  type Round,
+  recordPeriods,
+  type Sample,
+  splitPeriod,
+  toUnreadable,
+} from './round.ts';
+import { listReadyPods, listWatched } from './workloads.ts';
+
+/** A count needs two samples, so the shortest period that has one depends on the scrape interval. */
+const steps = [15, 30, 60];
+const maxStepSeconds = 120;
+/** A longer period is read in parts of this length, which show the pauses of a fault. */
+const partSeconds = 30;
+const minFailedShare = 0.03;
+const concurrency = 4;
+
+/** It is set once the time before the fix has been read. */
+const State = z.object({ usualShare: z.number() });
+
+/** Returns the ID of the indicator for a workload's counted requests. */
+export const getCountsId = (workload: Resource): string => `counts ${toTargetKey(workload)}`;
+
+/** Measures the counted requests of the workloads with one relation, if any source can count. */
+export async function readCounts(round: Round, relation: WatchedWorkload['relation']): Promise<Indicator[]> {
+  const workloads = listWatched(round, relation);
+  if (workloads.length === 0 || !(await round.cluster.canCountRequests())) return [];
+  return Promise.all(workloads.map((workload) => readWorkload(round, workload)));
+}
+
+async function readWorkload(round: Round, { object, relation }: WatchedWorkload): Promise<Indicator> {
+  const [id, name] = [getCountsId(object), `the counted requests to ${formatResource(object)}`];
+  const previous = findIndicator(round, id);
+  const { baseline, usual } = getEarlierPeriods(round);
+  let { measurements = [], stepSeconds } = previous ?? {};
+  let state = State.safeParse(previous?.state).data;
+  const unread = getUnreadPeriod(round, measurements);
+
+  async function measure(period: Period, usualShare: number): Promise<Measurement[]> {
+    const norm = { usualShare, toleratedShare: getToleratedShare(usualShare, minFailedShare) };
+    const silence = relation === 'control' ? undefined : { ...(await describeSilence(round, object)), minSeconds: 0 };
+    const whole = await count(round, object, period, stepSeconds ?? maxStepSeconds);
+    if (whole.total > 0) stepSeconds ??= await findStep(round, object);
+    const step = stepSeconds ?? maxStepSeconds;
+    // After the fix, a long period without failures may have a hole from the time that its source was down.
+    const isUniform = whole.total === 0 || (whole.failed === 0 && period.from < 0);
+    const parts = splitPeriod(period, Math.max(partSeconds, step));
+    const counts = isUniform ? [whole] : await pMap(parts, (part) => count(round, object, part, step), { concurrency });
+    return addMeasurements(measurements, measureRequests(measurements, counts, { ...norm, silence }));
+  }
+
+  try {
+    if (state === undefined) {
+      const usualShare = getUsualShare(await count(round, object, usual, 0));
+      measurements = await measure(baseline, usualShare);
+      state = { usualShare };
+    }
+    if (unread) measurements = await measure(unread, state.usualShare);
+  } catch (error) {
+    const failure = toUnreadable(name, toGapReason(error));
+    measurements = addMeasurements(measurements, [{ ...(unread ?? baseline), ...failure }]);
+  }
+  return recordPeriods(
+    round,
+    { id, name, resource: object, kind: 'requests', relation, stepSeconds, state },
+    measurements,
+  );
+}
+
+const getUsualShare = ({ failed, total }: RequestCount): number =>
+  total > 0 && failed / total <= maxUsualShare ? failed / total : 0;
+
+/** A workload without ready pods has nothing to report. Its availability says whether that is bad. */
+async function describeSilence(round: Round, object: Resource): Promise<Sample> {
+  const isServing = await inspect(round, object, (_, view) => listReadyPods(view).length > 0);
+  const message = `the requests to ${formatResource(object)} are no longer reported`;
+  return { is: isServing ? 'unknown' : 'pending', message };
+}
+
+async function findStep({ cluster }: Round, { namespace = '' }: Resource): Promise<number> {
+  for (const seconds of steps) if ((await cluster.countRequests(namespace, seconds)).length > 0) return seconds;
+  return maxStepSeconds;
+}
+
+/** @throws MendgateError if a source fails, or returns counts that are impossible. */
+async function count(
+  round: Round,
+  { namespace = '', name }: Resource,
+  period: Period,
+  step: number,
+): Promise<RequestCount> {
+  const length = period.to - period.from;
+  // Periods overlap, because a counter's rise between the last sample of one and the first of the next is in neither.
+  const overlap = period.from === round.rollout.effectAt ? 0 : step / 2;
+  const seconds = Math.ceil(Math.max(length + overlap, 1.5 * step));
+  const all = await round.cluster.countRequests(namespace, seconds, round.elapsedSeconds - period.to);
+  const own = all.filter(({ workload }) => workload === name).sort((a, b) => b.failedRequests - a.failedRequests);
+  const { requests = 0, failedRequests = 0 } = own[0] ?? {};
+  // The counts are estimates, so they can be slightly out of range.
+  const isPossible = Number.isFinite(requests) && requests >= 0 && failedRequests > -1 && failedRequests < requests + 1;
+  if (!isPossible)
+    throw new MendgateError(
+      'Unavailable',
+      `${failedRequests} of ${requests} requests cannot have failed`,
+      'Check the source.',
+    );
+  const failed = Math.min(requests, Math.max(0, failedRequests));
+  return { ...period, total: (requests * length) / seconds, failed: (failed * length) / seconds };
+}

@@ -1,0 +1,120 @@
+// Reads the requests and errors that a workload has logged in a period.
+import type { Resource } from '../../../../contracts/common/resource.ts';
+import { normalizeLine } from '../../../../contracts/common/text.ts';
+import { secondsBetween } from '../../../../contracts/common/time.ts';
+import {
+  clientClosedStatus,
+  isMonitoring,
+  type LogEntry,
+  parseLogEntries,
+  summarizeEntry,
+} from '../../../evidence/logs/entries.ts';
+import { createLineMatcher, matchLogEntry } from '../../../evidence/logs/matcher.ts';
+import { classifyEntry } from '../../../evidence/logs/severity.ts';
+import { toLogTemplate } from '../../../evidence/logs/template.ts';
+import { isUncollected } from '../../../evidence/state/uncollected.ts';
+import { inspect, type Period, type Round, splitPeriod, toElapsed } from './round.ts';
+import { listReadyPods } from './workloads.ts';
+
+/** One entry of a log. */
+export interface LogEvent {
+  /** Undefined if the log has no timestamps. */
+  at: number | undefined;
+  /** `rejected` is a 4xx status, and `abandoned` means that the client gave up. */
+  request?: 'served' | 'rejected' | 'abandoned' | 'failed';
+  /** `template` is the message without its variable parts. */
+  error?: { template: string; line: string; isWarning: boolean };
+}
+
+/** The entries of one period. */
+export interface LogPart extends Period {
+  events: LogEvent[];
+}
+
+/** A log, or why there is none. `readSeconds` is less than the period if the log was too long to read in full. */
+export type LogReading =
+  | ({ is: 'read'; readSeconds: number } & LogPart)
+  | { is: 'no_pods' | 'not_allowed' | 'failed'; reason: string };
+
+/** The resolution of measurements from logs. */
+export const logStepSeconds = 5;
+const maxPods = 2;
+const maxContainers = 3;
+/** The end of a busy log stands for this much time before it, as one probe stands for the time since the last. */
+const sampleSeconds = 30;
+
+/** Reads a period of the logs of a few of a workload's ready pods. */
+export async function readLogEvents(round: Round, workload: Resource, period: Period): Promise<LogReading> {
+  const { namespace = '' } = workload;
+  const pods = await inspect(round, workload, (_, view) => listReadyPods(view).slice(0, maxPods));
+  const queries = pods.flatMap(({ metadata, spec }) =>
+    spec.containers
+      .slice(0, maxContainers)
+      .map(({ name }) => ({ namespace, pod: metadata.name, container: name, previous: false })),
+  );
+  if (queries.length === 0) return { is: 'no_pods', reason: 'no pod is ready' };
+
+  // The kubelet counts back from the moment of the request, which on a slow day is well after the round began.
+  const present = round.elapsedSeconds + Math.max(0, secondsBetween(round.now, round.ports.clock.now()));
+  const reads = await round.cluster.readLogs(queries, {
+    sinceSeconds: Math.ceil(present - period.from),
+    ...(period.to < round.elapsedSeconds && { untilSeconds: Math.floor(present - period.to) }),
+  });
+  const matchLine = createLineMatcher();
+  const events: LogEvent[] = [];
+  let readFrom = period.from;
+  for (const { result, isCut } of reads) {
+    if (result.is === 'unknown') {
+      const isPermanent = result.reason === 'forbidden' || isUncollected(result.reason);
+      return { is: isPermanent ? 'not_allowed' : 'failed', reason: result.reason };
+    }
+    if (result.is !== 'text') return { is: 'no_pods', reason: 'the pod is gone' };
+    const { text, ages } = result;
+    if (isCut && ages?.[0] !== undefined) readFrom = Math.max(readFrom, round.elapsedSeconds - ages[0]);
+    for (const entry of parseLogEntries(text, round.now, ages).filter((item) => !isMonitoring(item))) {
+      const at = ages && entry.at ? toElapsed(round, entry.at) : undefined;
+      events.push({ at, ...classify(entry, classifyEntry(entry, matchLogEntry(entry, matchLine))) });
+    }
+  }
+  const readSeconds = Math.max(1, period.to - readFrom);
+  const from = Math.max(period.from, period.to - readSeconds - sampleSeconds);
+  return { is: 'read', from, to: period.to, readSeconds, events };
+}
+
+function classify(entry: LogEntry, severity: ReturnType<typeof classifyEntry>): Omit<LogEvent, 'at'> {
+  const { request } = entry;
+  if (request !== undefined) {
+    if (severity !== undefined) return { request: 'failed' };
+    if (request.status === clientClosedStatus) return { request: 'abandoned' };
+    return { request: request.status < 400 ? 'served' : 'rejected' };
+  }
+  if (severity === undefined) return {};
+  const line = normalizeLine(summarizeEntry(entry), 160);
+  return { error: { template: toLogTemplate(entry), line, isWarning: severity === 'warning' } };
+}
+
+/** Divides a log into steps. A node's clock can differ from ours, so an entry outside the period counts at its edge. */
+export function splitLog(log: LogPart & { readSeconds: number }): LogPart[] {
+  const { from, to, events, readSeconds } = log;
+  if (events.length === 0 || events.some(({ at }) => at === undefined)) return [{ from, to, events }];
+  const parts = splitPeriod({ from: Math.max(from, to - readSeconds), to }, logStepSeconds).map(
+    (part, index): LogPart => ({ from: index === 0 ? from : part.from, to: part.to, events: [] }),
+  );
+  for (const event of events) (parts.find((part) => (event.at ?? to) <= part.to) ?? parts.at(-1))?.events.push(event);
+  return parts;
+}
+
+/** Counts the requests with one result, or all of them. */
+export const countRequests = (events: readonly LogEvent[], result?: LogEvent['request']): number =>
+  events.filter(({ request }) => request !== undefined && request === (result ?? request)).length;
+
+/** Counts the errors and warnings by template, most frequent first. */
+export function countErrors(events: readonly LogEvent[]) {
+  const groups = Map.groupBy(
+    events.flatMap(({ error }) => error ?? []),
+    ({ template }) => template,
+  );
+  return [...groups.values()]
+    .flatMap((errors) => (errors[0] ? { ...errors[0], count: errors.length } : []))
+    .sort((a, b) => b.count - a.count);
+}

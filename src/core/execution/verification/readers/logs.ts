@@ -1,0 +1,257 @@
+// Measures the requests and errors in the logs of the watched workloads.
+import { formatResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { Indicator, Measurement, WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import { isSameObject } from '../../executors/kubernetes/client.ts';
+import { addMeasurements, isBad, selectBefore, sumTotals } from '../timeline.ts';
+import { minFailures } from '../window.ts';
+import { buildLogBaseline, LogBaseline, toErrorKey, type WatchedError } from './log-baseline.ts';
+import {
+  countErrors,
+  countRequests,
+  type LogEvent,
+  type LogReading,
+  logStepSeconds,
+  readLogEvents,
+  splitLog,
+} from './log-events.ts';
+import { getToleratedShare, maxUsualShare, measureRequests } from './requests.ts';
+import {
+  type Definition,
+  findIndicator,
+  getEarlierPeriods,
+  getUnreadPeriod,
+  type Period,
+  type Round,
+  recordPeriods,
+  toUnreadable,
+} from './round.ts';
+import { listDiagnosedErrors, listWatched } from './workloads.ts';
+
+type Log = Extract<LogReading, { is: 'read' }>;
+
+/** An indicator, and how a log continues its measurements. */
+interface LogIndicator {
+  definition: Definition;
+  measure(log: Log, earlier: readonly Measurement[]): Measurement[];
+}
+
+const minFailedShare = 0.05;
+/** Clients cause some 4xx responses. With fewer successes than this, the workload rejects what it should serve. */
+const minServedShare = 0.1;
+/** An error that first appears after the fix may be usual for a workload that was down, unless it fills the log. */
+const dominantShare = 0.5;
+/** An error has stopped if it is both this small a share of the log, and this small a part of its earlier rate. */
+const residual = { share: 0.02, rate: 0.25 };
+const minSilenceSeconds = 20;
+
+/** Measures the logs of the workloads with some relations. */
+export async function readLogs(round: Round, ...relations: WatchedWorkload['relation'][]): Promise<Indicator[]> {
+  const workloads = listWatched(round, ...relations);
+  return (await Promise.all(workloads.map((workload) => readWorkload(round, workload)))).flat();
+}
+
+/** Whether an error that the diagnosis quotes is being measured. */
+export const watchesCitedError = ({ indicators }: Round): boolean =>
+  indicators.some(({ state }) => LogBaseline.safeParse(state).data?.errors.some(({ isCited }) => isCited));
+
+async function readWorkload(round: Round, workload: WatchedWorkload): Promise<Indicator[]> {
+  const { object } = workload;
+  const stored = LogBaseline.safeParse(findIndicator(round, getRequestsId(object))?.state).data;
+  const { baseline, log: before } = stored ? { baseline: stored, log: undefined } : await readBaseline(round, object);
+  const timelines = defineIndicators(round, workload, baseline).map((indicator) => ({
+    ...indicator,
+    measurements: findIndicator(round, indicator.definition.id)?.measurements ?? [],
+  }));
+  const add = (log: LogReading, period: Period) => {
+    for (const item of timelines) {
+      const added = log.is === 'read' ? item.measure(log, item.measurements) : [toUnread(object, log, period)];
+      item.measurements = addMeasurements(item.measurements, added);
+    }
+  };
+  if (before) add(before, getEarlierPeriods(round).baseline);
+
+  const [unread] = timelines
+    .flatMap((item) => getUnreadPeriod(round, item.measurements) ?? [])
+    .sort((a, b) => a.from - b.from);
+  // Without a baseline, a later log has nothing to be compared with.
+  const after = unread && baseline ? await readLogEvents(round, object, unread) : before;
+  if (unread && after) add(after, unread);
+  // A log that Mendgate was never allowed to read is not one of its sources.
+  const wasRead = timelines.some(({ measurements }) => sumTotals(measurements) > 0);
+  if (after?.is === 'not_allowed' && !wasRead) return [];
+  return timelines.map(({ definition, measurements }) => recordPeriods(round, definition, measurements));
+}
+
+const getRequestsId = (workload: Resource): string => `logged requests ${toTargetKey(workload)}`;
+
+const toUnread = (workload: Resource, log: Exclude<LogReading, Log>, period: Period): Measurement => ({
+  ...period,
+  ...toUnreadable(`the logs of ${formatResource(workload)}`, log.reason),
+  ...(log.is === 'no_pods' && { is: 'pending' }),
+});
+
+/** Reads the time before the fix. There is no baseline if a read has failed, so that the next round tries again. */
+async function readBaseline(round: Round, workload: Resource): Promise<{ baseline?: LogBaseline; log: LogReading }> {
+  const { baseline, opening, usual } = getEarlierPeriods(round);
+  const log = await readLogEvents(round, workload, baseline);
+  if (log.is === 'no_pods') return { baseline: buildLogBaseline([], undefined, []), log };
+  if (log.is !== 'read') return { log };
+  const readings = [log, ...(opening.from < baseline.from ? [await readLogEvents(round, workload, opening)] : [])];
+  const logs = readings.filter((item) => item.is === 'read');
+  const hasFailures = logs.some(({ events }) =>
+    events.some(({ error, request }) => error || request === 'failed' || request === 'abandoned'),
+  );
+  const earlier = hasFailures ? await readLogEvents(round, workload, usual) : undefined;
+  const quotes = [
+    ...round.proposal.plan.evidence.flatMap(({ ref, message }) => (ref?.type === 'log' ? message : [])),
+    ...(await listDiagnosedErrors(round)).flatMap(({ resource, example }) =>
+      isSameObject(resource, workload) ? example : [],
+    ),
+  ];
+  return { baseline: buildLogBaseline(logs, earlier?.is === 'read' ? earlier : undefined, quotes), log };
+}
+
+function defineIndicators(
+  round: Round,
+  { object, relation }: WatchedWorkload,
+  state: LogBaseline | undefined,
+): LogIndicator[] {
+  const baseline = state ?? buildLogBaseline([], undefined, []);
+  const [key, label] = [toTargetKey(object), formatResource(object)];
+  const common = { resource: object, relation, stepSeconds: logStepSeconds };
+  const requests: LogIndicator = {
+    definition: {
+      ...common,
+      id: getRequestsId(object),
+      name: `the logged requests to ${label}`,
+      kind: 'requests',
+      evidence: baseline.usualFailedShare > maxUsualShare ? 'indirect' : 'direct',
+      state,
+    },
+    measure: (log, earlier) => measureLoggedRequests(log, earlier, baseline, label),
+  };
+  if (relation === 'control') return [requests];
+  // An error of unknown age is noise if a probe or an alert on requests shows that they succeed.
+  const monitor = round.indicators.find(
+    ({ kind, evidence }) => kind === 'check' || (kind === 'alert' && evidence !== 'weak'),
+  );
+  const errors = baseline.errors.map(
+    (error): LogIndicator => ({
+      definition: {
+        ...common,
+        id: `error ${key} ${error.key}`,
+        name: `the error "${error.line}" of ${label}`,
+        kind: 'errors',
+        evidence: error.isNew ? 'direct' : 'weak',
+        pauseSeconds: Math.round(1 / error.perSecond),
+        outrankedBy: error.isNew || error.isCited ? undefined : monitor?.id,
+      },
+      measure: (log) => measureError(log, error, baseline, label),
+    }),
+  );
+  const others: LogIndicator = {
+    definition: {
+      ...common,
+      id: `errors ${key}`,
+      name: `new errors of ${label}`,
+      kind: 'errors',
+      evidence: 'weak',
+      outrankedBy: monitor?.id,
+    },
+    measure: (log, earlier) => [measureOtherErrors(log, earlier, baseline, label)],
+  };
+  return [requests, ...errors, others];
+}
+
+function measureLoggedRequests(
+  log: Log,
+  earlier: readonly Measurement[],
+  baseline: LogBaseline,
+  label: string,
+): Measurement[] {
+  const { from, to, events } = log;
+  const before = from < 0 ? undefined : selectBefore(earlier);
+  const wasBad = before?.some(isBad) === true;
+  const total = countRequests(events);
+  const [served, failed, abandoned] = [
+    countRequests(events, 'served'),
+    countRequests(events, 'failed'),
+    countRequests(events, 'abandoned'),
+  ];
+  // If far more clients than usual leave early, they have waited too long.
+  const areTimeouts =
+    abandoned >= (wasBad ? 1 : minFailures) &&
+    abandoned > getToleratedShare(baseline.usualAbandonedShare, minFailedShare) * total;
+  if (before && failed === 0) {
+    // Clients also leave for reasons of their own, so that counts against a fix only if most of them do.
+    if (areTimeouts && abandoned <= dominantShare * total)
+      return [
+        {
+          from,
+          to,
+          is: 'pending',
+          message: `clients gave up on ${abandoned} of the last ${total} requests to ${label}`,
+        },
+      ];
+    // 4xx responses may be usual for a workload that answered without errors before the fix.
+    if (!areTimeouts && served < minServedShare * total && (wasBad || sumTotals(before) === 0))
+      return [
+        { from, to, is: 'pending', message: `only ${served} of the last ${total} requests to ${label} succeeded` },
+      ];
+  }
+  const counts = splitLog(log).map((part) => ({
+    from: part.from,
+    to: part.to,
+    total: countRequests(part.events),
+    failed: countRequests(part.events, 'failed') + (areTimeouts ? countRequests(part.events, 'abandoned') : 0),
+  }));
+  const message = `${label} has logged too few requests to show whether they still fail`;
+  return measureRequests(earlier, counts, {
+    usualShare: baseline.usualFailedShare,
+    toleratedShare: getToleratedShare(baseline.usualFailedShare, minFailedShare),
+    silence: wasBad ? { is: 'unknown', message, minSeconds: minSilenceSeconds } : undefined,
+  });
+}
+
+function measureError(log: Log, error: WatchedError, { logsWork }: LogBaseline, label: string): Measurement[] {
+  const { from, to, events, readSeconds } = log;
+  const found = countErrors(events).find(({ template }) => toErrorKey(template) === error.key);
+  if (found === undefined && from >= 0) {
+    if (events.length === 0 && logsWork)
+      return [{ from, to, is: 'pending', message: `${label} has stopped logging its work, so it may hang` }];
+    if (Math.ceil(readSeconds) < Math.floor(to - from) && error.perSecond * readSeconds < 1)
+      return [
+        { from, to, is: 'unknown', message: `${label} logs too much to tell whether it still logs "${error.line}"` },
+      ];
+  }
+  const count = found?.count ?? 0;
+  const value = count / readSeconds;
+  // More traffic lowers the share of an error that goes on, but not its rate.
+  const goesOn = count > residual.share * events.length || value >= residual.rate * error.perSecond;
+  const isError = (event: LogEvent) => event.error?.template === found?.template;
+  return splitLog(log).map(({ events: entries, ...period }) =>
+    goesOn && entries.some(isError)
+      ? { ...period, is: 'bad', value, message: `${label} ${from < 0 ? 'logged' : 'still logs'} "${error.line}"` }
+      : { ...period, is: 'good', total: entries.length },
+  );
+}
+
+/** Finds an error that fills the log, and is neither usual nor measured by itself. */
+function measureOtherErrors(
+  { from, to, events }: Log,
+  earlier: readonly Measurement[],
+  baseline: LogBaseline,
+  label: string,
+): Measurement {
+  const known = [...baseline.usualErrors, ...baseline.errors.map(({ key }) => key)];
+  const error = countErrors(events).find(
+    ({ template, isWarning }) => !isWarning && !known.includes(toErrorKey(template)),
+  );
+  const good = { from, to, is: 'good', total: events.length } as const;
+  if (from < 0 || error === undefined || error.count < dominantShare * events.length) return good;
+  // A quiet log has only an entry or two in each read, so the error must fill two reads in a row.
+  const isRepeated = error.count >= minFailures || earlier.at(-1)?.value !== undefined;
+  const seen = { ...good, value: error.count / (to - from) };
+  return isRepeated ? { ...seen, is: 'bad', message: `${label} keeps logging "${error.line}"` } : seen;
+}

@@ -1,0 +1,70 @@
+// Turns counts of requests into measurements, whether they come from a log, a metrics source or CloudWatch.
+import type { Measurement } from '../../../../contracts/remediation/verification.ts';
+import { getMeanValue, selectBefore, selectSince, sumSeconds, sumTotals } from '../timeline.ts';
+import { minFailures } from '../window.ts';
+import type { Period, Sample } from './round.ts';
+
+/** The requests of one period. */
+export interface RequestCount extends Period {
+  total: number;
+  failed: number;
+}
+
+/** What is normal for a resource's requests. Shares are from 0 to 1. */
+interface Norm {
+  usualShare: number;
+  toleratedShare: number;
+  /** What a time without requests means once it is too long to be chance, if it means anything. */
+  silence?: (Sample & { minSeconds: number }) | undefined;
+}
+
+/** A higher share of failures long before an alert is no baseline. It is an outage that began early. */
+export const maxUsualShare = 0.25;
+/** A few failures are judged together with the requests of this time before them. */
+const contextSeconds = 60;
+/** Chance leaves out this many expected requests in a row about once in 3,000 times. */
+const missedRequests = 8;
+
+/** Returns the share of failures that is still good: twice the usual one, and at least `floor`. */
+export const getToleratedShare = (usualShare: number, floor: number): number =>
+  Math.max(floor, 2 * Math.min(maxUsualShare, usualShare));
+
+/** Returns for how many seconds chance can keep requests away, given their rate before the fix. */
+export function getMaxSilence(timeline: readonly Measurement[]): number {
+  const before = selectBefore(timeline).filter(({ total }) => total !== undefined);
+  const total = sumTotals(before);
+  return total < minFailures ? Infinity : (missedRequests * sumSeconds(before)) / total;
+}
+
+/** Continues a timeline with consecutive counts, and returns their measurements. */
+export function measureRequests(
+  earlier: readonly Measurement[],
+  counts: readonly RequestCount[],
+  norm: Norm,
+): Measurement[] {
+  const timeline = selectBefore(earlier, counts[0]?.from);
+  const known = timeline.length;
+  for (const count of counts)
+    timeline.push(count.total > 0 ? measureCount(timeline, count, norm) : measureSilence(timeline, count, norm));
+  return timeline.slice(known);
+}
+
+function measureCount(timeline: readonly Measurement[], { failed, ...count }: RequestCount, norm: Norm): Measurement {
+  const good = { ...count, is: 'good', value: failed / count.total } as const;
+  if (good.value <= norm.toleratedShare) return good;
+  const expected = Math.min(maxUsualShare, norm.usualShare) * count.total;
+  const isBeyondChance = failed >= expected + 3 * Math.sqrt(expected) + minFailures;
+  const since = Math.max(count.to - contextSeconds, count.from < 0 ? -Infinity : 0);
+  const recentShare = getMeanValue([...selectSince(timeline, since), good]) ?? 0;
+  return isBeyondChance || recentShare > norm.toleratedShare ? { ...good, is: 'bad' } : good;
+}
+
+/** A request that hangs is not counted, and neither is one that a stale source has missed. */
+function measureSilence(timeline: readonly Measurement[], { from, to }: Period, { silence }: Norm): Measurement {
+  const idle = { from, to, is: 'good', total: 0 } as const;
+  if (silence === undefined || from < 0) return idle;
+  const { minSeconds, ...sample } = silence;
+  const after = selectSince(timeline, 0);
+  const seconds = sumSeconds([...after.slice(after.findLastIndex(({ total }) => total) + 1), idle]);
+  return seconds > Math.max(minSeconds, getMaxSilence(timeline)) ? { from, to, ...sample } : idle;
+}

@@ -1,0 +1,179 @@
+// Selects from the graph the workloads whose logs and metrics are measured.
+import { isAwsResource, type Resource } from '../../../../contracts/common/resource.ts';
+import type { ObservationOf } from '../../../../contracts/diagnosis/observation.ts';
+import type { Pod, Service } from '../../../../contracts/kubernetes/core.ts';
+import type { WatchedWorkload } from '../../../../contracts/remediation/verification.ts';
+import { getRouteBackends } from '../../../evidence/cluster/network/routes.ts';
+import { getServiceSelector, selectsWorkload } from '../../../evidence/cluster/network/services.ts';
+import { findCondition, isReady } from '../../../evidence/cluster/pods/pod-state.ts';
+import { listPvcReferences } from '../../../evidence/cluster/storage/pvcs.ts';
+import { findView, isWorkloadPodName, type WorkloadView } from '../../../evidence/cluster/workloads/workload-view.ts';
+import { toTarget } from '../../../evidence/finding.ts';
+import { toTargetKey } from '../../../evidence/format.ts';
+import { findDependencyPath } from '../../../evidence/graph/dependency-path.ts';
+import { isTelemetryError } from '../../../evidence/logs/pattern.ts';
+import {
+  getServingObject,
+  listServingWorkloads,
+  listUpstreamCallers,
+} from '../../../evidence/metrics/serving-workloads.ts';
+import { parseServices } from '../../../evidence/state/parse.ts';
+import type { ClusterState } from '../../../evidence/types.ts';
+import { isSameObject } from '../../executors/kubernetes/client.ts';
+import { isStopped, listAffected, listPlanObjects } from './kubernetes/subjects.ts';
+import { isSince } from './kubernetes/workload.ts';
+import { inspect, type Round } from './round.ts';
+
+/** These limit the reads of each check, and the size of the stored record. */
+const limits = { namespaces: 3, resources: 50, affected: 8, neighbor: 2, control: 2 };
+
+/** Lists the watched workloads with some relations. */
+export const listWatched = ({ workloads }: Round, ...relations: WatchedWorkload['relation'][]): WatchedWorkload[] =>
+  workloads.filter(({ relation }) => relations.includes(relation));
+
+/**
+ * Adds to the watched workloads. Those of the plan and the alerts are affected, and so are their callers. Those in which
+ * the diagnosis saw a new error are neighbors. Controls are in the same namespace, and on no path of the others.
+ */
+export async function selectWorkloads(round: Round): Promise<WatchedWorkload[]> {
+  const { plan } = round.proposal;
+  const named = listNamedResources(round);
+  if (named.length === 0) return [];
+  const reported = await expand(round, named, listInvolved);
+  const others = await expand(round, selectResources(round, listAffected(plan)), resolveWorkloads);
+  const callers = await expand(round, named, (cluster, resource) =>
+    listInvolved(cluster, resource).flatMap((view) => listUpstreamCallers(cluster, view)),
+  );
+  const affected = dedupe([...reported, ...others, ...callers].map(toTarget));
+  const candidates = {
+    affected,
+    neighbor: round.isBeforeFix ? (await listDiagnosedErrors(round)).map(({ resource }) => resource) : [],
+    control: round.isBeforeFix
+      ? await expand(round, named.slice(0, 1), (cluster, item) => listUnrelated(cluster, item, affected))
+      : [],
+  };
+  // A workload that turns out to be affected is no control.
+  const isAffected = (object: Resource) => affected.some((item) => isSameObject(item, object));
+  const watched = round.workloads.filter(({ object, relation }) => relation !== 'control' || !isAffected(object));
+  for (const relation of ['affected', 'neighbor', 'control'] as const)
+    for (const object of candidates[relation]) {
+      const hasRoom = watched.filter((item) => item.relation === relation).length < limits[relation];
+      const isNew = !watched.some((item) => isSameObject(item.object, object));
+      if (hasRoom && isNew && !isStopped(plan, object)) watched.push({ object, relation });
+    }
+  return watched;
+}
+
+function listUnrelated(cluster: ClusterState, { namespace }: Resource, affected: readonly Resource[]): Resource[] {
+  const objects = affected
+    .flatMap((item) => findView(cluster, item) ?? [])
+    .map((view) => getServingObject(cluster, view));
+  const related = [...affected, ...[...findDependencyPath(cluster, objects).values()].map(({ target }) => target)];
+  return listServingWorkloads(cluster, namespace)
+    .flatMap(({ view }) => (view && hasReadyPods(view) ? toTarget(view) : []))
+    .filter((workload) => !related.some((item) => isSameObject(item, workload)));
+}
+
+/** Lists the new errors that the diagnosis saw in ready pods. They may be a second fault. */
+export async function listDiagnosedErrors(round: Round): Promise<ObservationOf<'log'>[]> {
+  const errors: ObservationOf<'log'>[] = [];
+  for (const item of round.incident.diagnosis?.observations ?? []) {
+    if (item.type !== 'log') continue;
+    const { resource, age, severity, isOngoing, example, lastAt } = item;
+    if (age !== 'new' || severity !== 'error' || !isOngoing || !resource.namespace || isTelemetryError(example))
+      continue;
+    // A diagnosis takes every error of an unready pod for a new one, also those that the application always logs.
+    const wasReady = ({ status }: Pod) =>
+      !lastAt || !isSince(findCondition(status?.conditions, 'Ready')?.lastTransitionTime, lastAt);
+    if (await inspect(round, resource, (_, view) => listReadyPods(view).some(wasReady))) errors.push(item);
+  }
+  return errors;
+}
+
+/** Lists the namespaced objects of a plan that keep running. */
+export function listPlannedResources(round: Round): Resource[] {
+  const { plan } = round.proposal;
+  return selectResources(
+    round,
+    listPlanObjects(plan).filter((object) => !isStopped(plan, object)),
+  );
+}
+
+/** Lists those objects, and the ones that the alerts name. */
+export const listNamedResources = (round: Round): Resource[] =>
+  dedupe([
+    ...listPlannedResources(round),
+    ...selectResources(
+      round,
+      round.alerts.flatMap(({ alert }) => alert.resource ?? []),
+    ),
+  ]);
+
+/** Selects the namespaced objects that are within the limits. */
+function selectResources({ proposal }: Round, resources: readonly Resource[]): Resource[] {
+  if (proposal.cluster === undefined) return [];
+  const namespaced = resources.filter((item) => item.namespace !== undefined && !isAwsResource(item));
+  const groups = [...Map.groupBy(namespaced, ({ namespace }) => namespace).values()];
+  return dedupe(groups.slice(0, limits.namespaces).flat()).slice(0, limits.resources);
+}
+
+/** Removes repeated resources. */
+export const dedupe = <T extends Resource>(items: readonly T[]): T[] => [
+  ...new Map(items.map((item) => [toTargetKey(item), item])).values(),
+];
+
+/** Maps resources to lists, with the state of the namespace of each. */
+export async function expand<T>(
+  { cluster }: Round,
+  resources: readonly Resource[],
+  list: (state: ClusterState, resource: Resource) => T[],
+): Promise<T[]> {
+  const groups = [...Map.groupBy(resources, ({ namespace }) => namespace)].map(([namespace, items]) =>
+    cluster.evaluate({ namespace, logsOf: [] }, (state) => items.flatMap((item) => list(state, item))),
+  );
+  return (await Promise.all(groups)).flat();
+}
+
+/** Lists the ready pods of all of a workload's revisions. */
+export const listReadyPods = (view: WorkloadView | undefined): Pod[] =>
+  view ? [...view.pods, ...view.olderPods].filter(isReady) : [];
+
+/** Whether a workload has the pods that it should, and all of them are ready. */
+export const hasReadyPods = ({ pods, unready, object }: WorkloadView): boolean =>
+  pods.length > 0 && unready.length === 0 && (object.status?.replicas ?? pods.length) >= (object.spec.replicas ?? 1);
+
+/** Lists the workloads that a resource stands for. For a volume, those are the ones that mount it. */
+export function listInvolved(cluster: ClusterState, resource: Resource): WorkloadView[] {
+  if (resource.kind !== 'PersistentVolumeClaim') return resolveWorkloads(cluster, resource);
+  return listServingWorkloads(cluster, resource.namespace)
+    .flatMap(({ view }) => view ?? [])
+    .filter(({ pods }) => pods.flatMap(listPvcReferences).some(({ claim }) => claim === resource.name));
+}
+
+/** The kinds of an alert's resource that name an application without saying what object it is. */
+const looseKinds: readonly string[] = ['Workload', 'Application', 'Service'];
+
+/** Lists the Services with a selector that a resource is, or routes to. */
+export function resolveServices(cluster: ClusterState, { kind, namespace, name }: Resource): Service[] {
+  const route = kind === 'Ingress' || kind === 'HTTPRoute' ? cluster.get({ kind, namespace, name }) : undefined;
+  const backends = route?.is === 'found' ? getRouteBackends(route.object).map(({ service }) => service) : [];
+  const names = looseKinds.includes(kind) ? [name] : backends;
+  const listed = cluster.list('Service', namespace);
+  return (listed.is === 'found' ? parseServices(listed.objects).valid : []).filter(
+    (service) => names.includes(service.metadata.name) && getServiceSelector(service).length > 0,
+  );
+}
+
+/** Lists the long-running workloads that a resource is, belongs to or routes to. */
+export function resolveWorkloads(cluster: ClusterState, resource: Resource): WorkloadView[] {
+  const { kind, namespace, name } = resource;
+  const services = resolveServices(cluster, resource);
+  return listServingWorkloads(cluster, namespace)
+    .flatMap(({ view }) => view ?? [])
+    .filter((view) =>
+      kind === 'Pod'
+        ? isWorkloadPodName(view, name)
+        : (view.name === name && (view.kind === kind || looseKinds.includes(kind))) ||
+          services.some((service) => selectsWorkload(service, view)),
+    );
+}

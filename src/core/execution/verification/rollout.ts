@@ -1,0 +1,44 @@
+// A fix is judged only once it has taken effect. This follows its targets until then.
+import type { Rollout } from '../../../contracts/remediation/verification.ts';
+import { type Round, toElapsed } from './readers/round.ts';
+import type { TargetState } from './readers/target-state.ts';
+import { round as roundTime } from './timeline.ts';
+
+/** Pods that fail this long after the last progress are not merely waiting for each other. */
+const stallSeconds = 75;
+/** An autoscaler or a reloader reacts to a fix within this time, and its rollout is part of the fix. */
+const reactionSeconds = 120;
+
+/** Updates a rollout with the present state of all of the plan's targets. */
+export function advanceRollout(previous: Rollout, state: TargetState, round: Round): Rollout {
+  const { elapsedSeconds: now, observedSeconds, settings } = round;
+  const generation = state.generation ?? previous.generation;
+  const waited = { ...previous, generation, waitedSeconds: roundTime(previous.waitedSeconds + observedSeconds) };
+  if (state.is === 'unknown') return { ...waited, generation: previous.generation };
+  const deadlineSeconds = state.progressDeadlineSeconds;
+  if (state.is === 'failed')
+    return { ...waited, is: 'failed', effectAt: previous.effectAt ?? previous.progressAt ?? now };
+
+  const hasArrived = state.is === 'passed' || state.followsPods === true;
+  if (previous.is === 'complete') {
+    const isContinued = !hasArrived && generation !== previous.generation && previous.waitedSeconds < reactionSeconds;
+    return isContinued ? { is: 'running', progressAt: now, waitedSeconds: 0, generation } : waited;
+  }
+  if (state.is === 'passed' || hasArrived)
+    return { ...waited, is: 'complete', effectAt: now, progressAt: now, waitedSeconds: 0, deadlineSeconds };
+
+  const current = { ...waited, ...trackProgress(waited, state.progress, now), deadlineSeconds };
+  const { progressAt = now, waitedSeconds } = current;
+  const failedSeconds = state.failedAt ? Math.min(waitedSeconds, toElapsed(round, state.failedAt) - progressAt) : 0;
+  if (state.hasError) current.crashedSeconds = Math.max(previous.crashedSeconds ?? 0, failedSeconds);
+  const isOverdue = waitedSeconds >= Math.max(settings.deadlineSeconds, deadlineSeconds ?? 0);
+  if (failedSeconds >= stallSeconds || (state.hasError && isOverdue))
+    return { ...current, is: 'stalled', effectAt: progressAt };
+  return { ...current, is: 'running', effectAt: state.isServing ? (previous.effectAt ?? now) : undefined };
+}
+
+/** Only a new maximum counts, so that a flapping target cannot postpone the deadline forever. */
+function trackProgress(rollout: Rollout, progress: number | undefined, now: number): Partial<Rollout> {
+  const hasRisen = progress !== undefined && progress > (rollout.progress ?? -Infinity);
+  return hasRisen || rollout.progressAt === undefined ? { progress, progressAt: now, waitedSeconds: 0 } : {};
+}
