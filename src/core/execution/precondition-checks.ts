@@ -42,7 +42,7 @@ const probeChecker: PreconditionChecker = {
 };
 
 /** Revalidates a finding by running its analyzer again. */
-const analyzerChecker: PreconditionChecker = {
+export const analyzerChecker: PreconditionChecker = {
   handles: (precondition) => getOrigin(precondition) === 'llm' || getCause(precondition.analyzer) !== undefined,
   async check(precondition, context) {
     const scope = getPlanScope(context);

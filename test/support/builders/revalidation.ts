@@ -6,8 +6,8 @@ import type { QueryContext } from '../../../src/core/diagnosis/collect/run-queri
 import { createStateReader } from '../../../src/core/diagnosis/collect/state-reader.ts';
 import { revalidatePrecondition } from '../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../src/core/evidence/state/cluster-state.ts';
-import { analyzerChecker } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
-import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
+import { analyzerChecker } from '../../../src/core/execution/precondition-checks.ts';
+import type { CheckContext } from '../../../src/core/execution/verification/context.ts';
 import { collectionSettings } from '../../../tools/score/diagnosis/dataset.ts';
 
 /**

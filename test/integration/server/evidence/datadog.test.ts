@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { IncidentDetails } from '../../../../src/contracts/api/incidents.ts';
 import { addSeconds, toMillis } from '../../../../src/contracts/common/time.ts';
 import type { Proposal } from '../../../../src/contracts/remediation/remediation.ts';
-import { createCheckContext } from '../../../../src/core/execution/verification/registry.ts';
+import { createCheckContext } from '../../../../src/core/execution/verification/context.ts';
 import type { Ports } from '../../../../src/core/platform/ports/ports.ts';
 import { credential, type Organization, startFakeDatadog } from '../../../support/fakes/fake-datadog.ts';
 import { startTestServer } from '../../../support/server/http.ts';

@@ -8,7 +8,7 @@ import type { Fix } from '../../../../../src/core/diagnosis/causes/fix.ts';
 import { addCapacity } from '../../../../../src/core/diagnosis/causes/fixes/capacity.ts';
 import { stopWorkload } from '../../../../../src/core/diagnosis/causes/fixes/stop.ts';
 import { diffObjects } from '../../../../../src/core/evidence/changes/diff.ts';
-import { listSubjects } from '../../../../../src/core/execution/verification/kubernetes/subjects.ts';
+import { listSubjects } from '../../../../../src/core/execution/verification/readers/kubernetes/subjects.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import { findRemainingCause } from '../../../../../src/core/planning/reversal.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
-import { captureBaseline } from '../../../../../src/core/execution/verification/kubernetes/baseline.ts';
+import { captureBaseline } from '../../../../../src/core/execution/verification/readers/kubernetes/baseline.ts';
 import { buildBaseline, buildTarget, pod, record, shop } from './fixtures.ts';
 
 const capture = (state: ClusterStateRecord, target = buildTarget()) =>

@@ -3,9 +3,9 @@ import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts
 import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
 import { buildEvictStep } from '../../../../../src/core/actions/kubernetes-steps.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
-import { checkObject } from '../../../../../src/core/execution/verification/kubernetes/objects.ts';
-import { listSubjects } from '../../../../../src/core/execution/verification/kubernetes/subjects.ts';
-import { combineChecks } from '../../../../../src/core/execution/verification/kubernetes/verifier.ts';
+import { checkObject } from '../../../../../src/core/execution/verification/readers/kubernetes/objects.ts';
+import { listSubjects } from '../../../../../src/core/execution/verification/readers/kubernetes/subjects.ts';
+import { combineChecks } from '../../../../../src/core/execution/verification/readers/kubernetes/verifier.ts';
 import { at, pod, ranAt, record, shop } from './fixtures.ts';
 
 const build = (kind: string, fields: object, metadata: object = {}): KubeObject => ({
