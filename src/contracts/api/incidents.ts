@@ -22,6 +22,7 @@ import {
   Proposal,
   Remediation,
 } from '../remediation/remediation.ts';
+import { VerificationView } from '../remediation/verification.ts';
 import { DraftResult } from '../runbooks/drafting.ts';
 import { ProjectId } from '../tenancy/project.ts';
 import { Bytes, pageSchema } from './common.ts';
@@ -91,6 +92,8 @@ export const IncidentDetails = z.strictObject({
   approvalRequests: z.array(ApprovalRequestView),
   decisions: z.array(Decision),
   operations: z.array(OperationRecord),
+  /** By proposal ID, for the last 10 plans that have started. Names and messages can quote logs. */
+  verifications: z.record(z.string(), VerificationView).optional(),
   /** The attempts that have ended, oldest first. */
   episodes: z.array(Episode).optional(),
   reasoning: Reasoning.optional(),
@@ -109,7 +112,9 @@ export type IncidentDetails = z.infer<typeof IncidentDetails>;
 nameSchema({ IncidentDetails }, 'An incident with all related records.');
 
 /** The records that the overview is derived from. */
-export type IncidentRecords = Omit<IncidentDetails, 'overview' | 'controls' | 'alerts'> & { alerts: AlertRecord[] };
+export type IncidentRecords = Omit<IncidentDetails, 'overview' | 'controls' | 'alerts' | 'verifications'> & {
+  alerts: AlertRecord[];
+};
 
 /** Lists the approved requests whose plans have not started and can still be canceled. */
 export const listWaitingPlans = ({ approvalRequests, remediations }: IncidentDetails): ApprovalRequestView[] =>

@@ -135,6 +135,19 @@ export const Verification = z.strictObject({
 });
 export type Verification = z.infer<typeof Verification>;
 
+/** A verification as users see it. It has all that its verdict depends on, and nothing that only its readers need. */
+export const VerificationView = z.strictObject({
+  ...RecoveryEvidence.shape,
+  ...Assessment.shape,
+  ...Verification.pick({ startedAt: true, checkedAt: true, recheckUntil: true, checks: true }).shape,
+  indicators: z.array(Indicator.omit({ state: true })),
+});
+export type VerificationView = z.infer<typeof VerificationView>;
+nameSchema({ VerificationView }, 'What was measured before and after a fix, and the verdict on it.');
+
+/** An incident shows and exports this many verifications, which keeps it below Lambda's response limit of 6 MB. */
+export const maxVerificationViews = 10;
+
 /** Whether the measurements show that a fix was useless or harmful. */
 export const hasFixFailed = ({ verdict }: Assessment): boolean => verdict === 'worse' || verdict === 'no_effect';
 

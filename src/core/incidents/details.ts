@@ -20,6 +20,7 @@ import { buildOverview } from './overview/overview.ts';
 import { loadReading } from './readings.ts';
 import { listRelatedIncidents } from './related.ts';
 import { loadVerifications } from './remediation.ts';
+import { toVerificationViews } from './verification-views.ts';
 
 /** Keeps the response of a very large incident below Lambda's limit of 6 MB. */
 const maxAlerts = 1000;
@@ -50,6 +51,7 @@ export async function loadIncidentDetails(store: Store, incident: Incident, site
     alerts: records.alerts.map((alert) => ({ ...alert, count: counts.get(alert.fingerprint) ?? 1 })),
     overview: await summarize(store, facts, true),
     controls: listControls(facts),
+    verifications: toVerificationViews(facts.verifications),
   };
 }
 

@@ -1,0 +1,20 @@
+import { toMillis } from '../../contracts/common/time.ts';
+import { maxVerificationViews, type Verification, VerificationView } from '../../contracts/remediation/verification.ts';
+
+/** Parsing drops every other field, so a field that is added to the stored record stays private. */
+const PublicFields = VerificationView.strip();
+
+/** Returns the latest verifications by proposal ID, oldest first. They can quote logs, so only users may read them. */
+export function toVerificationViews(
+  verifications: ReadonlyMap<string, Verification>,
+): Record<string, VerificationView> {
+  const latest = [...verifications]
+    .sort(([, a], [, b]) => toMillis(a.startedAt) - toMillis(b.startedAt))
+    .slice(-maxVerificationViews);
+  return Object.fromEntries(latest.map(([proposal, verification]) => [proposal, toView(verification)]));
+}
+
+function toView(verification: Verification): VerificationView {
+  const indicators = verification.indicators.map(({ state: _, ...indicator }) => indicator);
+  return PublicFields.parse({ ...verification, indicators });
+}
