@@ -7,7 +7,7 @@ import { hasFaultReturned } from '../execution/verification/assess.ts';
 import { toRecovered } from '../execution/verification/conclude.ts';
 import { createCheckContext } from '../execution/verification/context.ts';
 import { hasLaterRelease } from '../execution/verification/later-release.ts';
-import { checkRecovery } from '../execution/verification/measure.ts';
+import { checkRecovery, measureAfterRecovery } from '../execution/verification/measure.ts';
 import {
   getCheckInterval,
   getTimeUntilCheck,
@@ -148,8 +148,8 @@ async function watchRecovery(
   const watchKey = keys.recoveryWatch(tenant, input.incident, proposal.value.id);
   const loadWatch = () => loadItem(store, schemas.verification, watchKey);
   const previous = (await loadWatch()) ?? (await requireItem(store, schemas.verification, key, 'verification'));
-  const measured = await checkRecovery(checks, incident.value, previous.value, settings);
-  const watched = { ...measured, nextCheckAt: addSeconds(measured.checkedAt, waitSeconds) };
+  if (Math.abs(secondsBetween(previous.value.checkedAt, checks.now)) < settings.checkIntervalSeconds) return next;
+  const watched = await measureAfterRecovery(checks, incident.value, previous.value, waitSeconds);
   // A cluster that cannot be read now may be readable at the next check.
   const hasReturned =
     hasFaultReturned(watched) && !(await hasLaterRelease(checks, watched, recoveredAt).catch(() => true));

@@ -3,7 +3,7 @@ import { formatResource } from '../../../contracts/common/resource.ts';
 import type { Assessment, RecoveryEvidence } from '../../../contracts/remediation/verification.ts';
 import { describeProblems, describeRecovery, describeWindow } from './messages.ts';
 import { isBad, selectBefore, selectLastRun, selectSince, sumSeconds, sumTotals } from './timeline.ts';
-import { listTrends, type Trend } from './trend.ts';
+import { hasOwnPeriod, listTrends, type Trend } from './trend.ts';
 import { defaultAlertResolveSeconds, getWindow, isStray } from './window.ts';
 
 /**
@@ -92,12 +92,15 @@ function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
   if (lost.length > 0) return waitUpTo(patience.unknown, 'unreadable', lost);
   if (rollout.is !== 'complete')
     return waitUpTo(Math.max(deadlineSeconds, rollout.deadlineSeconds ?? 0), 'rollout', notGood);
-  // The plan that waits for this one may be what ends the alert.
-  if (open.every(({ indicator }) => indicator.kind === 'alert'))
-    return waitUpTo(otherFix === 'blocked' ? 0 : window + alertResolveSeconds, 'alert', open);
+  if (open.every(({ indicator }) => indicator.kind === 'alert')) {
+    // The plan that waits for this one may be what ends the alert.
+    if (otherFix === 'blocked' || rollout.waitedSeconds >= window + alertResolveSeconds)
+      return inconclusive('alert', describeProblems(open));
+    return { verdict: 'pending', reason: 'alert', message: `Checks pass; ${describeProblems(open)}.` };
+  }
 
   const deadline = window + Math.max(deadlineSeconds, alertResolveSeconds, rollout.deadlineSeconds ?? 0);
-  const problems = notGood.filter(({ indicator }) => indicator.kind !== 'alert');
+  const problems = notGood.filter(({ indicator }) => !hasOwnPeriod(indicator));
   if (problems.length > 0) return waitUpTo(deadline, 'window', problems);
   const filling = open.filter(({ after, goodSeconds }) => after.at(-1)?.is === 'good' && goodSeconds < window);
   if (filling.length === 0 || rollout.waitedSeconds >= deadline) return waitUpTo(deadline, 'window', open);

@@ -34,14 +34,18 @@ const targetReaders: Record<string, TargetReader> = {
   'plan probes': readPlanProbes,
   runbook: readRunbookChecks,
 };
+/** These measure the watched workloads. */
+const workloadReaders: Record<string, Reader> = {
+  'request counts': (round) => readCounts(round, 'affected'),
+  logs: (round) => readLogs(round, 'affected', 'neighbor'),
+  metrics: readMetrics,
+};
 /** These measure the symptoms. Each sees what those before it have measured. */
 const symptomReaders: Record<string, Reader> = {
   probes: readConfiguredProbes,
   'alert queries': readAlertQueries,
   alerts: readAlerts,
-  'request counts': (round) => readCounts(round, 'affected'),
-  logs: (round) => readLogs(round, 'affected', 'neighbor'),
-  metrics: readMetrics,
+  ...workloadReaders,
   'external checks': readExternalChecks,
   usage: readUsage,
   'AWS metrics': readAwsSignals,
@@ -135,6 +139,27 @@ export async function checkRecovery(
     usage: targets.find(({ usage }) => usage)?.usage,
   };
   return { ...next, nextCheckAt: addSeconds(now, getCheckInterval(proposal.plan, next)) };
+}
+
+/**
+ * Goes on measuring after a recovery. Alerts report a relapse by themselves, so only the cluster and its sources are read.
+ *
+ * @param intervalSeconds - The time until the next call.
+ */
+export async function measureAfterRecovery(
+  context: CheckContext,
+  incident: Incident,
+  previous: Verification,
+  intervalSeconds: number,
+): Promise<Verification> {
+  const round: Round = { ...(await openRound(context, incident, previous)), mayRecover: false, isAfterRecovery: true };
+  const targets = await readTargets(round);
+  round.rollout = advanceRollout(previous.rollout, combineStates(targets.map(({ state }) => state)), round);
+  await runReaders(round, workloadReaders);
+  if (hasRecentFailure(round)) await runReaders(round, controlReaders);
+  const { indicators, rollout, elapsedSeconds, now } = round;
+  const times = { elapsedSeconds, checkedAt: now, nextCheckAt: addSeconds(now, intervalSeconds) };
+  return { ...previous, ...times, rollout, indicators: limitSize(indicators) };
 }
 
 /** An undo is not meant to end a symptom, and commands without checks do not say when they have taken effect. */

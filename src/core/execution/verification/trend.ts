@@ -56,6 +56,9 @@ export function listTrends(evidence: RecoveryEvidence): Trend[] {
   });
 }
 
+/** Whether an indicator has waited by itself, so that only its latest measurement must be good. */
+export const hasOwnPeriod = ({ kind }: Indicator): boolean => kind === 'alert' || kind === 'trend';
+
 type Timing = Record<'effectAt' | 'windowSeconds' | 'endedSeconds', number>;
 
 function getTrend(indicator: Indicator, timing: Timing): Trend {
@@ -64,8 +67,7 @@ function getTrend(indicator: Indicator, timing: Timing): Trend {
   const after = selectSince(measurements, timing.effectAt);
   const good = selectLastRun(after, 'good');
   const goodSeconds = sumSeconds(good);
-  const hasOwnPeriod = kind === 'alert' || kind === 'trend';
-  const isGood = hasOwnPeriod
+  const isGood = hasOwnPeriod(indicator)
     ? good.length > 0
     : goodSeconds >= timing.windowSeconds && hasEnoughRequests(indicator, good);
   const common = { indicator, before, after, goodSeconds, isGood };

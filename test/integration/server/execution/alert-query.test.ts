@@ -135,7 +135,7 @@ describe('the incident', () => {
 });
 
 describe('verification', () => {
-  const proof = /and the query of the alert "Slow" no longer violates its rule/;
+  const proof = /recovery shows in the query of the alert "Slow"/;
   const isObjectStatus = true;
   test.each<[string, Scenario, string, RegExp]>([
     ['the new pod is fast, before the alert resolves', { after: () => 0.1, resolves: false }, 'recovered', proof],
@@ -156,21 +156,21 @@ describe('verification', () => {
       "an object's status series ends",
       { after: () => undefined, rule: { isObjectStatus } },
       'recovered',
-      /required\)\.$/,
+      /recovery shows in the health/,
     ],
-    // The fix is kept, because it ended the crashes.
-    ['the new pod is as slow', { after: () => 3 }, 'not_recovered', /still returns 3 \(alerts at > 1\)/],
+    // The query outranks the readiness of the pods.
+    ['the new pod is as slow', { after: () => 3 }, 'no_effect', /returns 3 \(alerts at > 1\)/],
     [
       "each sample is low, but not a monitor's sum",
       { after: () => 0.9, rule: { aggregate: 'sum' } },
-      'unverified',
-      /still/,
+      'inconclusive',
+      /returns [\d.]+ \(alerts at/,
     ],
-    ['the series vanishes', { after: () => undefined }, 'unverified', /returns no data/],
+    ['the series vanishes', { after: () => undefined }, 'inconclusive', /returns no data/],
     [
       'the series vanishes beside a healthy one',
       { after: () => undefined, other: 0.1, rule: { labels: { namespace: 'shop' } } },
-      'unverified',
+      'inconclusive',
       /no data for .*pod=cart-7d9c6b5f4-x2x8k/,
     ],
     [
@@ -182,17 +182,17 @@ describe('verification', () => {
     [
       'the series of the other alternative vanishes',
       { after: () => 0.1, rule: { measures: ['latency', 'lost'].map((query) => ({ query, threshold })) } },
-      'unverified',
+      'inconclusive',
       /no data for/,
     ],
-    ['the series fades within its window', { after: (s) => (s < 110 ? 0.1 : undefined) }, 'unverified', /no data/],
-    ['the source fails after the fix', { after: () => 0.1, fails: 'after' }, 'unverified', /too many requests/],
-    ['the source never answers', { after: () => 0.1, fails: 'always' }, 'unverified', /too many requests/],
-    ['the result is partial', { after: () => 0.1, isTruncated: true }, 'unverified', /A store is down/],
+    ['the series fades within its window', { after: (s) => (s < 110 ? 0.1 : undefined) }, 'inconclusive', /no data/],
+    ['the source fails after the fix', { after: () => 0.1, fails: 'after' }, 'inconclusive', /too many requests/],
+    ['the source never answers', { after: () => 0.1, fails: 'always' }, 'inconclusive', /too many requests/],
+    ['the result is partial', { after: () => 0.1, isTruncated: true }, 'inconclusive', /A store is down/],
     [
       'only the alert states the query, and it still fires',
       { after: () => 0.1, rule: { origin: 'alert' }, resolves: false },
-      'unverified',
+      'inconclusive',
       /is still firing/,
     ],
   ])('if %s', async (_, scenario, verdict, message) => {

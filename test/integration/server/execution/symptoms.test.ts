@@ -70,10 +70,10 @@ async function applyFix(surroundings: Surroundings) {
   const counter: EvidenceClient = {
     name: 'metrics',
     type: 'prometheus',
-    async countRequests({ seconds }) {
+    async countRequests({ at, seconds }) {
       const shares = Array.from(
         { length: seconds },
-        (_, age) => failedShare?.(getNow() - (approvedAt ?? 0) - age) ?? 0,
+        (_, age) => failedShare?.(toMillis(at) / 1000 - (approvedAt ?? 0) - age) ?? 0,
       );
       return [{ workload: counted, requests: seconds, failedRequests: shares.reduce((sum, share) => sum + share, 0) }];
     },
@@ -148,28 +148,49 @@ describe('recovered', () => {
     ['a failing external check passes', { check: { before: false, after: true }, hasRequestAlert: true }],
   ])('in one window if %s', async (_, surroundings) => {
     const { result } = await applyFix(surroundings);
-    expect(result).toMatchObject({ verdict: 'recovered', message: 'All checks passed for 60 s (60 s required).' });
+    expect(result).toMatchObject({
+      verdict: 'recovered',
+      message: expect.stringMatching(/^All checks passed for 60 s\./),
+    });
   });
 });
 
 describe('not recovered', () => {
-  test.each<[string, Surroundings['logs'], RegExp]>([
+  test.each<[string, Surroundings]>([
+    ['only the log shows', { logs: { cart: { after: [json(500), nginx(200, '/healthz')] } } }],
+    ['is a new finding', { logs: { cart: { after: [refused, nginx(500)] } }, isDiagnosed: true }],
+  ])(
+    'and asks before it brings back the crashes, if ready pods fail every request, which %s',
+    async (_, surroundings) => {
+      const { server, result } = await applyFix(surroundings);
+      expect(result).toMatchObject({ verdict: 'no_effect', message: expect.stringContaining('shop/cart failed') });
+      const question = await server.until('the question', () => findPendingApproval(server));
+      expect([question.confirmation?.approved.label, server.appliedCount()]).toEqual(['Roll back', 1]);
+      await server.decide(question, { as: 'ada', body: { verdict: 'approved', planHash: question.planHash } });
+      await server.until('the rollback', async () => server.appliedCount() === 2 || undefined);
+      expect(await server.until('the next plan', () => findPendingApproval(server))).toMatchObject({
+        kind: 'plan_approval',
+      });
+    },
+  );
+
+  test.each<[string, Surroundings, RegExp]>([
+    ['counted requests fail that no metric showed', { failedShare: () => 0.8 }, /80 % of the counted requests/],
     [
-      'the pods are ready and fail every request',
-      { cart: { after: [json(500), nginx(200, '/healthz')] } },
-      /requests to Deployment shop\/cart failed/,
+      'an external check still fails',
+      { check: { before: false, after: false }, hasRequestAlert: true },
+      /the http\/80 check of Service shop\/cart fails/,
     ],
     [
-      'requests begin to fail at the caller',
-      { web: { before: [nginx(200)], after: [nginx(502)] } },
+      'requests fail although their alert has resolved',
+      { logs: { web: { before: [nginx(502)], after: [nginx(502)] } }, hasRequestAlert: true },
       /requests to Deployment shop\/web failed/,
     ],
-  ])('and rolled back if %s, and the next fix is offered', async (_, logs = {}, message) => {
-    const { server, result } = await applyFix({ logs });
-    expect(result).toMatchObject({ verdict: 'not_recovered', message: expect.stringMatching(message) });
-    const next = async () => (await findPendingApproval(server)) ?? findEndedIncident(server);
-    expect(await server.until('the next plan', next)).toMatchObject({ kind: 'plan_approval' });
-    expect(server.appliedCount()).toBe(2);
+  ])('but better if the crashes have ended, and %s', async (_, surroundings, message) => {
+    expect((await applyFix(surroundings)).result).toMatchObject({
+      verdict: 'better',
+      message: expect.stringMatching(message),
+    });
   });
 
   test.each<[string, Surroundings['logs']]>([
@@ -192,11 +213,6 @@ describe('not recovered', () => {
   });
 });
 
-test('rolls back if ready pods fail every request, and that is a new finding', async () => {
-  const { result } = await applyFix({ logs: { cart: { after: [refused, nginx(500)] } }, isDiagnosed: true });
-  expect(result).toMatchObject({ verdict: 'not_recovered', message: expect.stringContaining('shop/cart failed') });
-});
-
 const series = (name: string, now: number, values: number[], labels: object): MetricSeries => ({
   name,
   labels: { namespace: 'shop', ...labels },
@@ -214,7 +230,7 @@ describe('counted requests overrule a success rate that lags', () => {
       'fail as before',
       () => 0.6,
       false,
-      { verdict: 'not_recovered', message: expect.stringContaining('success rate 40') },
+      { verdict: 'better', message: expect.stringContaining('60 % of the counted') },
     ],
   ])('if they %s', async (_, failedShare, hasRequestAlert, verdict) => {
     expect((await applyFix({ metrics, failedShare, hasRequestAlert, resolves: hasRequestAlert })).result).toMatchObject(
@@ -229,7 +245,10 @@ test('a success rate that lags at the fixed workload does not restart the stabil
   ];
   const failedShare = (seconds: number) => (seconds > 5 ? 0 : 0.6);
   const { result } = await applyFix({ metrics, failedShare, counted: 'cart', hasRequestAlert: true });
-  expect(result).toMatchObject({ verdict: 'recovered', message: 'All checks passed for 60 s (60 s required).' });
+  expect(result).toMatchObject({
+    verdict: 'recovered',
+    message: expect.stringMatching(/^All checks passed for 60 s\./),
+  });
 });
 
 test('errors that a client logged before the fix do not keep their finding alive', async () => {
@@ -298,6 +317,11 @@ test('the watch reopens a recovered incident if its requests fail again without 
 describe('applied, not verified', () => {
   test.each<[string, Surroundings, RegExp]>([
     [
+      'requests begin to fail at the caller',
+      { logs: { web: { before: [nginx(200)], after: [nginx(502)] } } },
+      /shop\/web failed, although the health of Deployment shop\/cart got better/,
+    ],
+    [
       'the caller gets no traffic',
       { logs: { web: { before: [nginx(502)], after: [nginx(200, '/healthz')] } } },
       /web has logged too few requests/,
@@ -315,17 +339,12 @@ describe('applied, not verified', () => {
     [
       'only the last moment of a busy log can be read',
       { logs: { web: { before: [refused], after: 'flood' } } },
-      /web must go 10 s without logging/,
+      /web logs too much to tell/,
     ],
     [
       'the last sample of the success rate is late',
       { metrics: (seconds, now) => [seconds > 0 ? successRate(now - seconds, 100) : successRate(now, 40)] },
-      /success rate of Deployment shop\/web has no recent sample/,
-    ],
-    [
-      'counted requests fail that no metric showed before the fix',
-      { failedShare: () => 0.8 },
-      /80 % of the requests to Deployment shop\/web fail/,
+      /no measurement of the success rate of Deployment shop\/web/,
     ],
     [
       'a fifth of the counted requests begin to fail, and the success rate lags',
@@ -333,7 +352,7 @@ describe('applied, not verified', () => {
         metrics: (_, now) => [series('request_success_percent', now, Array(25).fill(100), { service: 'web' })],
         failedShare: (seconds) => (seconds > 5 ? 0.2 : 0),
       },
-      /20 % of the requests to Deployment shop\/web fail/,
+      /20 % of the counted requests to Deployment shop\/web fail/,
     ],
     [
       'fewer requests fail',
@@ -352,22 +371,12 @@ describe('applied, not verified', () => {
       /web still logs .*out of balance/,
     ],
     [
-      'an external check still fails',
-      { check: { before: false, after: false }, hasRequestAlert: true },
-      /the http\/80 check of Service shop\/cart still fails/,
-    ],
-    [
       'a failing external check disappears',
       { check: { before: false }, hasRequestAlert: true },
-      /check of Service shop\/cart is no longer reported/,
+      /checks of Service shop\/cart are no longer reported/,
     ],
     ['the ready pods log only errors', { logs: { cart: { after: [ledger] } } }, /cart keeps logging/],
-    [
-      'requests fail although their alert has resolved',
-      { logs: { web: { before: [nginx(502)], after: [nginx(502)] } }, hasRequestAlert: true },
-      /requests to Deployment shop\/web failed/,
-    ],
-    ['the success rate stays low', { metrics: (_, now) => [successRate(now, 70)] }, /web still has success rate 70/],
+    ['the success rate stays low', { metrics: (_, now) => [successRate(now, 70)] }, /web has success rate 70/],
     [
       'the success rate disappears',
       { metrics: (seconds, now) => (seconds > 0 ? [] : [successRate(now, 40)]) },
@@ -380,7 +389,7 @@ describe('applied, not verified', () => {
     ],
   ])('if %s, and the change stays', async (_, surroundings, message) => {
     const { server, result } = await applyFix(surroundings);
-    expect(result).toMatchObject({ verdict: 'unverified', message: expect.stringMatching(message) });
+    expect(result).toMatchObject({ verdict: 'inconclusive', message: expect.stringMatching(message) });
     // The alerts have resolved, which alone would close the incident.
     expect(await server.incident()).toMatchObject({ status: 'escalated', reason: expect.stringMatching(message) });
     expect(server.appliedCount()).toBe(1);

@@ -33,7 +33,7 @@ test('follows a fix from its approval to the recovery', async () => {
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
   const verifying = await server.until('stable checks', async () => {
     const overview = await server.readOverview(id);
-    return overview.next.text.includes('Checks pass; waiting for') ? overview : undefined;
+    return overview.next.text.includes('Checks pass; the alert') ? overview : undefined;
   });
   expect(verifying).toMatchObject({ state: 'verifying', done: [expect.stringMatching(/^Applied .*approved by ada/)] });
   await server.resolve(cart);

@@ -230,6 +230,6 @@ test('the revert of a stuck rollout stays if the pods that served all along begi
     workload === 'search' ? `10.0.0.7 - - "GET /find HTTP/1.1" ${isFixed ? 504 : 200} 15` : undefined;
   const server = await start(['search'], scenarios['demo-healthy'], { log });
   await server.fire(search);
-  expect((await server.fix('search')).remediations[0]).toMatchObject({ outcome: 'kept' });
+  expect((await server.fix('search')).remediations[0]).toMatchObject({ outcome: 'unverified' });
   expect(server.appliedCount()).toBe(1);
 });

@@ -124,22 +124,14 @@ test.each([
   expect(calls).toBe(writes);
 });
 
-test.each([
-  ['approved', /not confirmed in time.*Still in effect/, 1],
-  ['rejected', /"Roll back" was chosen by ada\. It was rolled back/, 2],
-])('leaves a verification timeout to a human: %s', { tags: ['slow'] }, async (answer, reason, writes) => {
+test('leaves a rollout that does not end to a human', { tags: ['slow'] }, async () => {
   const server = await approvePlan(async (steps) => steps);
   await server.drain();
   const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' } as const;
   await server.demo.cluster('executor').patch(cart, [{ op: 'replace', path: '/spec/replicas', value: 1 }], kubectl);
-  const request = await nextRequest(server);
-  expect(request.confirmation?.rejected.label).toBe('Roll back');
-  expect(listWrites(server)).toHaveLength(1);
-  await decide(server, request, answer);
   const { body } = await server.send('GET', `/api/v1/incidents/${(await finish(server)).id}`, { as: 'ada' });
-  const { done, next } = IncidentDetails.parse(body).overview;
-  expect([...done, next.text].join(' ')).toMatch(reason);
-  expect(listWrites(server)).toHaveLength(writes);
+  expect(IncidentDetails.parse(body).overview.next.text).toMatch(/not verified: .*scaled down.*Still in effect/);
+  expect(listWrites(server)).toHaveLength(1);
 });
 
 test.each([
@@ -160,7 +152,7 @@ test.each([
     await decide(server, request);
     await server.until('a stable workload', async () => {
       const { bytes } = await server.send('GET', `/api/v1/incidents/${request.incident}`, { as: 'ada' });
-      return bytes.includes('Checks pass; waiting for Prometheus Alertmanager to resolve the alert') || undefined;
+      return /Checks pass; the alert .* is still firing in Prometheus Alertmanager/.test(`${bytes}`) || undefined;
     });
     if (resolves) await server.deliver(resolvePayload(alert, server.now()));
     expect(await finish(server)).toMatchObject({ status });

@@ -1,5 +1,6 @@
 // Measures the alerts of an incident that report when they resolve.
 import { type Alert, sendsResolveEvent } from '../../../../contracts/alerts/alert.ts';
+import { getSourceTitle } from '../../../../contracts/alerts/sources.ts';
 import { isKubernetesResource } from '../../../../contracts/common/resource.ts';
 import { truncateText } from '../../../../contracts/common/text.ts';
 import { formatDuration, secondsBetween } from '../../../../contracts/common/time.ts';
@@ -57,10 +58,11 @@ function readAlert(round: Round, record: AlertRecord): Indicator | undefined {
 /** A flapping alert also resolves without a fix, so it must stay resolved for longer than it has taken to fire again. */
 function measureAlert(
   { incident, now }: Round,
-  { noData, resolvedAt = noData?.since }: AlertRecord,
+  { alert, noData, resolvedAt = noData?.since }: AlertRecord,
   name: string,
 ): Sample {
-  if (resolvedAt === undefined) return { is: 'bad', message: `${name} is still firing` };
+  if (resolvedAt === undefined)
+    return { is: 'bad', message: `${name} is still firing in ${getSourceTitle(alert.source)}` };
   const { flapping, refiredAt = [] } = incident;
   const cycleSeconds = Math.max(0, ...refiredAt.map((at, index) => secondsBetween(refiredAt[index - 1] ?? at, at)));
   if (!flapping || secondsBetween(resolvedAt, now) >= cycleSeconds) return { is: 'good' };

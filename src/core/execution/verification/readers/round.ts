@@ -20,6 +20,7 @@ export interface Round extends CheckContext, Pick<Verification, Recorded> {
   /** The name of the reader that is running. */
   reader: string;
   isBeforeFix: boolean;
+  isAfterRecovery?: true;
   /** Whether a window has passed since the fix took effect. Reads that only a recovery needs can wait until then. */
   mayRecover: boolean;
   windowSeconds: number;

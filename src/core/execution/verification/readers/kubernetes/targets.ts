@@ -120,7 +120,7 @@ export async function readKubernetesTargets(round: Round): Promise<TargetReading
   const { plan } = round.proposal;
   if (!changesCluster(plan)) return undefined;
   const { subjects, neighbors, usage: before, needsAllLogs } = PlanBaseline.parse(round.baseline);
-  const scope = { ...getPlanScope(round), withAllLogs: needsAllLogs && round.mayRecover };
+  const scope = { ...getPlanScope(round), withAllLogs: needsAllLogs && (round.isAfterRecovery ?? round.mayRecover) };
   const readings: SubjectReading[] = [];
   // An alert can name an object in another namespace than the plan.
   const groups = Map.groupBy(subjects, ({ object }) => scope.namespace && (object.namespace ?? scope.namespace));
