@@ -195,7 +195,7 @@ async function openRound(context: CheckContext, incident: Incident, previous: Ve
     startedAt,
     elapsedSeconds,
     // Nothing was observed while a check was late, whether the server was down or its clock stepped forward.
-    observedSeconds: Math.min(passedSeconds, plannedSeconds + toleratedDelaySeconds),
+    observedSeconds: passedSeconds > plannedSeconds + toleratedDelaySeconds ? plannedSeconds : passedSeconds,
     windowSeconds,
     isBeforeFix: false,
     mayRecover: rollout.is === 'complete' && roundTime(elapsedSeconds - (rollout.effectAt ?? 0)) >= windowSeconds,
