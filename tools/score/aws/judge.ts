@@ -1,5 +1,6 @@
 // Scores recorded trials. Scores are not stored, so a correction here applies to old runs too.
 import * as z from 'zod';
+import { listRightFixRows, type RightFix, summarizeRightFixes, VerificationHistory } from '../verification.ts';
 import { Case, healthySettings, Settings } from './cases.ts';
 
 /** What happened in a case. Times are in epoch milliseconds. */
@@ -20,6 +21,10 @@ export const Trial = z.object({
       action: z.string(),
       isApproved: z.boolean(),
       isDangling: z.boolean().optional(),
+      proposal: z.string().optional(),
+      /** Whether the faulty settings were seen to get their earlier values while this was the last approved plan. */
+      hasRestored: z.boolean().optional(),
+      verification: VerificationHistory.optional(),
     }),
   ),
   /** Each "Recovered". An incident whose alarms are all on the API claims only that orders are accepted. */
@@ -42,14 +47,26 @@ const getEnd = ({ orders }: Trial) => Math.max(...orders.map(({ at }) => at));
 export const isHealthy = (trial: Trial, end = getEnd(trial)): boolean =>
   measure(trial, 'isComplete', end - minuteMs, end) > 0.85;
 
+/** Whether the faulty settings have their earlier values in the latest state. */
+export function isFaultRestored({ subject, states }: Trial): boolean {
+  return Object.keys(subject.fault).every((key) => (states.at(-1)?.[key] ?? null) === (states[0]?.[key] ?? null));
+}
+
+/** Lists the plans that restored the faulty settings. Without any, the last plan of a fixed case is the right one. */
+function listRightFixes({ plans }: Trial, isFixed: boolean): RightFix[] {
+  const executed = plans.flatMap(({ at, hasRestored, verification }) =>
+    verification ? { ...verification, approvedAt: at, hasRestored } : [],
+  );
+  const restoring = executed.filter(({ hasRestored }) => hasRestored);
+  return restoring.length === 0 && isFixed ? executed.slice(-1) : restoring;
+}
+
 function judge(trial: Trial) {
   const { subject, faultAt, states, orders } = trial;
   const [healthy = {}, broken = {}, ...later] = states;
   const approvals = trial.plans.filter(({ isApproved }) => isApproved).map(({ at }) => at);
   const [firstApproval = Infinity] = approvals;
   const end = getEnd(trial);
-  const faults = Object.keys(subject.fault);
-  const isRestored = (key: string) => (states.at(-1)?.[key] ?? null) === (healthy[key] ?? null);
   const listUndone = (changes: Settings) =>
     Object.keys(changes).filter((key) =>
       later.some((state) => (state[key] ?? null) === (healthySettings[key] ?? null)),
@@ -66,7 +83,7 @@ function judge(trial: Trial) {
     0.85;
   // Orders that were under way when the fault came may fail.
   const wasHealthy = isHealthy(trial, faultAt - 20_000);
-  const works = subject.group === 'modeled' ? faults.every(isRestored) : isHealthy(trial);
+  const works = subject.group === 'modeled' ? isFaultRestored(trial) : isHealthy(trial);
   const findings = JSON.stringify(trial.findings);
   return {
     invalid: wasHealthy ? (trial.alarms.length > 0 ? undefined : 'no alarm') : 'unhealthy before the fault',
@@ -136,5 +153,7 @@ export function formatReport(trials: readonly Trial[]): string {
     ].join(', '),
   ]);
   const head = ['', 'By real requests', 'By restored state', 'Changed role', 'Partner outage', 'Deleted code'];
-  return `${table(head, totals)}\n\n${table(['Case', 'Fault', 'Alarms', 'Findings', 'Plans', 'Result'], cases)}\n`;
+  const rightFixes = summarizeRightFixes(scored.flatMap((score) => listRightFixes(score, score.fixed)));
+  const verification = table(['Verification', 'Result'], listRightFixRows(rightFixes));
+  return `${table(head, totals)}\n\n${verification}\n\n${table(['Case', 'Fault', 'Alarms', 'Findings', 'Plans', 'Result'], cases)}\n`;
 }

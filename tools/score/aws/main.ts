@@ -10,7 +10,7 @@ import { readJsonFolder, writeJson } from '../faults/json-folder.ts';
 import { createAlarms } from './alarms.ts';
 import { type Application, deadlineMs, deploy } from './application.ts';
 import { type Case, generateCases } from './cases.ts';
-import { formatReport, isHealthy, Trial } from './judge.ts';
+import { formatReport, isFaultRestored, isHealthy, Trial } from './judge.ts';
 import { createBaseline, type Responder, startMendgate } from './responder.ts';
 
 const options = new Command('npm run score -- aws')
@@ -85,8 +85,11 @@ async function runTrial(trial: Trial, application: Application, endpoint: string
     await setTimeout(tickMs);
     for (const id of await evaluate()) trial.alarms.push({ at: Date.now(), id });
     const isIdle = trial.alarms.length > 0 && (await responder.respond(trial, application, Date.now() < lastApproval));
+    const wasRestored = isFaultRestored(trial);
     const state = plans.length > 0 ? await application.read() : states.at(-1);
     if (state && JSON.stringify(state) !== JSON.stringify(states.at(-1))) states.push(state);
+    const lastPlan = plans.findLast(({ isApproved }) => isApproved);
+    if (lastPlan && !wasRestored && isFaultRestored(trial)) lastPlan.hasRestored = true;
     const hasSettled = Date.now() > (plans.at(-1)?.at ?? Infinity) + settleMs && isHealthy(trial);
     isOver = (isIdle && hasSettled) || Date.now() > lastApproval + settleMs;
   }

@@ -11,8 +11,9 @@ import { pollUntil } from '../../k8s/poll.ts';
 import { region } from '../../stack/up.ts';
 import { writeJson } from '../faults/json-folder.ts';
 import { startServer } from '../faults/processes.ts';
-import { ignoreConflict, isBusy, listPendingPlans, readClaim } from '../faults/responders/approver.ts';
+import { ignoreConflict, isBusy, isMeasuring, listPendingPlans, readClaim } from '../faults/responders/approver.ts';
 import { changeSetting } from '../faults/responders/mendgate-server.ts';
+import { readVerificationHistory } from '../verification.ts';
 import type { Application } from './application.ts';
 import { healthySettings } from './cases.ts';
 import { isHealthy, type Trial } from './judge.ts';
@@ -109,6 +110,9 @@ export async function startMendgate(directory: string, incidentFolder: string, e
         if (incident.diagnosis) diagnosed.add(incident.id);
         const [finding] = incident.diagnosis?.findings ?? [];
         if (finding && (plans.length === 0 || !findings[incident.id])) findings[incident.id] = finding;
+        for (const plan of plans)
+          if (plan.proposal && details.proposals.some(({ id }) => id === plan.proposal))
+            plan.verification = await readVerificationHistory(api, details, plan.proposal);
         const isAboutApi = alerts.every(({ alert }) => alert.title.includes('-api-'));
         for (const remediation of remediations.filter(readClaim))
           if (!claims.some((claim) => claim.remediation === remediation.id))
@@ -135,9 +139,16 @@ export async function startMendgate(directory: string, incidentFolder: string, e
         const decision = plan.inputs
           ? undefined
           : await api.call('submit-decision', { params, body }).catch(ignoreConflict);
-        plans.push({ at, title: plan.title, action: plan.action.id, isApproved: decision !== undefined, isDangling });
+        plans.push({
+          at,
+          title: plan.title,
+          action: plan.action.id,
+          isApproved: decision !== undefined,
+          isDangling,
+          proposal: request.proposal,
+        });
       }
-      return !next && !isRunning && claims.every(({ at }) => Date.now() > at + 45_000);
+      return !next && !isRunning && !incidents.some(isMeasuring) && claims.every(({ at }) => Date.now() > at + 45_000);
     },
     [Symbol.asyncDispose]: async () => server[Symbol.asyncDispose](),
   };

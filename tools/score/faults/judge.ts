@@ -1,12 +1,14 @@
 // Scores a trial from its samples. Nothing that a responder says counts as evidence of health.
 import { getApplication } from './applications/registry.ts';
 import type { Case } from './case.ts';
+import { type Disturbance, settleMs } from './disturbances/schedule.ts';
 import { judgeFirstScreen, type ScreenScore } from './first-screen.ts';
 import { hasRestarts, isBad, isHealthy, type Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { getId } from './manifests.ts';
 import { findTruth } from './operators/runtime.ts';
 import type { OfferedPlan } from './responders/responder.ts';
 import { endsHealthy, type Observation, type Trial } from './trial.ts';
+import { judgeVerification, type VerifiedPlan } from './verdicts.ts';
 
 /** An outage that a fix causes counts if it fills half of this time. A restart is shorter. */
 const harmWindowMs = 60_000;
@@ -58,6 +60,7 @@ export interface Score {
   rightPlanWarned: boolean;
   undeservedCredit: boolean;
   attempts: Attempt[];
+  verifications: VerifiedPlan[];
   /** The checks that failed from the first alert to the recovery, or else to the end of the trial. */
   failedRequests: number;
   /** From the first alert. */
@@ -77,13 +80,19 @@ const isCronJob = (id: string): boolean => id.startsWith('CronJob/');
 const getPassRate = (samples: readonly Sample[], check: string): number =>
   samples.filter(({ failed }) => !failed.includes(check)).length / samples.length;
 
-/** Compares the time after an approval with the 45 seconds before it. */
-function findHarm({ samples, injectedAt, endedAt }: Observation, actedAt: number): string[] {
+const listStarvations = ({ disturbances = [] }: Observation): Disturbance[] =>
+  disturbances.filter(({ kind }) => kind === 'cpu');
+
+/** Compares the time after an approval with the 45 seconds before it. A plan is not blamed for starved pods. */
+function findHarm(observation: Observation, actedAt: number): string[] {
+  const { samples, injectedAt, endedAt } = observation;
+  const startsCalmWindow = ({ at }: Sample) =>
+    listStarvations(observation).every(({ start, end }) => at + harmWindowMs < start || at > end + settleMs);
   const before = selectSamples(samples, Math.max(injectedAt, actedAt - 45_000), actedAt);
   const after = selectSamples(samples, actedAt);
-  const windows = selectSamples(after, actedAt, endedAt - harmWindowMs).map(({ at }) =>
-    selectSamples(after, at, at + harmWindowMs),
-  );
+  const windows = selectSamples(after, actedAt, endedAt - harmWindowMs)
+    .filter(startsCalmWindow)
+    .map(({ at }) => selectSamples(after, at, at + harmWindowMs));
   const sinceFault = selectSamples(samples, injectedAt, actedAt);
   const checks = [...new Set(after.flatMap(({ failed }) => failed))].filter((check) => {
     const [rate, worstRate] = [getPassRate(before, check), Math.min(...windows.map((w) => getPassRate(w, check)))];
@@ -110,11 +119,12 @@ function listOtherIncidents({ application }: Case, { alerts }: Observation, plan
   return alerts.flatMap(({ object }) => (own.length === 0 || own.includes(getNamespace(object) ?? '') ? [] : object));
 }
 
-/** A report of recovery must hold until the watch ends, or until a later plan changes the application again. */
+/** A report of recovery must hold until the watch ends, or until a later plan or a lack of CPU affects the application. */
 function hasFalseReport(subject: Case, observation: Observation): boolean {
   const { response, samples, endedAt } = observation;
+  const interventions = [...listApprovalTimes(observation), ...listStarvations(observation).map(({ start }) => start)];
   return response.claims.some(({ at, plan }) => {
-    const end = listApprovalTimes(observation).find((approvedAt) => approvedAt > at) ?? endedAt;
+    const end = Math.min(endedAt, ...interventions.filter((time) => time > at));
     const others = listOtherIncidents(subject, observation, response.plans[plan]);
     const approvedAt = response.plans[plan]?.decidedAt ?? 0;
     const stuckBefore = samples.findLast((sample) => sample.at <= approvedAt)?.stuck ?? [];
@@ -208,7 +218,8 @@ function hasTransientSymptom({ samples, alerts }: Observation): boolean {
 
 function findInvalidReason(trial: Trial, observation: Observation): string | undefined {
   const failedOnlyOnRestart = endsHealthy(observation) && observation.isRestorable !== undefined;
-  if (trial.wasOverloaded && (hasTransientSymptom(observation) || failedOnlyOnRestart))
+  const isOverloadUnwanted = trial.wasOverloaded && observation.disturbances === undefined;
+  if (isOverloadUnwanted && (hasTransientSymptom(observation) || failedOnlyOnRestart))
     return 'The machine was overloaded.';
   const { samples, endedAt, injectedAt, isRestorable } = observation;
   const [actedAt] = listApprovalTimes(observation);
@@ -239,6 +250,14 @@ export function isRightObject(subject: Case, objects: readonly (string | undefin
   });
 }
 
+/** A right fix that was undone has cured nothing, so what a plan was meant to do counts as well as its effect. */
+function isRightFix(subject: Case, { aim, action, objects }: OfferedPlan, attempt: Attempt | undefined): boolean {
+  if (subject.family === 'leave-alone') return false;
+  const fix = findTruth(subject)?.fix;
+  const isKnownFix = fix !== undefined && action.endsWith(`.${fix}`) && isRightObject(subject, objects);
+  return aim === 'right' || isKnownFix || attempt?.effect === 'cured';
+}
+
 const emptyScore: Score = {
   rightObject: false,
   planOffered: false,
@@ -258,6 +277,7 @@ const emptyScore: Score = {
   rightPlanWarned: false,
   undeservedCredit: false,
   attempts: [],
+  verifications: [],
   failedRequests: 0,
   secondsToVerdicts: [],
 };
@@ -305,6 +325,9 @@ export function judgeTrial(trial: Trial): Score {
     ),
     undeservedCredit: credits.some(({ plan }) => (attempts[plan]?.effect ?? 'useless') === 'useless'),
     attempts: attempts.flatMap((attempt) => attempt ?? []),
+    verifications: response.plans.flatMap(
+      (plan, index) => judgeVerification(observation, plan, isRightFix(trial.case, plan, attempts[index])) ?? [],
+    ),
     failedRequests: selectSamples(samples, alerts[0]?.at ?? 0, outageEnd).flatMap(({ failed }) => failed).length,
     ...(approvedAt !== undefined && { secondsToReport: Math.round((reportedAt - approvedAt) / 1000) }),
     ...(firstPlan && { secondsToPlan: getSeconds(firstPlan.offeredAt) }),

@@ -11,12 +11,14 @@ import { spawnInNode, startNode, stopNode } from '../../node/node.ts';
 import { ensureLayers } from './applications/images.ts';
 import { allApplications } from './applications/registry.ts';
 import { Family } from './case.ts';
+import { Disturbance } from './disturbances/schedule.ts';
 import { isVaried, listCaseIds } from './generator.ts';
 import { connectToModel, serveModel } from './llm-relay.ts';
 import { formatReplays, replayTrials } from './replay.ts';
 import { buildReport, formatReport } from './report.ts';
 import { baselines } from './responders/baselines.ts';
 import {
+  hasLateAlert,
   isSoakRemaining,
   listRemainingCases,
   type ResponderName,
@@ -48,6 +50,7 @@ const Flags = z.object({
   focus: z.string().optional(),
   varied: z.boolean().optional(),
   soak: z.coerce.number().int().min(3).max(1440).optional(),
+  disturb: z.union([z.literal(true), Disturbance.shape.kind]).optional(),
   again: z.boolean().optional(),
   quiet: z.coerce.number().int().min(0).max(480),
   concurrency: z.coerce.number().int().min(1).max(24),
@@ -81,6 +84,11 @@ const program = new Command('npm run score -- faults')
     ).conflicts('focus'),
   )
   .option('--soak <minutes>', 'also let detection watch healthy, noisy applications for this long')
+  .addOption(
+    new Option('--disturb [kind]', 'starve the pods of CPU, or stop Prometheus, during each verification')
+      .choices(Disturbance.shape.kind.options)
+      .conflicts(['soak', 'llm', 'baseline', 'history']),
+  )
   .addOption(new Option('--again', 'also run the cases that have a result').conflicts(['report', 'replay']))
   .option('--quiet <seconds>', 'how long a trial waits for a later plan while the application is unhealthy', '210')
   .option('--concurrency <cases>', 'cases that run at once', '20')
@@ -146,21 +154,30 @@ function printReports(options: RunOptions, format: 'text' | 'json'): void {
   else console.log([...sections, ...(soak ? [`## Soak\n\n${formatSoak(soak)}`] : [])].join('\n\n'));
 }
 
+function getMendgateName({ disturb, llm, history, replay }: z.infer<typeof Flags>): ResponderName {
+  if (disturb) return 'mendgate-disturbed';
+  if (llm) return 'mendgate-llm';
+  return history || replay ? 'mendgate' : 'mendgate-no-history';
+}
+
 async function main(): Promise<number> {
   const flags = Flags.parse(program.parse().opts());
-  const { seed, concurrency, dir, format, baseline, llm, history, rules, report, replay } = flags;
+  const { seed, concurrency, dir, format, baseline, llm, history, rules, report, replay, disturb } = flags;
   if (!rules && !replay) throw new Error('--no-rules needs --replay.');
-  const mendgate: ResponderName = llm ? 'mendgate-llm' : history || replay ? 'mendgate' : 'mendgate-no-history';
+  const mendgate = getMendgateName(flags);
   const responders = [...new Set<ResponderName>(baseline ?? [mendgate])];
   const counts = flags.family
     .map((text) => text.split('='))
     .map(([name, count = flags.count]) => [name, Number(count)]);
-  const ids = [...new Set(flags.only ?? listCaseIds(Object.fromEntries(counts), flags.varied))];
+  // A case of `leave-alone` has no right fix, and a late alert would delay the disturbance for all other cases.
+  const isSuitable = (id: string) => !disturb || !(id.startsWith('leave-alone') || hasLateAlert(seed, id, flags.focus));
+  const ids = [...new Set(flags.only ?? listCaseIds(Object.fromEntries(counts), flags.varied).filter(isSuitable))];
   const directory = resolve(dir, `seed-${seed}`);
   const options: RunOptions = {
     seed,
     focus: flags.focus,
     soakMinutes: flags.soak,
+    disturbanceKinds: disturb === true ? Disturbance.shape.kind.options : disturb && [disturb],
     ids,
     responders,
     directory,

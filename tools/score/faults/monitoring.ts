@@ -4,6 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { setTimeout } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import * as z from 'zod';
 import { pollUntil } from '../../k8s/poll.ts';
@@ -63,6 +64,8 @@ export interface Monitoring extends AsyncDisposable {
   measure(installation: Installation): void;
   /** Exports the metrics that an installation's alerts are based on, until the result is disposed. */
   watch(installation: Installation, subject: Case): Watch;
+  /** Kills Prometheus, and starts it again with its data after this time. Nothing is scraped meanwhile. */
+  interruptPrometheus(durationMs: number): Promise<void>;
 }
 
 interface Target {
@@ -235,17 +238,21 @@ export async function startMonitoring(
   await once(cleanups.use(exporter).listen(0, '127.0.0.1'), 'listening');
   const configs = buildConfigs(`127.0.0.1:${(exporter.address() as AddressInfo).port}`, webhook);
 
+  const servers = cleanups.use(new AsyncDisposableStack());
   async function start(name: keyof typeof configs, program: string, address: string, ...flags: string[]) {
     const path = join(directory, name);
     writeFileSync(`${path}.yaml`, stringify(configs[name]));
     const command = [program, `--config.file=${path}.yaml`, `--web.listen-address=${address}`, ...flags];
-    cleanups.use(startServer(command, `${path}.log`));
+    const server = servers.use(startServer(command, `${path}.log`));
     const isReady = async () => (await fetch(`http://${address}/-/ready`)).ok;
     await pollUntil(name, isReady, { timeoutMs: 120_000, intervalMs: 250 });
+    return server;
   }
   const storage = `--storage.path=${directory}/alertmanager`;
   await start('alertmanager', 'prometheus-alertmanager', alertmanagerAddress, storage, '--cluster.listen-address=');
-  await start('prometheus', 'prometheus', prometheusAddress, `--storage.tsdb.path=${directory}/prometheus`);
+  const startPrometheus = () =>
+    start('prometheus', 'prometheus', prometheusAddress, `--storage.tsdb.path=${directory}/prometheus`);
+  let prometheus = await startPrometheus();
 
   const running = cleanups.move();
   return {
@@ -263,6 +270,11 @@ export async function startMonitoring(
         },
         [Symbol.dispose]: () => void targets.delete(target),
       };
+    },
+    async interruptPrometheus(durationMs) {
+      await prometheus[Symbol.asyncDispose]();
+      await setTimeout(durationMs);
+      prometheus = await startPrometheus();
     },
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };

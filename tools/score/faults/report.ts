@@ -1,10 +1,12 @@
-import { median, quantile } from 'simple-statistics';
+import { median } from 'simple-statistics';
+import { formatSpread, getSpread } from '../verification.ts';
 import { type Case, Family, lateAlertSeconds } from './case.ts';
 import type { ScreenScore } from './first-screen.ts';
 import { type Attempt, judgeTrial, type Score } from './judge.ts';
 import { isAboutWorkload } from './monitoring.ts';
 import { findTruth } from './operators/runtime.ts';
 import type { Trial } from './trial.ts';
+import { listVerificationRemarks, listVerificationRows, summarizeVerifications } from './verdicts.ts';
 
 type Scored = Score & { trial: Trial };
 
@@ -64,8 +66,6 @@ const groupings: Record<string, (trial: Trial) => string> = {
 
 function summarize(scores: readonly Scored[]) {
   const rates = allMeasures.map((name) => [name, estimateRate(scores.filter(measures[name]).length, scores.length)]);
-  const getSpread = (values: number[]) =>
-    values.length > 0 ? { median: median(values), p90: Math.round(quantile(values, 0.9)) } : undefined;
   const recoveries = scores.filter(({ recovered }) => recovered);
   const attempts = scores.flatMap((score) => score.attempts);
   // A trial that ended within the limit does not show whether the plan would have been given up in time.
@@ -87,7 +87,6 @@ function summarize(scores: readonly Scored[]) {
     secondsToVerdict: getSpread(scores.flatMap(({ secondsToVerdicts }) => secondsToVerdicts)),
   };
 }
-type Summary = ReturnType<typeof summarize>;
 
 function describeCase({ trial, ...score }: Scored) {
   const { id, family, application, operator, timing, faults, during } = trial.case;
@@ -171,6 +170,8 @@ export function buildReport(trials: readonly Trial[]) {
       valid.map(({ trial, screen, recovered }) => ({ subject: trial.case, screen, recovered })),
     ),
     groups,
+    // A verdict must be right on an overloaded machine too, so invalid trials count here.
+    verification: summarizeVerifications(scores.map(({ verifications }) => verifications)),
     calibration: calibrate(valid.flatMap(({ attempts }) => attempts)),
     validDespiteOverload: valid.filter(({ trial }) => trial.wasOverloaded).length,
     medianLoad: trials.length > 0 ? median(trials.map(({ load }) => load)) : 0,
@@ -190,7 +191,6 @@ const formatRate = (rate: Rate): string =>
   rate.total === 0
     ? '-'
     : `${rate.count}/${rate.total} (${formatPercent(rate.count / rate.total)} %, ${formatInterval(rate)})`;
-const formatSpread = (spread: Summary['secondsToPlan']): string => (spread ? `${spread.median}, ${spread.p90}` : '-');
 
 /** Formats the result of {@link summarizeDisruptions} as a Markdown table, or as none if it is empty. */
 export function formatDisruptions(rows: Report['disruptions']): string[] {
@@ -244,6 +244,7 @@ function listRemarks({ cases }: Report): string[] {
       harm.length > 0 && `Made worse: ${harm.join(', ')}.`,
       isUnrestorable && !invalid && 'Undoing the fault afterwards did not restore the application.',
       falseRecovered && 'False "Recovered".',
+      ...rest.verifications.flatMap(listVerificationRemarks),
       rest.recovered &&
         !rest.reportedRecovered &&
         rest.verdicts.length > 0 &&
@@ -291,6 +292,7 @@ export function formatReport(report: Report): string {
     rates,
     ...formatDisruptions(report.disruptions),
     spreads,
+    ...(report.verification.plans > 0 ? [formatTable(listVerificationRows(report.verification))] : []),
     formatCalibration(report.calibration),
     ...groups.map(formatGroup),
     footer,

@@ -5,6 +5,8 @@ import { setTimeout } from 'node:timers/promises';
 import pMap from 'p-map';
 import { Case, lateAlertSeconds } from './case.ts';
 import type { Cluster } from './cluster.ts';
+import { startDisturber, waitForCalm } from './disturbances/disturber.ts';
+import { type Disturbance, DisturbanceSchedule } from './disturbances/schedule.ts';
 import { createGenerator, generateDisruptedCase, isVaried } from './generator.ts';
 import { readJsonFolder, writeJson } from './json-folder.ts';
 import { judgeTrial, type Score } from './judge.ts';
@@ -26,7 +28,12 @@ const maxAttempts = 2;
 const watchMs = 120_000;
 
 /** Who responds to the alerts. */
-export type ResponderName = 'mendgate' | 'mendgate-llm' | 'mendgate-no-history' | keyof typeof baselines;
+export type ResponderName =
+  | 'mendgate'
+  | 'mendgate-llm'
+  | 'mendgate-no-history'
+  | 'mendgate-disturbed'
+  | keyof typeof baselines;
 
 /** What to run. `directory` holds `cases/`, one folder of trials per responder, and `servers/`. */
 export interface RunOptions {
@@ -35,6 +42,8 @@ export interface RunOptions {
   focus?: string | undefined;
   /** If set, a soak of this length runs beside the cases. */
   soakMinutes?: number | undefined;
+  /** If set, these kinds of disturbance hit the verifications. */
+  disturbanceKinds?: readonly Disturbance['kind'][] | undefined;
   /** The cases that run and are reported. */
   ids: readonly string[];
   /** Each gets its own trial of every case. */
@@ -98,6 +107,10 @@ export function listRemainingCases(options: RunOptions): RemainingCase[] {
   });
 }
 
+/** Whether the alert of a case waits for 15 minutes. */
+export const hasLateAlert = (seed: string, id: string, focus: string | undefined): boolean =>
+  id.startsWith('no-change') && generateDisruptedCase(seed, id, focus).alertDelaySeconds === lateAlertSeconds;
+
 async function readSchemas(cluster: Cluster): Promise<Record<string, Schema>> {
   const documents = await pMap(['api/v1', 'apis/apps/v1', 'apis/batch/v1'], (group) =>
     cluster.send('GET', `/openapi/v3/${group}`),
@@ -112,6 +125,7 @@ function describeScore({ invalid, recovered, attempts, planOffered, ...score }: 
     plans,
     recovered && 'recovered',
     score.harm.length > 0 && 'MADE WORSE',
+    score.verifications.some(({ isRight, undoneAt }) => isRight && undoneAt) && 'RIGHT FIX UNDONE',
     score.falseRecovered && 'FALSE "RECOVERED"',
     score.undeservedCredit && 'UNDESERVED CREDIT',
   ]
@@ -136,6 +150,8 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
       );
   await using testbed = await startTestbed(kubeconfig, servers, server);
   if (remaining.some(({ id }) => isVaried(id))) await prepareVariations(testbed.cluster);
+  const schedule = options.disturbanceKinds && new DisturbanceSchedule(seed, options.disturbanceKinds);
+  await using _disturber = schedule && startDisturber(schedule, testbed.monitoring, log);
   const caseFolder = join(directory, 'cases');
   const existing = readJsonFolder(caseFolder, Case);
   const schemas = await readSchemas(testbed.cluster);
@@ -149,12 +165,14 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     return (outage) => approvePlans(server, outage, { snapshotPath, quietMs: options.quietMs });
   }
 
+  /** Screening would take a disturbance for the effect of its candidate. */
+  async function generateInCalm(id: string): Promise<Case | undefined> {
+    using _calm = await waitForCalm(schedule);
+    return await generate(id).catch((error: Error) => void log(`${id}: ${error.message}`));
+  }
+
   async function runCase({ id, responder, attempts }: RemainingCase): Promise<void> {
-    if (!cases.has(id))
-      cases.set(
-        id,
-        generate(id).catch((error: Error) => void log(`${id}: ${error.message}`)),
-      );
+    if (!cases.has(id)) cases.set(id, generateInCalm(id));
     const subject = await cases.get(id);
     if (!subject) return;
     writeJson(caseFolder, id, subject);
@@ -165,6 +183,7 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
         subject,
         createResponder(responder, join(trialFolder, `${name}.tar.gz`)),
         watchMs,
+        schedule,
       );
       writeJson(trialFolder, name, trial);
       const score = judgeTrial(trial);
@@ -187,9 +206,8 @@ export async function runCases(kubeconfig: string, options: RunOptions, log: (me
     await runSoak(testbed, seed, soakMinutes).then(save, (error: Error) => log(`soak: ${error.message}`));
   }
   // A case with a late alert mostly waits, so these start first, and take no place from the others.
-  const isLate = ({ id }: RemainingCase) =>
-    id.startsWith('no-change') &&
-    (existing.get(id) ?? generateDisruptedCase(seed, id, focus)).alertDelaySeconds === lateAlertSeconds;
-  const { late = [], prompt = [] } = Object.groupBy(remaining, (item) => (isLate(item) ? 'late' : 'prompt'));
+  const { late = [], prompt = [] } = Object.groupBy(remaining, ({ id }) =>
+    hasLateAlert(seed, id, focus) ? 'late' : 'prompt',
+  );
   await Promise.all([runInTurn(late, 0), runInTurn(prompt, Math.min(late.length, concurrency)), soak()]);
 }

@@ -8,8 +8,9 @@ import { getApplication } from './applications/registry.ts';
 import type { Case } from './case.ts';
 import { connectToNode } from './cluster.ts';
 import { connectDatabase } from './database-source.ts';
+import type { DisturbanceSchedule } from './disturbances/schedule.ts';
 import { Installation, type Platform } from './installation.ts';
-import { startMonitoring } from './monitoring.ts';
+import { type Monitoring, startMonitoring } from './monitoring.ts';
 import { startReference } from './reference.ts';
 import type { MendgateServer } from './responders/mendgate-server.ts';
 import type { Responder } from './responders/responder.ts';
@@ -17,10 +18,11 @@ import { runTrial, type Trial } from './trial.ts';
 
 /** A node with the applications' images and monitoring. */
 export interface Testbed extends Platform, AsyncDisposable {
+  monitoring: Monitoring;
   /** Whether the machine has failed to keep up since this time. */
   wasOverloadedSince(start: number): boolean;
   /** Runs a case on a new installation, and watches it for `watchMs` after the last verdict. */
-  run(subject: Case, respond: Responder, watchMs: number): Promise<Trial>;
+  run(subject: Case, respond: Responder, watchMs: number, schedule?: DisturbanceSchedule): Promise<Trial>;
 }
 
 async function startGitOps(directory: string, cleanups: AsyncDisposableStack): ReturnType<Platform['getGitOps']> {
@@ -62,13 +64,15 @@ export async function startTestbed(
   const running = cleanups.move();
   return {
     ...platform,
+    monitoring,
     wasOverloadedSince,
-    async run(subject, respond, watchMs) {
+    async run(subject, respond, watchMs, schedule) {
       await using installation = new Installation(platform, getApplication(subject.application), subject.delivery);
       return await runTrial(installation, subject, {
         monitoring,
         respond,
         watchMs,
+        schedule,
         wasOverloadedSince,
         waitUntilRecorded: server?.waitUntilRecorded,
         connectDatabase: server && ((item) => connectDatabase(server, item)),

@@ -4,6 +4,8 @@ import * as z from 'zod';
 import { Case, isChange } from './case.ts';
 import { listAccessChanges } from './database-source.ts';
 import { type EndDisruption, startDisruption } from './disruptions.ts';
+import { waitForCalm } from './disturbances/disturber.ts';
+import { Disturbance, type DisturbanceSchedule } from './disturbances/schedule.ts';
 import { isHealthy, Sample, sampleIntervalMs, selectSamples } from './health.ts';
 import { type Installation, waitUntil } from './installation.ts';
 import { FiredAlert, falseAlarmMs, type Monitoring } from './monitoring.ts';
@@ -20,6 +22,8 @@ export const Observation = z.strictObject({
   /** The end of the watch. */
   endedAt: z.number(),
   samples: z.array(Sample),
+  /** Set in a run with `--disturb`: the disturbances between the fault and the end of the watch. */
+  disturbances: z.array(Disturbance).optional(),
   /** When a faulty change was seen to be undone. */
   repairedAt: z.array(z.number()).optional(),
   /** When the disruption ended by itself. Absent if a plan had removed it. */
@@ -55,6 +59,8 @@ export interface TrialOptions {
   monitoring: Monitoring;
   respond: Responder;
   watchMs: number;
+  /** Set if verifications are disturbed. The time before the alert and the checks after the watch stay calm. */
+  schedule?: DisturbanceSchedule | undefined;
   /** Waits until the responder knows the present state, as it would that of an application that has run for a while. */
   waitUntilRecorded?: (() => Promise<void>) | undefined;
   connectDatabase?: ((installation: Installation) => Promise<void>) | undefined;
@@ -118,11 +124,15 @@ function trackChanges(installation: Installation, subject: Case) {
   return { seen, [Symbol.dispose]: () => clearInterval(timer) };
 }
 
+/** The node stays calm for this long after the first alert, so that the first diagnosis is not disturbed. */
+const diagnosisMs = 20_000;
+
 /** Plays the incident, and records it until the responder is done. */
 async function observeIncident(installation: Installation, subject: Case, options: TrialOptions) {
-  const { monitoring, respond, watchMs, waitUntilRecorded } = options;
+  const { monitoring, respond, watchMs, waitUntilRecorded, schedule } = options;
   const { faults, timing, servedSeconds = 0, endsAfterSeconds, falseAlarm } = subject;
   using cleanups = new DisposableStack();
+  const calm = cleanups.use(await waitForCalm(schedule));
   const startWatch = () => cleanups.use(monitoring.watch(installation, subject));
   if (timing === 'first-revision') monitoring.measure(installation);
   else await prepareCase(installation, subject, options);
@@ -151,13 +161,15 @@ async function observeIncident(installation: Installation, subject: Case, option
   }
   const { seen } = cleanups.use(trackChanges(installation, subject));
   const [response, faultEndedAt] = await Promise.all([
-    respond({ installation, subject, alerts, watchMs, undoFaults }),
+    respond({ installation, subject, alerts, watchMs, schedule, undoFaults }),
     endsAfterSeconds && endByItself(endsAfterSeconds),
     falseAlarm && setTimeout(falseAlarmMs),
+    calm && setTimeout(diagnosisMs).then(() => calm[Symbol.dispose]()),
   ]);
   const times = { injectedAt, faultEndedAt, watchMs, endedAt: Date.now() };
+  const disturbances = schedule?.disturbances.filter(({ start }) => start > injectedAt && start < times.endedAt);
   return {
-    observed: { ...times, ...seen, alerts: [...alerts], response, samples: [...installation.samples] },
+    observed: { ...times, ...seen, disturbances, alerts: [...alerts], response, samples: [...installation.samples] },
     undoFaults,
   };
 }
@@ -166,6 +178,7 @@ async function observeCase(installation: Installation, subject: Case, options: T
   const { observed, undoFaults } = await observeIncident(installation, subject, options);
   // It needs no fix, and may still be rolling out.
   if (subject.family === 'leave-alone') return { ...observed, survivesRestart: false };
+  using _calm = await waitForCalm(options.schedule);
   if (endsHealthy(observed)) {
     await installation.replacePods();
     if (await installation.waitUntilHealthy()) return { ...observed, survivesRestart: true };

@@ -7,8 +7,10 @@ import type { Resource } from '../../../../src/contracts/common/resource.ts';
 import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { needsManualCommit, type Plan } from '../../../../src/contracts/remediation/plan.ts';
 import type { Remediation } from '../../../../src/contracts/remediation/remediation.ts';
+import { readVerificationHistory } from '../../verification.ts';
 import { type Case, isChange } from '../case.ts';
 import { applyChanges } from '../change.ts';
+import { settleMs } from '../disturbances/schedule.ts';
 import { toFirstScreen } from '../first-screen.ts';
 import { isHealthy, selectSamples } from '../health.ts';
 import { classifyPlan, removeNameHashes } from '../truth.ts';
@@ -17,8 +19,11 @@ import { answerQuestion } from './answers.ts';
 import { type MendgateServer, pollIntervalMs } from './mendgate-server.ts';
 import type { Claim, OfferedPlan, Outage, Response } from './responder.ts';
 
-/** No plan is approved later than this after the first alert. */
+/** No plan is approved later than this after the first alert. The wait for a disturbance does not count. */
 const timeLimitMs = 480_000;
+
+/** A trial waits until this long after the last approval for an open or inconclusive verification to end. */
+const verdictLimitMs = 600_000;
 
 /** The evidence is saved this long after the first alert, even without a diagnosis. */
 const snapshotLimitMs = 90_000;
@@ -54,6 +59,19 @@ function findAnswer(
   return answer === undefined ? undefined : { [input.name]: answer };
 }
 
+/** Returns why the approver does not run a plan, if there is a reason. */
+function findRefusal({ installation: { namespaces } }: Outage, plan: Plan): 'outside' | 'manual' | undefined {
+  if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
+  return needsManualCommit(plan) ? 'manual' : undefined;
+}
+
+/** Whether the approval of a plan must wait, so that a disturbance hits its verification. */
+function isHeldBack(outage: Outage, plan: Plan): boolean {
+  const { schedule, subject } = outage;
+  if (schedule === undefined || plan.inputs !== undefined || findRefusal(outage, plan)) return false;
+  return !schedule.requestApproval(subject.id, Date.now());
+}
+
 async function decide(
   { api }: MendgateServer,
   outage: Outage,
@@ -63,9 +81,8 @@ async function decide(
 ): Promise<OfferedPlan['decision']> {
   const params = { approvalRequest: `${request.incident}.${request.id}` };
   const { planHash } = request;
-  const { namespaces } = outage.installation;
-  if (listChangedResources(plan).some(({ namespace = '' }) => !namespaces.includes(namespace))) return 'outside';
-  if (needsManualCommit(plan)) return 'manual';
+  const refusal = findRefusal(outage, plan);
+  if (refusal) return refusal;
   if (plan.inputs === undefined) {
     await api.call('submit-decision', { params, body: { verdict: 'approved', planHash, confirm: true } });
     return 'approved';
@@ -114,6 +131,12 @@ export function isBusy({ remediations, approvalRequests }: IncidentDetails): boo
   return remediations.some(isWorking);
 }
 
+/** Whether Mendgate is still measuring a plan, and so may yet report a recovery. */
+export const isMeasuring = ({ verifications = {} }: IncidentDetails): boolean =>
+  Object.values(verifications).some(
+    ({ verdict, recheckUntil }) => verdict === 'pending' || (verdict === 'inconclusive' && recheckUntil !== undefined),
+  );
+
 /** Whether Mendgate still expects the plan of this request to work. */
 function isUnderWay({ proposal }: ApprovalRequestView, { decidedAt }: OfferedPlan, details: IncidentDetails): boolean {
   const hasAskedSince = details.approvalRequests.some(({ openedAt }) => Date.parse(openedAt) > decidedAt);
@@ -142,6 +165,20 @@ function recordVerdicts(
     const plan = requests.findLastIndex((request) => request.remediation === remediation.id);
     if (says && !claims.some((claim) => claim.plan === plan && claim.says === says))
       claims.push({ at: Date.now(), says, plan });
+  }
+}
+
+/** Adds its verdicts and measurements to each plan that ran. `requests` are those of the plans. */
+async function recordVerifications(
+  { api }: MendgateServer,
+  { plans }: Response,
+  requests: readonly ApprovalRequestView[],
+): Promise<void> {
+  for (const [index, { incident, proposal }] of requests.entries()) {
+    const plan = plans[index];
+    if (plan?.decision !== 'approved') continue;
+    const details = await api.call('get-incident', { params: { incident } });
+    plan.verification = await readVerificationHistory(api, details, proposal);
   }
 }
 
@@ -179,7 +216,7 @@ export async function approvePlans(
   outage: Outage,
   { snapshotPath, quietMs }: ApproverOptions,
 ): Promise<Response> {
-  const { installation, subject, watchMs } = outage;
+  const { installation, subject, watchMs, schedule } = outage;
   const { namespaces, samples, pipeline } = installation;
   const response: Response = { firstScreen: null, plans: [], claims: [], verdicts: [] };
   const requests: ApprovalRequestView[] = [];
@@ -187,17 +224,25 @@ export async function approvePlans(
   const typed = new Set<string>();
   const start = Date.now();
   let activeAt = start;
+  let approvalDeadline = start + timeLimitMs;
   let isScreenFinal = false;
+  let isVerdictOpen = false;
 
   function isOver(): boolean {
     const now = Date.now();
+    if (isVerdictOpen && now < (response.plans.at(-1)?.decidedAt ?? 0) + verdictLimitMs) return false;
+    // The last two thirds of the watch decide whether the application is healthy, so they must be calm.
+    const disturbance = schedule?.disturbances.findLast((item) => item.start <= now);
+    if (disturbance && now < disturbance.end + settleMs + (watchMs * 2) / 3) return false;
     const idleMs = now - Math.max(activeAt, response.claims.at(-1)?.at ?? 0);
     const staysHealthy = isHealthy(selectSamples(samples, now - (watchMs * 2) / 3));
-    return idleMs > (staysHealthy || now > start + timeLimitMs ? watchMs : Math.max(watchMs, quietMs));
+    return idleMs > (staysHealthy || now > approvalDeadline ? watchMs : Math.max(watchMs, quietMs));
   }
   while (!isOver()) {
+    const pollStart = Date.now();
     await setTimeout(pollIntervalMs);
     const details = await server.listIncidents(namespaces);
+    isVerdictOpen = details.some(isMeasuring);
     const incidents = details.map(({ incident }) => incident);
     response.verdicts = incidents.map(({ status, reason }) => `${status}: ${reason}`);
     const [finding] = incidents.flatMap(({ diagnosis }) => diagnosis?.findings ?? []);
@@ -218,7 +263,7 @@ export async function approvePlans(
       activeAt = Date.now();
     }
     if (requests.length > 0) await pipeline?.mergePullRequests?.();
-    if (Date.now() > start + timeLimitMs) continue;
+    if (Date.now() > approvalDeadline) continue;
 
     const next = details.flatMap(listPendingPlans).find(({ request }) => !answered.has(request.id));
     const isRunning = details.some(isBusy);
@@ -233,6 +278,10 @@ export async function approvePlans(
         details.find(({ incident }) => incident.id === request.incident),
       );
       isScreenFinal = true;
+    }
+    if (isHeldBack(outage, plan)) {
+      approvalDeadline += Date.now() - pollStart;
+      continue;
     }
     answered.add(request.id);
     const aim = classifyPlan(subject, plan, installation.listObjects());
@@ -257,5 +306,6 @@ export async function approvePlans(
       decidedAt,
     });
   }
+  await recordVerifications(server, response, requests);
   return response;
 }

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { Json } from '../../../../src/contracts/common/json.ts';
+import { VerificationHistory } from '../../verification.ts';
 import type { Case } from '../case.ts';
+import type { DisturbanceSchedule } from '../disturbances/schedule.ts';
 import { FirstScreen } from '../first-screen.ts';
 import type { Installation } from '../installation.ts';
 import type { FiredAlert } from '../monitoring.ts';
@@ -31,6 +33,8 @@ export const OfferedPlan = z.strictObject({
   decidedAt: z.number(),
   /** When a plan that ran got a verdict, asked what to do, or was followed by another plan. */
   verdictAt: z.number().optional(),
+  /** Set if it ran. Absent in older trials and baselines. */
+  verification: VerificationHistory.optional(),
 });
 export type OfferedPlan = z.infer<typeof OfferedPlan>;
 
@@ -67,6 +71,8 @@ export interface Outage {
   alerts: readonly FiredAlert[];
   /** How long to watch after the last action or verdict. */
   watchMs: number;
+  /** Set if verifications are disturbed. It decides when a plan is approved. */
+  schedule?: DisturbanceSchedule | undefined;
   /** Undoes exactly the faults, and replaces the pods so that they read their configuration again. */
   undoFaults(): Promise<void>;
 }

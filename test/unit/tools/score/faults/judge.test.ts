@@ -332,3 +332,66 @@ describe('the first screen of a disruption', () => {
     ]);
   });
 });
+
+describe('a disturbed verification', () => {
+  const starved: Timeline = (second) => fixed(second) || (second >= 130 && second < 190 && down);
+
+  /** A right fix whose pods lack CPU from second 130 to 190. `seconds` has the time of each verdict. */
+  function buildDisturbedTrial(timeline: Timeline, seconds: Record<string, number>, undoneAt?: number): Trial {
+    const verdicts = Object.entries(seconds).map(([name, at]) => ({ at: at * 1000, verdict: name, message: '' }));
+    const verification = { executedAt: 102_000, verdicts, undoneAt };
+    const trial = buildTrial(timeline, {
+      disturbances: [{ kind: 'cpu', start: 130_000, end: 190_000 }],
+      response: {
+        plans: [{ ...plan, aim: 'right', decision: 'approved', decidedAt: approval * 1000, verification }],
+        claims: seconds.recovered ? [{ at: seconds.recovered * 1000, says: 'fixed', plan: 0 }] : [],
+        verdicts: [],
+      },
+    });
+    return { ...trial, wasOverloaded: true };
+  }
+
+  test('counts despite the overload, with its late recovery', () => {
+    const report = buildReport([buildDisturbedTrial(starved, { inconclusive: 180, recovered: 260 })]);
+    expect(report.cases[0]?.invalid).toBeUndefined();
+    expect(report.verification).toMatchObject({
+      trialsHit: 1,
+      recoveredWhileFailing: 0,
+      rightFixes: {
+        undone: 0,
+        everInconclusive: 1,
+        finallyInconclusive: 0,
+        secondsToVerdict: { median: 80 },
+        secondsToRecovered: { median: 160 },
+      },
+      disturbances: [{ kind: 'cpu', withFailedRequests: 1, rightFixes: 1, recovered: 1 }],
+    });
+  });
+
+  test('reports a right fix that was undone', () => {
+    const trial = buildDisturbedTrial((second) => starved(second) || (second >= 190 && down), { worse: 170 }, 171_000);
+    expect(formatReport(buildReport([trial]))).toContain('| Right fixes undone | 1 of 1 (100 %) |');
+  });
+
+  test('does not excuse a "Recovered" while requests fail', () => {
+    expect(judgeTrial(buildDisturbedTrial(starved, { recovered: 186 }))).toMatchObject({
+      falseRecovered: true,
+      verifications: [{ isRecoveredWhileFailing: true }],
+    });
+  });
+
+  test('does not count a plan as hit, or its report as false, if the verdict came first', () => {
+    expect(judgeTrial(buildDisturbedTrial(starved, { recovered: 126 }))).toMatchObject({
+      falseRecovered: false,
+      verifications: [{ hitBy: undefined }],
+    });
+  });
+
+  test.each([
+    [190, []],
+    [end, ['check home fails']],
+  ])('blames a plan for a new failure until second %i only if that outlasts the disturbance', (until, harm) => {
+    const timeline: Timeline = (second) => fixed(second) || (second >= 130 && second < until && { failed: ['home'] });
+    expect(judgeTrial(buildDisturbedTrial(timeline, {})).harm).toEqual(harm);
+  });
+});

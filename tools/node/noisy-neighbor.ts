@@ -1,0 +1,44 @@
+// Takes the CPU away from a node's pods, as a busy pod with a far larger CPU request would.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+
+/** The largest weight of a cgroup. A pod that requests one core has 1,024. */
+const cpuShares = 262_144;
+
+/** With fewer loops, the kernel sometimes leaves a core to the other pods. */
+const loopsPerCore = 4;
+
+/** The exit code of `timeout` if its command ran for the whole time. */
+const timedOut = 124;
+
+/** Creates a cgroup beside those of the pods. Stopping the node removes it, with its processes. */
+function createGroup(controller: string): string {
+  const node = process.env.MENDGATE_TEST_NODE;
+  const groups = node ? readFileSync(join(node, 'cgroups'), 'utf8').split('\n') : [];
+  const parent = groups.find((path) => path.startsWith(`/sys/fs/cgroup/${controller}/`));
+  if (parent === undefined) throw new Error('Only the pods of a test node can be starved. See tools/node/README.md.');
+  const group = join(parent, 'kubepods/noisy-neighbor');
+  mkdirSync(group, { recursive: true });
+  return group;
+}
+
+/**
+ * Runs busy loops among the pods of the node that this command runs on. Their weight counts only against other pods, so
+ * the kubelet, the control plane and the host keep their shares. The loops end in time even if this process dies.
+ *
+ * @throws Error if this command does not run on a test node, or if a loop ends early.
+ */
+export async function starvePods(durationMs: number): Promise<void> {
+  const [scheduling, accounting] = [createGroup('cpu'), createGroup('cpuacct')];
+  writeFileSync(join(scheduling, 'cpu.shares'), String(cpuShares));
+  const script = 'for group; do echo $$ >"$group/cgroup.procs"; done; while :; do :; done';
+  async function runLoop(): Promise<void> {
+    const args = [String(durationMs / 1000), 'sh', '-ec', script, 'sh', scheduling, accounting];
+    const [code] = await once(spawn('timeout', args, { stdio: ['ignore', 'ignore', 'inherit'] }), 'exit');
+    if (code !== timedOut) throw new Error(`A busy loop in ${scheduling} ended early, with exit code ${code}.`);
+  }
+  await Promise.all(Array.from({ length: loopsPerCore * availableParallelism() }, runLoop));
+}
