@@ -15,6 +15,7 @@ import { readExternalChecks } from './readers/external-checks.ts';
 import { capturePlanBaseline, changesCluster, readKubernetesTargets } from './readers/kubernetes/targets.ts';
 import { readLogs } from './readers/logs.ts';
 import { readMetrics } from './readers/metrics.ts';
+import { readNodes } from './readers/nodes.ts';
 import { findOtherFixes, type OtherOutageFinder, readOtherFaults } from './readers/other-faults.ts';
 import { readConfiguredProbes, readPlanProbes } from './readers/probes.ts';
 import { describeError, markUnknown, type Reader, type Round } from './readers/round.ts';
@@ -54,6 +55,7 @@ const symptomReaders: Record<string, Reader> = {
 const controlReaders: Record<string, Reader> = {
   'control request counts': (round) => readCounts(round, 'control'),
   'control logs': (round) => readLogs(round, 'control'),
+  nodes: readNodes,
 };
 
 /** Keeps a verification well within the 400 KB of a DynamoDB item. */
