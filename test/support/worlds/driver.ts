@@ -1,0 +1,50 @@
+// Joins the worlds to the code under test, as the steps `verify-recovery` and `recheck-recovery` call it.
+
+import { hasFixFailed, Verification } from '../../../src/contracts/remediation/verification.ts';
+import { concludeVerification } from '../../../src/core/execution/verification/conclude.ts';
+import { createCheckContext } from '../../../src/core/execution/verification/context.ts';
+import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';
+import {
+  getTimeUntilCheck,
+  getWakeInterval,
+  scheduleRecheck,
+} from '../../../src/core/execution/verification/schedule.ts';
+import type { Answer, Responder } from './run.ts';
+
+/** Verifies a fix as Mendgate does. Only the stored record is carried from one check to the next. */
+export const mendgate: Responder = async (ports, incident, proposal) => {
+  const { clock } = ports;
+  const settings = (await ports.settings.read(proposal.tenant, 'recovery')).value;
+  let record = await startVerification(createCheckContext(ports, proposal, clock.now()), incident, settings);
+  let action: Answer['action'] = 'wait';
+
+  /** Acts on the latest verdict, and returns whether measuring goes on. */
+  function conclude(): boolean {
+    if (record.recheckUntil !== undefined) return record.verdict !== 'recovered' && !hasFixFailed(record);
+    if (record.verdict === 'pending') return true;
+    const conclusion = concludeVerification(proposal.plan, record);
+    const asksHuman = conclusion.next === 'confirm' || record.verdict === 'inconclusive';
+    if (conclusion.next === 'roll_back') action = 'roll_back';
+    else action = asksHuman ? 'ask' : 'keep';
+    if (conclusion.next !== 'close' || !conclusion.mayRecover) return false;
+    record = scheduleRecheck(record, clock.now());
+    return true;
+  }
+
+  return async () => {
+    const now = clock.now();
+    const hasAlertEnded = action === 'wait' && record.reason === 'alert' && incident.resolvedAlerts === incident.alerts;
+    if (getTimeUntilCheck(record, now) === 0 || hasAlertEnded) {
+      const context = createCheckContext(ports, proposal, now, record.startedAt);
+      record = Verification.parse(await checkRecovery(context, incident, record, settings));
+    }
+    const goesOn = conclude();
+    const { verdict, message } = record;
+    if (verdict === 'stopped') throw new Error('The verification was stopped, but a world has no approver.');
+    const waitSeconds = Math.min(
+      getTimeUntilCheck(record, now),
+      action === 'wait' ? getWakeInterval(record) : Infinity,
+    );
+    return { verdict, action, message, record, waitSeconds: goesOn ? waitSeconds : undefined };
+  };
+};

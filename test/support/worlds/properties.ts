@@ -1,0 +1,179 @@
+// Judges a responder by the truth of a world. The limits restate the documented behavior with the default settings.
+
+import { ambiguities } from './ambiguities.ts';
+import { datapointSeconds, taskRetrySeconds } from './aws.ts';
+import { scrapeSeconds } from './prometheus.ts';
+import type { Rule } from './rules.ts';
+import { type Responder, runWorld, type TimedAnswer } from './run.ts';
+import {
+  getRecoveryTime,
+  getRequestInterval,
+  getResolveTime,
+  isHarmful,
+  keepsCrashing,
+  listRequests,
+} from './truth.ts';
+import { never, type World } from './world.ts';
+
+/** A rule that a responder has broken, and how. */
+export interface Violation {
+  rule: Rule;
+  detail: string;
+}
+
+/** A world, and what a responder did in it. */
+export interface Run {
+  world: World;
+  answers: TimedAnswer[];
+}
+
+const minWindowSeconds = 60;
+const gapFactor = 2;
+const harmSeconds = 60;
+/** The deadline, and the time that an alert may take to resolve. */
+const patienceSeconds = 600 + 900;
+/** The longest time between two checks. It is longer once a disturbance has delayed the verdict. */
+const pollSeconds = { kubernetes: 20, lambda: 60, ecs: 60, disturbed: 300 };
+/** Fewer failures in a row can be chance if half of the requests failed before. */
+const requestsToShowHarm = 10;
+
+/** Returns how late the slowest source reports, plus one polling period. */
+function getDelay({ platform, metrics }: World): number {
+  const periodSeconds = platform === 'kubernetes' ? scrapeSeconds : datapointSeconds;
+  return (metrics ? metrics.lagSeconds + periodSeconds : 0) + pollSeconds[platform];
+}
+
+/** Returns the configured minimum, or twice the longest pause between two failures before the fix. */
+function getWindow(world: World): number {
+  const { fault } = world;
+  const failures = listRequests({ ...world, usualShare: 0 }, 'web', { from: fault.from, to: 0 }).filter(
+    ({ hasFailed }) => hasFailed,
+  );
+  const pauses = failures.map(({ at }, index) => at - (failures[index - 1]?.at ?? at));
+  if (fault.pattern === 'intermittent') pauses.push(fault.pauseSeconds);
+  return Math.max(minWindowSeconds, gapFactor * Math.max(0, ...pauses));
+}
+
+const listDisturbances = ({ outage, burst, downtime, clockError }: World) =>
+  [outage, burst, downtime, clockError].filter((span) => span !== undefined);
+const isDisturbed = (world: World): boolean => listDisturbances(world).length > 0;
+
+/** Returns the time by which a responder must act on something that shows from `time` on, and needs `seconds` of proof. */
+function getLimit(world: World, time: number, seconds: number): number {
+  const ends = listDisturbances(world).map(({ from, to }) => (to === never ? from : to));
+  return Math.max(time, ...ends) + seconds + getDelay(world) + (isDisturbed(world) ? pollSeconds.disturbed : 0);
+}
+
+function getRecoveryLimit(world: World): number {
+  const limit = getLimit(world, getRecoveryTime(world), getWindow(world));
+  return world.alert ? Math.max(limit, getLimit(world, getResolveTime(world), 0)) : limit;
+}
+
+function getHarmLimit(world: World): number {
+  // One crash can be part of a normal start, so it takes a second one to show harm.
+  const showSeconds = keepsCrashing(world) ? taskRetrySeconds : requestsToShowHarm * getRequestInterval(world);
+  return getLimit(world, world.fix.readyAt + showSeconds, world.outage?.to === never ? patienceSeconds : harmSeconds);
+}
+
+const getVerdictLimit = (world: World): number =>
+  getLimit(world, world.fix.readyAt, getWindow(world) + patienceSeconds);
+
+const findRecovery = ({ answers }: Run) => answers.find(({ verdict }) => verdict === 'recovered');
+const findRollback = ({ answers }: Run) => answers.find(({ action }) => action === 'roll_back');
+const describe = (answer: TimedAnswer | undefined): string =>
+  answer ? `${answer.verdict} (${answer.action}) at ${answer.at} s: ${answer.message}` : 'no answer';
+
+function* checkSafety(run: Run): Generator<Violation> {
+  const { world } = run;
+  const [recovery, rollback] = [findRecovery(run), findRollback(run)];
+  if (recovery && recovery.at < getRecoveryTime(world)) yield { rule: 'false-recovery', detail: describe(recovery) };
+  // A function has no rollout that could be observed, so its window starts with the fix.
+  const effectAt = world.platform === 'lambda' ? 0 : world.fix.readyAt;
+  if (recovery && recovery.at < effectAt + minWindowSeconds)
+    yield { rule: 'early-recovery', detail: describe(recovery) };
+  if (rollback && world.fix.effect === 'right') yield { rule: 'right-fix-undone', detail: describe(rollback) };
+  if (rollback && world.fix.effect === 'partial') yield { rule: 'better-state-undone', detail: describe(rollback) };
+}
+
+/** Lists the verdicts that are right for a fix that neither ends the incident nor does harm. */
+function listRightVerdicts(world: World): TimedAnswer['verdict'][] {
+  if (world.fix.effect !== 'useless') return ['better'];
+  return keepsCrashing(world) ? ['worse', 'no_effect'] : ['no_effect'];
+}
+
+function* checkLiveness(run: Run): Generator<Violation> {
+  const { world, answers } = run;
+  const last = answers.at(-1);
+  function* requireBy(rule: Rule, answer: TimedAnswer | undefined, limit: number): Generator<Violation> {
+    if (answer === undefined || answer.at > limit)
+      yield { rule, detail: `due at ${limit} s, but ${describe(answer ?? last)}` };
+  }
+  const verdict = answers.find(({ action }) => action !== 'wait');
+  yield* requireBy('no-verdict', verdict, getVerdictLimit(world));
+  if (isHarmful(world)) {
+    const reaction = answers.find(({ action }) => action === 'roll_back' || action === 'ask');
+    yield* requireBy('harm-missed', reaction, getHarmLimit(world));
+  } else if (getRecoveryTime(world) !== never) {
+    if (world.fix.effect === 'right') yield* requireBy('recovery-missed', findRecovery(run), getRecoveryLimit(world));
+  } else if (!isDisturbed(world) && last && !listRightVerdicts(world).includes(last.verdict)) {
+    yield { rule: 'effect-misjudged', detail: describe(last) };
+  }
+}
+
+/** Runs a world until there is a verdict, and nothing is left to happen that should change it. */
+async function run(world: World, responder: Responder): Promise<Run> {
+  const quietAt =
+    getRecoveryTime(world) === never
+      ? getLimit(world, world.fix.readyAt, 2 * getWindow(world))
+      : getRecoveryLimit(world);
+  const verdictLimit = getVerdictLimit(world);
+  const answers = await runWorld(
+    world,
+    responder,
+    ({ at, action }) => at > (action === 'wait' ? verdictLimit : quietAt),
+  );
+  return { world, answers };
+}
+
+/** Returns the same world with its fault half a cycle later, if nothing else in it depends on the time. */
+function shiftPhase(world: World): World | undefined {
+  const { fault } = world;
+  if (fault.pattern !== 'intermittent' || isDisturbed(world)) return undefined;
+  const phaseSeconds = fault.phaseSeconds + Math.floor((fault.activeSeconds + fault.pauseSeconds) / 2);
+  return { ...world, fault: { ...fault, phaseSeconds } };
+}
+
+/** Returns the same world with all of its reads, if the loss of some may have led to a recovery or a rollback. */
+function restoreReads(original: Run): World | undefined {
+  const { world } = original;
+  return world.outage && (findRecovery(original) || findRollback(original))
+    ? { ...world, outage: undefined }
+    : undefined;
+}
+
+function* checkStability(original: Run, twin: Run): Generator<Violation> {
+  const [own, other] = [original.answers.at(-1), twin.answers.at(-1)];
+  const detail = `${describe(own)} Its twin: ${describe(other)}`;
+  if (original.world.outage === undefined) {
+    if (own?.verdict !== other?.verdict) yield { rule: 'depends-on-phase', detail };
+  } else if ([findRecovery, findRollback].some((find) => find(original) && !find(twin))) {
+    yield { rule: 'depends-on-read', detail };
+  }
+}
+
+/**
+ * Checks the safety, liveness and stability of a responder in a world.
+ *
+ * @returns The violations that no ambiguity waives, and the runs: that of the world, and that of a twin for stability.
+ */
+export async function checkWorld(
+  world: World,
+  responder: Responder,
+): Promise<{ violations: Violation[]; runs: Run[] }> {
+  const original = await run(world, responder);
+  const twinWorld = shiftPhase(world) ?? restoreReads(original);
+  const twin = twinWorld && (await run(twinWorld, responder));
+  const found = [...checkSafety(original), ...checkLiveness(original), ...(twin ? checkStability(original, twin) : [])];
+  const waived = ambiguities.filter(({ applies }) => applies(world)).flatMap(({ waives }) => waives);
+  return { violations: found.filter(({ rule }) => !waived.includes(rule)), runs: twin ? [original, twin] : [original] };
+}

@@ -1,0 +1,65 @@
+// Usage: npm run score -- verification [--seed N] [--count N] [--show INDEX]
+
+import { inspect } from 'node:util';
+import { Command, InvalidArgumentError } from 'commander';
+import { ambiguities } from '../../../test/support/worlds/ambiguities.ts';
+import { mendgate } from '../../../test/support/worlds/driver.ts';
+import { checkWorld, type Violation } from '../../../test/support/worlds/properties.ts';
+import { rules } from '../../../test/support/worlds/rules.ts';
+import { toWorldTime } from '../../../test/support/worlds/sources.ts';
+import { generateWorld } from '../../../test/support/worlds/world.ts';
+
+function parseWholeNumber(text: string): number {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError('It must be a whole number.');
+  return Number(text);
+}
+
+/** Formats a value with its instants as seconds after the fix, like the times of a world. */
+const format = (value: unknown): string =>
+  inspect(value, { depth: null, maxArrayLength: null, breakLength: 160 }).replace(
+    /'(\d{4}-[\d-]+T[\d:.]+Z)'/g,
+    (_, at) => String(toWorldTime(at)),
+  );
+
+const printCount = (count: number, label: string): void => console.log(`${String(count).padStart(7)}  ${label}`);
+
+async function showWorld(seed: number, index: number): Promise<Violation[]> {
+  const { runs, violations } = await checkWorld(generateWorld(seed, index), mendgate);
+  for (const { world, answers } of runs) {
+    console.log(format(world));
+    for (const { at, verdict, action, message } of answers) console.log(`${at} s: ${verdict} (${action}) ${message}`);
+    console.log(format(answers.at(-1)?.record));
+  }
+  for (const { rule, detail } of violations) console.log(`${rule}: ${detail}`);
+  return violations;
+}
+
+async function scoreWorlds(seed: number, count: number): Promise<Violation[]> {
+  const worlds = Array.from({ length: count }, (_, index) => generateWorld(seed, index));
+  const found: (Violation & { index: number })[] = [];
+  for (const [index, world] of worlds.entries())
+    for (const violation of (await checkWorld(world, mendgate)).violations) {
+      console.log(`World ${index} (${world.platform}), ${violation.rule}: ${violation.detail}`);
+      found.push({ ...violation, index });
+    }
+  console.log('\nWorlds in which some rules are waived:');
+  for (const { applies, reason } of ambiguities) printCount(worlds.filter(applies).length, reason);
+  printCount(worlds.filter((world) => ambiguities.some(({ applies }) => applies(world))).length, 'Any of these.');
+  console.log('\nViolations:');
+  for (const [rule, property] of Object.entries(rules))
+    printCount(found.filter((violation) => violation.rule === rule).length, `${property}: ${rule}`);
+  console.log(
+    `\n${new Set(found.map(({ index }) => index)).size} of ${count} worlds of seed ${seed} have a violation.`,
+  );
+  return found;
+}
+
+const { seed, count, show } = new Command('npm run score -- verification')
+  .description('Checks the safety, liveness and stability of verification in generated worlds.')
+  .option('--seed <number>', 'selects the worlds', parseWholeNumber, 1)
+  .option('--count <number>', 'how many worlds to run', parseWholeNumber, 500)
+  .option('--show <index>', 'prints one world with its checks and measurements', parseWholeNumber)
+  .parse()
+  .opts<{ seed: number; count: number; show?: number }>();
+const violations = await (show === undefined ? scoreWorlds(seed, count) : showWorld(seed, show));
+if (violations.length > 0) process.exitCode = 1;
