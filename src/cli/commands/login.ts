@@ -9,6 +9,7 @@ import { formatLoginCode, tokenPrefix } from '../../contracts/auth/token.ts';
 import { errorCodes, MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
 import { isLocalhost } from '../../contracts/common/hosts.ts';
 import { sanitizeLine } from '../../contracts/common/text.ts';
+import { assertDirectoryFormat } from '../../runtime/local/server-discovery.ts';
 import { type ApiClient, createApiClient } from '../client/api-client.ts';
 import { findLoginToken, readLogins, removeLogin, saveLogin } from '../client/logins.ts';
 import { defineCommand } from '../define-command.ts';
@@ -25,6 +26,7 @@ export const loginCommand = defineCommand({
   examples: ['access login https://mendgate.example.com'],
   async run({ command, args: { url }, ...session }, { browser }: { browser: boolean }) {
     const server = resolveServer(session, url);
+    assertDirectoryFormat(session.data);
     const me = await logIn(session, server, browser);
     if (process.env.MENDGATE_TOKEN) printStderr('MENDGATE_TOKEN is set. Unset it to use this login.');
     if (createSession(command).isLocal)
@@ -40,6 +42,7 @@ export const logoutCommand = defineCommand({
   examples: ['access logout'],
   async run({ args: { url }, ...session }) {
     const server = resolveServer(session, url);
+    assertDirectoryFormat(session.data);
     const ended = await logOut(session, server);
     return { server, ended };
   },

@@ -1,3 +1,4 @@
+import { getCheckedLayout } from '../../adapters/filesystem/layout.ts';
 import { findRunningServer, type RunningServer } from '../../adapters/filesystem/server-info.ts';
 import { MendgateError } from '../../contracts/common/errors.ts';
 
@@ -14,6 +15,11 @@ export function requireRunningServer(dataDir: string): RunningServer {
       throw new MendgateError('Unavailable', error.message, error.hint);
     throw error;
   }
+}
+
+/** @throws MendgateError if the data directory holds data of another format, which no command may change. */
+export function assertDirectoryFormat(dataDir: string): void {
+  getCheckedLayout(dataDir);
 }
 
 /** Whether a server is using the data directory. */

@@ -65,6 +65,8 @@ test('commands refuse the data directory of a development version, and change no
   const data = await resume(currentRelease);
   const backup = join(data, '../backup.tar.gz');
   expect(await runCli(['--data', data, 'server', 'backup', backup])).toMatchObject({ code: 0 });
+  const remote = 'http://127.0.0.1:2';
+  writeFileSync(join(data, 'logins.json'), JSON.stringify({ tokens: { [remote]: 't0ken' } }));
   writeFileSync(join(data, 'mendgate.json'), '{"format":"mendgate.data/1"}');
   const hashFiles = () =>
     readdirSync(data, { recursive: true, withFileTypes: true }).map((entry) => [
@@ -75,6 +77,8 @@ test('commands refuse the data directory of a development version, and change no
   for (const command of [
     ['start', '--demo', '--port', '0'],
     ['doctor', '--port', '0'],
+    ['access', 'login', remote],
+    ['access', 'logout', remote],
     ['audit', 'verify'],
     ['knowledge', 'search', 'memory'],
     ['server', 'backup', `${backup}.2`],
