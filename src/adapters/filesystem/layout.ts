@@ -102,10 +102,11 @@ export function makeDirectory(path: string): void {
   }
 }
 
-/** Entries allowed in an otherwise empty directory: operating system files and a partially written marker. */
+/** Entries allowed in an otherwise empty directory: system files, the CLI's logins and a partially written marker. */
 const isIgnorableEntry = (name: string, layout: DataLayout): boolean =>
   name === 'lost+found' ||
   name === '.DS_Store' ||
+  name === 'logins.json' ||
   (name.startsWith(basename(layout.marker)) && name.endsWith(tempSuffix));
 
 function readMarker(layout: DataLayout): number | undefined {

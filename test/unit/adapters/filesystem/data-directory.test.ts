@@ -229,7 +229,7 @@ describe('rejects without modifying', () => {
   });
 });
 
-test.each(['mendgate.json.77.unfinished', 'lost+found', '.DS_Store'])(
+test.each(['mendgate.json.77.unfinished', 'lost+found', '.DS_Store', 'logins.json'])(
   'treats a directory with only %s as empty',
   (name) => {
     const path = nextPath();
