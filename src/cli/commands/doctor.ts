@@ -71,11 +71,7 @@ export const doctorCommand = defineCommand({
 });
 
 async function checkHost(session: Session, overrides: object, isRunning: boolean): Promise<CheckResult[]> {
-  const storage = [
-    await runCheck('data directory', () => checkDataDirectory(session.data)),
-    await runCheck('database', () => checkDatabase(session.data)),
-  ];
-  if (storage.every(({ status }) => status === 'ok')) storage.push(...checkStoredData(session.data));
+  const storage = await checkStorage(session.data);
   const { readServerOptions } = await import('./start.ts');
   let options: StartOptions;
   try {
@@ -102,6 +98,13 @@ async function checkRenderers(): Promise<CheckResult> {
     name,
     `install ${missing.join(' and ')} on the server's PATH to get pull requests for charts and overlays`,
   );
+}
+
+async function checkStorage(data: string): Promise<CheckResult[]> {
+  const directory = await runCheck('data directory', () => checkDataDirectory(data));
+  if (directory.status === 'failed') return [directory, skipCheck('database', 'the data directory cannot be used')];
+  const database = await runCheck('database', () => checkDatabase(data));
+  return [directory, database, ...(database.status === 'ok' ? checkStoredData(data) : [])];
 }
 
 function checkStoredData(data: string): CheckResult[] {

@@ -22,6 +22,6 @@ export function assertDataFormat(format: number, location: string, alternative: 
   throw new MendgateError(
     'Unavailable',
     `${location} was written by ${writer} of Mendgate (data format ${format}), and this version reads only format ${dataFormat}`,
-    `Nothing was changed. Use the version that wrote it, or ${alternative}.`,
+    `Use the version that wrote it, or ${alternative}.`,
   );
 }

@@ -64,6 +64,14 @@ test('finds the problems that keep a server from starting or working', async () 
   });
 });
 
+test('reports data of an earlier format once, and says how to continue', async () => {
+  const data = createTempDir();
+  writeFile('mendgate.json', '{"format":"mendgate.data/1"}', data);
+  const { stdout } = await mendgate('--data', data, 'doctor', '--port', '0');
+  expect(stdout.match(/earlier development version/g)).toHaveLength(1);
+  expect(stdout).toContain('Fix: Use the version that wrote it');
+});
+
 test('finds an unreachable connection, and a console that cannot reach the API', async () => {
   const proxy = await startApi(() => undefined);
   const { data } = await start({ url: proxy.spec.url });

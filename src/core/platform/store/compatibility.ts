@@ -39,7 +39,7 @@ export function assertCompatible(items: Iterable<Item>, location: string): void 
     throw new MendgateError(
       'Unavailable',
       `${location} was written by ${isNewer ? 'a newer Mendgate' : 'a Mendgate that is too old to upgrade from'}: ${problem.message}`,
-      `Nothing was changed. Use that version, ${isNewer ? 'or restore a backup from before the upgrade' : 'or start with no data'}.`,
+      `Use that version, ${isNewer ? 'or restore a backup from before the upgrade' : 'or start with no data'}.`,
     );
   }
 }
