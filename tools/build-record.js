@@ -39,7 +39,7 @@ export function readBuildRecord({ folder }) {
 
 /**
  * Hashes the path, size and modification time of every source. Reading them would take longer than most commands.
- * @param {Target} target
+ * @param {Pick<Target, 'sources'>} target
  */
 export function hashSources({ sources }) {
   const hash = createHash('sha256');

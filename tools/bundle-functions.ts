@@ -1,10 +1,11 @@
 // Usage: node tools/bundle-functions.ts [--meta FILE] [--out DIRECTORY]
-// Bundles functions/ into one asset directory that all Lambda functions share.
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+// Bundles functions/ into one asset directory that all Lambda functions share. Reuses the last build if it is current.
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type BuildOptions, build } from 'esbuild';
 import { assetPaths } from '../lib/paths.ts';
+import { hashSources, recordName, targets } from './build-record.js';
 import { sharedBundleOptions } from './bundler.ts';
 import { describeThirdParties } from './third-party.ts';
 
@@ -58,17 +59,38 @@ function listDirectoryIfExists(folder: string): string[] {
   }
 }
 
-if (import.meta.main) {
-  const { values } = parseArgs({
-    options: { meta: { type: 'string' }, out: { type: 'string', default: assetPaths.functions } },
-  });
+/** Everything that the bundles are made from. npm rewrites its own lock file whenever it changes a package. */
+export const functionSources = [
+  ...targets.bundle.sources,
+  'functions',
+  'node_modules/.package-lock.json',
+  'tools/bundle-functions.ts',
+  'tsconfig.base.json',
+  'tsconfig.json',
+];
+
+/** Describes the last build in the checkout. It is outside the asset, which must be the same on every machine. */
+const recordPath = assetPaths.functions + recordName;
+
+/** Includes the output, so that a changed or deleted bundle is built again. */
+const formatRecord = (sourceHash: string): string =>
+  `${sourceHash} ${hashSources({ sources: [relative(assetPaths.root, assetPaths.functions)] })}\n`;
+
+/** Moves the directory into place when it is complete, so that a concurrent synthesis never reads partial output. */
+async function replaceDirectory(path: string, write: (tempDir: string) => void | Promise<void>): Promise<void> {
+  const tempDir = `${path}.${process.pid}`;
+  await write(tempDir);
+  rmSync(path, { recursive: true, force: true });
+  renameSync(tempDir, path);
+}
+
+async function writeBundles(outdir: string, metaPath: string | undefined): Promise<void> {
   const startedAt = performance.now();
   const entryPoints = listFunctionEntryPoints();
-  const tempDir = `${values.out}.${process.pid}`;
   const { outputFiles, metafile } = await build({
     ...functionBundleOptions,
     entryPoints: { ...entryPoints, ...workerEntryPoints },
-    outdir: tempDir,
+    outdir,
     write: false,
     metafile: true,
   }).catch(() => {
@@ -79,18 +101,31 @@ if (import.meta.main) {
     mkdirSync(dirname(file.path), { recursive: true });
     writeFileSync(file.path, file.contents);
   }
-  mkdirSync(tempDir, { recursive: true });
-  copyPackages(tempDir);
+  mkdirSync(outdir, { recursive: true });
+  copyPackages(outdir);
   // Prevents a package.json in a parent directory from affecting module resolution.
-  writeFileSync(join(tempDir, 'package.json'), '{}\n');
+  writeFileSync(join(outdir, 'package.json'), '{}\n');
   const inputs = [...Object.keys(metafile.inputs), ...copiedPackages.map((name) => `node_modules/${name}`)];
-  for (const [name, text] of Object.entries(describeThirdParties(inputs))) writeFileSync(join(tempDir, name), text);
-  // Move the finished directory into place so that a concurrent synthesis never reads partial output.
-  rmSync(values.out, { recursive: true, force: true });
-  renameSync(tempDir, values.out);
-  if (values.meta !== undefined) writeFileSync(values.meta, JSON.stringify(metafile));
+  for (const [name, text] of Object.entries(describeThirdParties(inputs))) writeFileSync(join(outdir, name), text);
+  if (metaPath !== undefined) writeFileSync(metaPath, JSON.stringify(metafile));
   const kilobytes = outputFiles.reduce((sum, file) => sum + file.contents.length, 0) / 1000;
   process.stderr.write(
     `bundled ${Object.keys(entryPoints).length} functions: ${kilobytes.toFixed(0)} KB, ${(performance.now() - startedAt).toFixed(0)} ms\n`,
   );
+}
+
+if (import.meta.main) {
+  const { meta, out } = parseArgs({
+    options: { meta: { type: 'string' }, out: { type: 'string', default: assetPaths.functions } },
+  }).values;
+  const isInCheckout = resolve(out) === assetPaths.functions;
+  // Hash the sources first, so that an edit during the build marks the output as stale.
+  const sourceHash = hashSources({ sources: functionSources });
+  const isCurrent = existsSync(recordPath) && readFileSync(recordPath, 'utf8') === formatRecord(sourceHash);
+  if (!isCurrent || meta !== undefined) {
+    await replaceDirectory(out, (tempDir) => writeBundles(tempDir, meta));
+    if (isInCheckout) writeFileSync(recordPath, formatRecord(sourceHash));
+  } else if (!isInCheckout) {
+    await replaceDirectory(out, (tempDir) => cpSync(assetPaths.functions, tempDir, { recursive: true }));
+  }
 }

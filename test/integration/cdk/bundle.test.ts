@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { build, type Metafile } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { functionIds } from '../../../lib/lambda/function-specs.ts';
-import { functionBundleOptions, listFunctionEntryPoints } from '../../../tools/bundle-functions.ts';
+import { functionBundleOptions, functionSources, listFunctionEntryPoints } from '../../../tools/bundle-functions.ts';
 import { describeThirdParties } from '../../../tools/third-party.ts';
 
 const entryPoints = listFunctionEntryPoints();
@@ -37,6 +37,11 @@ describe('Lambda bundles', () => {
   test.each(functionIds)('%s loads without configuration and exports a handler', async (id) => {
     const module = (await import(pathToFileURL(join(outdir, `${id}.mjs`)).href)) as { handler?: unknown };
     expect(module.handler).toBeTypeOf('function');
+  });
+
+  test('are made only from files whose changes cause a new build', () => {
+    const isTracked = (path: string) => functionSources.some((source) => `${path}/`.startsWith(`${source}/`));
+    expect(Object.keys(meta.inputs).filter((path) => !path.includes('node_modules/') && !isTracked(path))).toEqual([]);
   });
 
   test('exclude tests and local mode, and include license notices', () => {
