@@ -27,9 +27,10 @@ export function toLogTemplate(entry: LogEntry): string {
 }
 
 function listWords(text: string): string[] {
-  const message = text
-    .slice(0, maxChars)
-    .replace(/\?\S+|[\w.+-]{1,64}@[\w.-]+/g, ' ')
+  const start = text.slice(0, maxChars);
+  // The search for an email address reads each word again from every character, so it runs only if it can match.
+  const message = start
+    .replace(start.includes('@') ? /\?\S+|[\w.+-]{1,64}@[\w.-]+/g : /\?\S+/g, ' ')
     .replace(quotedValue, ' ');
   return (maskVariableWords(message).match(/\p{L}[\p{L}\p{M}_-]*/gu) ?? []).slice(0, maxWords);
 }
