@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import sys
+import threading
 from pathlib import Path
 
 work, java, jars, node = sys.argv[1:]
@@ -37,15 +38,27 @@ server.DynamodbServer._create_shell_command = lambda self: [
     "com.amazonaws.services.dynamodbv2.local.main.ServerRunner", "-port", str(self.port), "-inMemory", "-disableTelemetry",
 ]
 
+extraction = threading.Lock()
+
+
+def extract_once(code):
+    """Returns a directory that all functions with this code share. Node.js keys its compile cache by path."""
+    root = Path(work, f"code-{code.code_sha256.replace('/', '_')}")
+    with extraction:
+        if not root.exists():
+            code.prepare_for_execution()
+            # LocalStack deletes its own copy together with the function.
+            code.get_unzipped_code_location().rename(root)
+    return root
+
 
 class SubprocessExecutor(runtime_executor.RuntimeExecutor):
     """Runs one function instance in worker.ts, with no time or memory limit."""
 
     def start(self, env):
-        code = self.function_version.config.code
-        code.prepare_for_execution()
-        root = code.get_unzipped_code_location()
+        root = extract_once(self.function_version.config.code)
         env = {key: str(value) for key, value in env.items()} | {"LAMBDA_TASK_ROOT": str(root)}
+        env["NODE_COMPILE_CACHE"] = f"{work}/compile-cache"
         read, write = os.pipe()
         with open(f"{work}/{env['AWS_LAMBDA_FUNCTION_NAME']}.log", "a") as log:
             self.process = subprocess.Popen(

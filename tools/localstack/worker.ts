@@ -1,6 +1,7 @@
 // Usage: node worker.ts FD
 // Calls a Lambda handler for each line of standard input, and writes one line with the result to the file descriptor.
 import { createWriteStream, existsSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { createInterface } from 'node:readline';
 
 const { _HANDLER = '', LAMBDA_TASK_ROOT, AWS_LAMBDA_FUNCTION_NAME, AWS_LAMBDA_FUNCTION_TIMEOUT } = process.env;
@@ -27,5 +28,8 @@ async function invoke(request: Record<string, string>): Promise<{ ok: boolean; b
   }
 }
 
-for await (const line of createInterface({ input: process.stdin }))
+for await (const line of createInterface({ input: process.stdin })) {
   results.write(`${JSON.stringify(await invoke(JSON.parse(line)))}\n`);
+  // Workers are killed, so Node.js would never save the cache by itself.
+  flushCompileCache();
+}
