@@ -14,10 +14,7 @@ import { getDesiredState } from '../../../src/core/evidence/changes/desired-stat
 import { diffObjects } from '../../../src/core/evidence/changes/diff.ts';
 import type { ExecutionContext, StepResult } from '../../../src/core/execution/executors/executor.ts';
 import { getExecutor } from '../../../src/core/execution/executors/registry.ts';
-import { countReadyEndpoints } from '../../../src/core/execution/verification/kubernetes/namespace-health.ts';
-import { kubernetesVerifier } from '../../../src/core/execution/verification/kubernetes/verifier.ts';
-import { createCheckContext } from '../../../src/core/execution/verification/registry.ts';
-import type { CheckContext } from '../../../src/core/execution/verification/verifier.ts';
+import { countReadyEndpoints } from '../../../src/core/execution/verification/readers/kubernetes/namespace-health.ts';
 import { createEmptyAnalysis, toSteps } from '../../../src/core/planning/build-plan.ts';
 import { checkDraftedSteps } from '../../../src/core/planning/guardrails.ts';
 import { fetchPlanningState } from '../../../src/core/planning/live-state.ts';
@@ -34,6 +31,7 @@ import {
   stopControlPlane,
 } from '../../../tools/k8s/kube.ts';
 import { guardrails } from '../../support/builders/actions.ts';
+import { measureFix } from '../../support/builders/measured-fix.ts';
 
 type Fields = Record<string, unknown>;
 let plane: Awaited<ReturnType<typeof startControlPlane>>;
@@ -164,6 +162,7 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
     steps,
     pattern: 'any',
     preconditions: [],
+    evidence: [],
     verification,
   } as unknown as Plan;
   expect(checkDraftedSteps(plan, guardrails)).toEqual({ ok: true });
@@ -176,10 +175,6 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
   const base = {
     ports: { clusters, evidence: { open: async () => [] }, settings: { read: async () => ({ value: diagnosis }) } },
     proposal: { id: 'p1', cluster: 'real', plan },
-  };
-  const toCheckContext = () => {
-    const { ports, proposal } = base as unknown as CheckContext;
-    return createCheckContext(ports, proposal, now());
   };
   const outputs: StepOutput[] = [];
   async function runStep(index: number, run: (context: ExecutionContext) => Promise<StepResult> | undefined) {
@@ -213,13 +208,18 @@ async function prepare(id: string, params: Fields, target: ObjectRef, affected: 
           ...(step.effect === 'reversible' && { rollback: { ok: true } }),
         });
       }
-      const baseline = (await kubernetesVerifier.captureBaseline?.(verification, toCheckContext())) ?? null;
-      const startedAt = now();
+      const client = await clusters.open('real', 'reader', { session: 'p1' });
+      const { check } = await measureFix(plan, { at: now(), cluster: client });
       for (const [index, step] of steps.entries())
         await runStep(index, (context) => getExecutor(step).execute(step, context));
-      const verify = async () =>
-        (await kubernetesVerifier.check(verification, { ...toCheckContext(), baseline, startedAt, isInterim: false }))
-          .is;
+      const verify = async () => {
+        const { indicators } = await check({ at: now(), cluster: client });
+        const states = indicators
+          .filter(({ reader }) => reader === 'kubernetes')
+          .map(({ measurements }) => measurements.at(-1)?.is);
+        if (states.includes('unknown')) return 'unknown';
+        return states.every((is) => is === 'good') ? 'passed' : 'waiting';
+      };
       await expect.poll(verify, { timeout: 60_000, interval: 500 }).toBe(expected);
     },
     async rollBack() {

@@ -31,6 +31,5 @@ export async function revalidateBothWays(
   return {
     onDemand: await analyzerChecker.check(precondition, context),
     collected: revalidatePrecondition(precondition, createClusterState(record)),
-    context,
   };
 }

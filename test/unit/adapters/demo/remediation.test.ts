@@ -3,17 +3,11 @@ import { describe, expect, test } from 'vitest';
 import type { ScenarioName } from '../../../../src/adapters/demo/index.ts';
 import type { PatchOp } from '../../../../src/contracts/common/json.ts';
 import { Deployment, Pod } from '../../../../src/contracts/kubernetes/core.ts';
-import type { Precondition } from '../../../../src/contracts/remediation/plan.ts';
-import type { Verification } from '../../../../src/contracts/remediation/remediation.ts';
+import type { Verification } from '../../../../src/contracts/remediation/verification.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
-import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
-import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
-import { captureBaseline } from '../../../../src/core/execution/verification/kubernetes/baseline.ts';
-import { checkWorkload } from '../../../../src/core/execution/verification/kubernetes/workload.ts';
-import { startVerification, updateVerification } from '../../../../src/core/execution/verification/verify.ts';
+import { buildFindingPlan, measureFix } from '../../../support/builders/measured-fix.ts';
 import { applyOptions, cart, collectState, limitPath, setUpDemo } from '../../../support/demo-cluster.ts';
 
-const recovery = { stabilityWindowSeconds: 60, gapFactor: 2, checkIntervalSeconds: 5, deadlineSeconds: 600 };
 type DemoFixture = ReturnType<typeof setUpDemo>;
 
 /** Diagnoses, applies the patch and verifies every five seconds until there is a verdict. */
@@ -24,30 +18,12 @@ async function remediate(fixture: DemoFixture, name: string, ops: PatchOp[]): Pr
     ({ object }) => object.name === name,
   )?.analysis;
   if (analysis === undefined) throw new Error(`${name} is healthy`);
-  const precondition: Precondition = {
-    analyzer: analysis.cause.id,
-    version: analysis.version,
-    object: analysis.object,
-    cause: analysis.cause.id,
-    facts: analysis.facts,
-  };
-  const baseline = captureBaseline(createClusterState(record), analysis.object);
+  const { started, check } = await measureFix(buildFindingPlan(analysis), { at: clock.now(), cluster: reader });
   await executor.patch({ kind: 'Deployment', namespace: 'shop', name }, ops, applyOptions);
-  let verification = startVerification(baseline, 30, clock.now());
-  while (verification.verdict === 'verifying' && verification.checks < 400) {
+  let verification = started;
+  while (verification.verdict === 'pending' && verification.checks < 400) {
     clock.advance(5_000);
-    const now = clock.now();
-    const observed = await collectState(reader, clock);
-    const result = revalidatePrecondition(precondition, createClusterState(observed));
-    const check = checkWorkload({
-      clusterState: createClusterState(observed),
-      target: analysis.object,
-      baseline,
-      revalidation: result.is === 'gone' ? undefined : result,
-      startedAt: verification.startedAt,
-      hasNewRevision: true,
-    });
-    verification = updateVerification({ previous: verification, check, settings: recovery, now });
+    verification = await check({ at: clock.now(), cluster: reader });
   }
   return verification;
 }
@@ -75,25 +51,25 @@ describe('a correct fix', () => {
     const verification = await remediate(setUpDemo(scenario), name, ops);
     expect(verification).toMatchObject({ verdict: 'recovered' });
     // Recovery takes the rollout plus one quiet period, well before the deadline.
-    expect(verification.checks * recovery.checkIntervalSeconds).toBeLessThan(120);
+    expect(verification.elapsedSeconds).toBeLessThan(120);
   });
 });
 
 describe('an incorrect fix', () => {
   test.each(['256Mi', '1Gi', '8Gi'])('a leak recurs with a limit of %s', async (to) => {
     const verification = await remediate(setUpDemo('demo-leak'), 'search', limit('128Mi', to));
-    expect(verification).toMatchObject({ verdict: 'not_recovered' });
+    expect(verification).toMatchObject({ verdict: 'no_effect', isRollbackSafe: true });
     expect(verification.message).toContain('the problem recurred on the new revision');
   });
   test('an insufficient memory increase does not recover', async () => {
     const verification = await remediate(setUpDemo('demo-memory'), 'cart', limit('64Mi', '80Mi'));
-    expect(verification).toMatchObject({ verdict: 'not_recovered' });
+    expect(verification).toMatchObject({ verdict: 'no_effect', isRollbackSafe: true });
   });
   test('another missing image does not recover', async () => {
     const verification = await remediate(setUpDemo('demo-image'), 'checkout', [
       { op: 'replace', path: `${app}/image`, value: 'x:1' },
     ]);
-    expect(verification).toMatchObject({ verdict: 'not_recovered' });
+    expect(verification).toMatchObject({ verdict: 'no_effect', isRollbackSafe: true });
   });
 });
 

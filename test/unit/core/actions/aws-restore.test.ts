@@ -7,11 +7,10 @@ import { Guardrails } from '../../../../src/contracts/config/settings.ts';
 import { suspectChange, toUndoCall } from '../../../../src/core/diagnosis/causes/changes/suspect-change.ts';
 import { diffSettings } from '../../../../src/core/evidence/aws/settings.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
-import { awsVerifier } from '../../../../src/core/execution/verification/aws.ts';
-import type { RecoveryContext } from '../../../../src/core/execution/verification/verifier.ts';
 import { findRepeat } from '../../../../src/core/learning/spent-fixes.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../src/core/planning/build-plan.ts';
 import { at, deployment, group, lambda, minutesAgo, queue, service, table } from '../../../support/builders/aws.ts';
+import { measureFix } from '../../../support/builders/measured-fix.ts';
 
 const location = { account: '111122223333', region: 'eu-west-1' };
 const env = (variables: Record<string, string>) => ({
@@ -267,16 +266,16 @@ const changesByKind: Record<string, [before: AwsSettings, after: AwsSettings]> =
 const phases = (usual: number, failing: number, fixed: number) => (age: number) =>
   age > 30 ? usual : age > 5 ? failing : fixed;
 test.for([
-  ['serves without errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 0) }), 'passed'],
-  ['has its usual errors', lambda({}, { Invocations: 100, Errors: phases(10, 90, 12) }), 'passed'],
-  ['has fewer errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 30) }), 'waiting'],
-  ['is not invoked', lambda({}, { Invocations: phases(100, 100, 0), Errors: phases(0, 90, 0) }), 'waiting'],
-  ['is still being updated', lambda({ status: 'UPDATING' }, { Invocations: 100 }), 'waiting'],
-  ['is throttled as before', lambda({}, { Invocations: phases(100, 0, 0), Throttles: phases(0, 90, 90) }), 'failed'],
+  ['serves without errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 0) }), 'recovered'],
+  ['has its usual errors', lambda({}, { Invocations: 100, Errors: phases(10, 90, 12) }), 'recovered'],
+  ['has fewer errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 30) }), 'pending'],
+  ['is not invoked', lambda({}, { Invocations: phases(100, 100, 0), Errors: phases(0, 90, 0) }), 'pending'],
+  ['is still being updated', lambda({ status: 'UPDATING' }, { Invocations: 100 }), 'pending'],
+  ['is throttled as before', lambda({}, { Invocations: phases(100, 0, 0), Throttles: phases(0, 90, 90) }), 'no_effect'],
   [
     'is polled, but delivers nothing',
     queue({}, { NumberOfMessagesReceived: phases(600, 0, 0), NumberOfEmptyReceives: 30 }),
-    'waiting',
+    'pending',
   ],
   [
     'has as many throttled writes, among far more reads',
@@ -284,22 +283,31 @@ test.for([
       { hasTargetTracking: false },
       { ConsumedReadCapacityUnits: 90_000, WriteThrottleEvents: phases(0, 700, 700) },
     ),
-    'waiting',
+    'pending',
   ],
-  ['cannot start its tasks', service({ deployments: [{ ...deployment, failed: 3 }] }), 'failed'],
-] as const)('verifies a restored resource that %s', async ([, resource, is]) => {
+  ['cannot start its tasks', service({ deployments: [{ ...deployment, failed: 3 }] }), 'no_effect'],
+] as const)('verifies a restored resource that %s', async ([, resource, verdict]) => {
   const [before, after] = changesByKind[resource.ref.kind] ?? expect.unreachable();
   const plan = toPlan(undo(resource, before, after));
-  const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState: async () => toRecord(resource) };
-  expect(await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext)).toMatchObject({ is });
+  const toMoment = (age: number) => {
+    const now = minutesAgo(age);
+    const metrics = Object.entries(resource.metrics).map(([name, points]) => [
+      name,
+      points.filter((point) => point.at < now),
+    ]);
+    return { at: now, aws: { ...toRecord({ ...resource, metrics: Object.fromEntries(metrics) }), at: now } };
+  };
+  const { started, check } = await measureFix(plan, toMoment(5));
+  let verification = started;
+  for (let age = 5; age >= 0 && verification.verdict === 'pending'; age--) verification = await check(toMoment(age));
+  expect(verification.verdict, verification.message).toBe(verdict);
 });
 
 test('quotes an evidence gap without its period, which verification adds', async () => {
   const plan = toPlan(undo(lambda(), { timeout: 30 }, { timeout: 1 }));
   const record = toRecord(lambda());
   const gaps = [{ source: 'metrics', reason: 'access denied. Update the policy.' }];
-  const readAwsState = async () => ({ ...record, aws: { ...record.aws, resources: [], gaps } });
-  const context = { proposal: { plan }, startedAt: minutesAgo(5), readAwsState };
-  const check = await awsVerifier.check({ type: 'aws' }, context as unknown as RecoveryContext);
-  expect(check).toHaveProperty('message', expect.stringMatching(/Update the policy$/));
+  const { check } = await measureFix(plan, { at: minutesAgo(5), aws: record });
+  const { message } = await check({ at, aws: { ...record, aws: { ...record.aws, resources: [], gaps } } });
+  expect(message).toMatch(/Update the policy\.$/);
 });

@@ -15,21 +15,18 @@ import type { Deployment, KubeObject } from '../../../../src/contracts/kubernete
 import { describePlan } from '../../../../src/contracts/remediation/description.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { compareWithLastApplied } from '../../../../src/core/diagnosis/collect/last-applied.ts';
-import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { getDesiredState } from '../../../../src/core/evidence/changes/desired-state.ts';
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
-import { kubernetesVerifier } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
-import type { CheckContext, RecoveryContext } from '../../../../src/core/execution/verification/verifier.ts';
-import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
+import { hasFaultReturned } from '../../../../src/core/execution/verification/assess.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { deriveId } from '../../../../src/core/platform/store/hash.ts';
-import { collectionSettings } from '../../../../tools/score/diagnosis/dataset.ts';
 import { timedLog } from '../../../support/builders/logs.ts';
+import { measureFix } from '../../../support/builders/measured-fix.ts';
 import { app, cluster, configMap, object } from '../../../support/builders/network.ts';
 import { ago, collectedAt, crashLoopStatus, deployment, service, waiting } from '../../../support/builders/objects.ts';
 import { appWithService, crashingApp } from '../../../support/builders/signals.ts';
@@ -912,19 +909,23 @@ it('does not run a revert after the same field was edited again', () => {
   expect(check({ POOL_SIZE: '5' })).toBe('changed');
 });
 
+const toMoment = (secondsLater: number, fixtures: KubeObject[]) => ({
+  at: at(-secondsLater),
+  cluster: createFakeCluster({ fixtures }),
+});
+
 it('sees a recurrence in the pods that a change broke, not in its having been undone', async () => {
   const prices = crashingApp('prices', 'Abbruch', readsSettings);
   const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
   const { plan } = investigate({ ...broken, changes: [poolChange(610)] });
   const restored = configMap('settings', { POOL_SIZE: '10' });
-  const check = (fixtures: KubeObject[]) => {
-    const open = async () => ({ cluster: createFakeCluster({ fixtures }), settings: collectionSettings });
-    const reader = createStateReader({ source: 'test', at: collectedAt, open });
-    return hasProblemAgain({ ports: {}, proposal: { cluster: 'test', plan }, cluster: reader } as CheckContext);
-  };
+  const { check } = await measureFix(plan ?? expect.unreachable(), toMoment(0, broken.objects));
+  const recurs = async (seconds: number, objects: KubeObject[]) =>
+    hasFaultReturned(await check(toMoment(seconds, [...callers, ...objects, restored])));
   expect(plan?.pattern).toBe('change.preceded-failure');
-  expect(await check([...appWithService('prices'), restored])).toBe(false);
-  expect(await check([...prices.objects, restored])).toBe(true);
+  expect(await recurs(10, appWithService('prices'))).toBe(false);
+  expect(await recurs(70, appWithService('prices'))).toBe(false);
+  expect(await recurs(100, prices.objects)).toBe(true);
 });
 
 it('verifies a revert after which the faulty ConfigMap is pruned, unless a workload still reads it', async () => {
@@ -935,16 +936,15 @@ it('verifies a revert after which the faulty ConfigMap is pruned, unless a workl
   const objects = [...callers, ...prices.objects, settings, configMap('settings-7f9k', { POOL_SIZE: '10' })];
   const { plan } = investigate({ objects, reads: prices.reads, changes: [renamed] });
   if (plan?.verification.type !== 'kubernetes') throw new Error('no plan');
-  const { verification } = plan;
+  const verification = { ...plan.verification, affected: [toTarget(settings)] };
   const check = async (fixtures: KubeObject[]) => {
-    const open = async () => ({ cluster: createFakeCluster({ fixtures }), settings: collectionSettings });
-    const reader = createStateReader({ source: 'test', at: collectedAt, open });
-    const baseline = { subjects: [{ object: toTarget(settings) }], neighbors: {} };
-    const context = { ports: {}, proposal: { cluster: 'test', plan }, cluster: reader, baseline, startedAt: at(60) };
-    return (await kubernetesVerifier.check(verification, context as unknown as RecoveryContext)).is;
+    const fix = await measureFix({ ...plan, verification }, toMoment(0, objects));
+    const { indicators } = await fix.check(toMoment(60, fixtures));
+    const health = indicators.find(({ kind, resource }) => kind === 'availability' && resource?.name === 'settings');
+    return health?.measurements.at(-1)?.is;
   };
-  expect(await check(appWithService('prices'))).toBe('passed');
-  expect(await check(appWithService('prices', readsSettings))).toBe('waiting');
+  expect(await check(appWithService('prices'))).toBe('good');
+  expect(await check(appWithService('prices', readsSettings))).toBe('pending');
 });
 
 it('still blames a release after its revert was rolled back', () => {

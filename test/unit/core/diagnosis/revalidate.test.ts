@@ -4,6 +4,7 @@ import type { Precondition } from '../../../../src/contracts/remediation/plan.ts
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import { revalidatePrecondition } from '../../../../src/core/diagnosis/revalidate.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
+import { buildTemplatePlan, measureFix } from '../../../support/builders/measured-fix.ts';
 import {
   clusterRecord,
   container,
@@ -15,7 +16,7 @@ import {
   waiting,
 } from '../../../support/builders/objects.ts';
 import { cartWithNewRevision } from '../../../support/builders/verdicts.ts';
-import { runChecks } from '../execution/verification/fixtures.ts';
+import { createFakeCluster } from './scenarios/fake-cluster.ts';
 
 const small = container({ resources: { limits: { memory: '64Mi' } } });
 const withContainerStatus = (
@@ -35,12 +36,17 @@ const precondition = ((): Precondition => {
 })();
 
 const bigger = container({ resources: { limits: { memory: '512Mi' } } });
-test("a verification does not give the plan's own change as the reason for not confirming a recovery", () => {
+test("a verification does not give the plan's own change as the reason for not confirming a recovery", async () => {
   const objects = withContainerStatus(crashLoopStatus('app', 137, 'OOMKilled'), [bigger]);
-  const revalidation = revalidatePrecondition(precondition, createClusterState(clusterRecord(objects)));
-  expect(runChecks([{ at: 700, revalidation }]).message).toBe(
-    'Recovery was not confirmed in time: Deployment cart: the original problem is still present.',
-  );
+  const toMoment = (fixtures: KubeObject[]) => ({
+    at: clusterRecord(fixtures).at,
+    cluster: createFakeCluster({ fixtures }),
+  });
+  const plan = buildTemplatePlan(precondition.object, { preconditions: [precondition] });
+  const { check } = await measureFix(plan, toMoment(unhealthy));
+  const { message } = await check(toMoment(objects));
+  expect(message).toContain('the original problem is still present');
+  expect(message).not.toContain('512Mi');
 });
 
 const rows: [string, Precondition, KubeObject[], Parameters<typeof clusterRecord>[1], string, RegExp][] = [

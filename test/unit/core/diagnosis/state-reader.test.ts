@@ -1,12 +1,13 @@
 import { assert, expect, test } from 'vitest';
 import type { Resource } from '../../../../src/contracts/common/resource.ts';
+import { addSeconds } from '../../../../src/contracts/common/time.ts';
 import { collectClusterState } from '../../../../src/core/diagnosis/collect/collect.ts';
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import type { ClusterState } from '../../../../src/core/evidence/types.ts';
-import { kubernetesVerifier, needsAllLogs } from '../../../../src/core/execution/verification/kubernetes/verifier.ts';
-import { hasProblemAgain } from '../../../../src/core/execution/verification/watch.ts';
+import { hasFaultReturned } from '../../../../src/core/execution/verification/assess.ts';
 import { collectionSettings } from '../../../../tools/score/diagnosis/dataset.ts';
+import { buildFindingPlan, measureFix } from '../../../support/builders/measured-fix.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
 import { collectedAt, crashLoopStatus } from '../../../support/builders/objects.ts';
 import { revalidateBothWays } from '../../../support/builders/revalidation.ts';
@@ -91,14 +92,14 @@ test('a finding that only the log of an unlinked workload shows stays valid, and
   const { client, findings } = await diagnoseShop(fixtures);
   const finding = findings[0]?.analysis;
   assert(finding?.cause.id === 'database.read-only');
-  const { onDemand, context } = await revalidateBothWays(finding, { cluster: client, at: collectedAt });
+  const { onDemand } = await revalidateBothWays(finding, { cluster: client, at: collectedAt });
   expect(onDemand).toEqual({ is: 'valid' });
 
-  const spec = { type: 'kubernetes' } as const;
-  const baseline = (await kubernetesVerifier.captureBaseline?.(spec, context)) ?? null;
-  const recurs = (withAllLogs: boolean) =>
-    hasProblemAgain({ ...context, cluster: createReader(fixtures) }, withAllLogs);
-  expect([await recurs(false), await recurs(needsAllLogs(baseline))]).toEqual([false, true]);
+  // Only the checks that could report a recovery, and the watch after it, read all logs.
+  const { check } = await measureFix(buildFindingPlan(finding), { cluster: client, at: collectedAt });
+  const recurs = async (seconds: number) =>
+    hasFaultReturned(await check({ cluster: client, at: addSeconds(collectedAt, seconds) }));
+  expect([await recurs(1), await recurs(120)]).toEqual([false, true]);
 });
 
 test('an alert leads to the whole group of a shared cause, also without a known link between its workloads', async () => {

@@ -1,52 +1,57 @@
 import { expect, test } from 'vitest';
 import type { AlertRule } from '../../../../../src/contracts/alerts/query.ts';
-import { toInstant } from '../../../../../src/contracts/common/time.ts';
-import type { Reading } from '../../../../../src/core/diagnosis/alert-query/read.ts';
-import { assessReading } from '../../../../../src/core/execution/verification/symptoms/alert-queries.ts';
+import { secondsBetween, toMillis } from '../../../../../src/contracts/common/time.ts';
+import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
+import { at, ranAt, runToVerdict } from './fixtures.ts';
 
-const at = (seconds: number) => toInstant(seconds * 1000);
-const measure = { query: 'latency', threshold: { operator: '>', value: 1 } } as const;
-
-/** The value was 3 before the fix. `values` are those of the last minute, ten minutes after it. */
-function assess(values: (number | undefined)[], fields: Partial<AlertRule> = {}, reading: Partial<Reading> = {}) {
-  const rule = {
-    origin: 'source' as const,
-    measures: [measure],
-    condition: 'c',
-    labels: {},
-    windowSeconds: 300,
-    ...fields,
-  };
-  const samples = values.flatMap((value, index): [number, number][] => (value ? [[550 + 10 * index, value]] : []));
-  return assessReading(
-    { measure, series: [{ labels: {}, values: samples }], stepSeconds: 10, ...reading },
-    { source: 'metrics', rule, series: [], violation: { from: at(0), to: at(0), value: 3 } },
-    { subject: 'the query', stableSince: at(0), settledAt: at(300), quietSeconds: 60, now: at(600) },
-  )?.is;
+interface Query {
+  /** The value at some seconds after the fix. It was 3 before, and the alert fires above 1. */
+  value(seconds: number): number | undefined;
+  windowSeconds?: number;
+  isOtherwiseMet?: true;
+  truncated?: string;
 }
-const steady = (value: number) => Array(6).fill(value);
 
-test('only a value that is as bad as before, after its whole window, is unchanged', () => {
-  expect(assess(steady(3))).toBe('unchanged');
-  expect(assess(steady(1.5))).toBe('open');
-  expect(assess([9, 8, 7, 6, 5, 4])).toBe('open');
-  expect(assess(steady(3), { windowSeconds: 3600 })).toBe('open');
-  expect(assess(steady(3), { windowSeconds: 0 })).toBe('open');
-});
+/** Verifies a fix of healthy pods by the query of an alert whose notification never arrives. */
+function verify({ value, windowSeconds = 300, isOtherwiseMet, truncated }: Query) {
+  const queryMetrics: EvidenceClient['queryMetrics'] = async ({ query, range, stepSeconds = 5 }) => {
+    const values: [number, number][] = [];
+    for (let time = secondsBetween(ranAt, range.from); at(time) <= range.to; time += stepSeconds) {
+      const sample = time <= 0 ? 3 : value(time);
+      if (sample !== undefined && (query === 'latency' || sample > 1 || isOtherwiseMet))
+        values.push([toMillis(at(time)) / 1000, sample]);
+    }
+    return { series: values.length > 0 ? [{ labels: {}, values }] : [], ...(truncated && { truncated }) };
+  };
+  const measures: AlertRule['measures'] = [{ query: 'latency', threshold: { operator: '>', value: 1 } }];
+  const rule: AlertRule = { origin: 'source', measures, condition: 'latency > 1 or down', labels: {}, windowSeconds };
+  const query = { source: 'metrics', rule, series: [], violation: { from: at(-60), to: ranAt, value: 3 } };
+  const state = { ready: 2, source: { queryMetrics } };
+  return runToVerdict(() => state, { before: state, alert: { query } });
+}
 
-test('a violation has ended only after a stability window of good samples', () => {
-  expect(assess(steady(0.1))).toBe('ended');
-  expect(assess([0.1, 1.2, 0.1, 0.1, 0.1, 0.1])).toBe('open');
-  expect(assess([...Array(5).fill(undefined), 0.1])).toBe('open');
-  expect(assess([0.1, 0.1, 0.1, 0.1])).toBe('open');
-});
+const truncated = 'Only the first series was read.';
 
-test('a violation has not ended while another alternative of the rule is met', () => {
-  expect(assess(steady(0.1), {}, { conditionTimes: [600] })).toBe('open');
-});
-
-test('a truncated result can show that a violation continues, but not that it has ended', () => {
-  const truncated = 'Only the first series was read.';
-  expect(assess(steady(3), {}, { truncated })).toBe('unchanged');
-  expect(assess(steady(0.1), {}, { truncated })).toBe('open');
+test.each<[string, Query, verdict: string, notBeforeSeconds: number]>([
+  ['is as bad as before after its whole window', { value: () => 3 }, 'no_effect', 360],
+  ['stays lower, but above the threshold', { value: () => 1.5 }, 'better', 540],
+  ['is higher than before, but falls', { value: (seconds) => Math.max(0.1, 12 - seconds / 50) }, 'recovered', 600],
+  ['still covers the time before the fix', { value: () => 3, windowSeconds: 3600 }, 'inconclusive', 600],
+  ['is a level, which may take hours to fall', { value: () => 3, windowSeconds: 0 }, 'inconclusive', 600],
+  ['is good', { value: () => 0.1 }, 'recovered', 300],
+  ['is bad once more', { value: (seconds) => (seconds > 295 && seconds <= 305 ? 1.2 : 0.1) }, 'recovered', 360],
+  ['has only just begun to return data', { value: (seconds) => (seconds > 305 ? 0.1 : undefined) }, 'recovered', 360],
+  ['stops returning data', { value: (seconds) => (seconds < 290 ? 0.1 : undefined) }, 'inconclusive', 300],
+  [
+    'is good while another alternative of the rule is met',
+    { value: () => 0.1, isOtherwiseMet: true },
+    'inconclusive',
+    360,
+  ],
+  ['is bad in a truncated result', { value: () => 3, truncated }, 'no_effect', 360],
+  ['is good in a truncated result', { value: () => 0.1, truncated }, 'inconclusive', 300],
+])("an alert's query that %s", async (_, query, verdict, notBeforeSeconds) => {
+  const result = await verify(query);
+  expect(result.verdict, result.message).toBe(verdict);
+  expect(result.seconds).toBeGreaterThanOrEqual(notBeforeSeconds);
 });

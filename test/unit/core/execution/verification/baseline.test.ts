@@ -2,22 +2,19 @@ import { describe, expect, test } from 'vitest';
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { captureBaseline } from '../../../../../src/core/execution/verification/readers/kubernetes/baseline.ts';
-import { buildBaseline, buildTarget, pod, record, shop } from './fixtures.ts';
+import { buildTarget, pod, record, shop, startFix } from './fixtures.ts';
 
 const capture = (state: ClusterStateRecord, target = buildTarget()) =>
   captureBaseline(createClusterState(state), target);
 
 describe('captureBaseline', () => {
-  test('records replicas, endpoints and other workloads', () => {
+  test('records replicas, endpoints and other workloads', async () => {
     const job = pod('job-1', { owner: { kind: 'Job', name: 'nightly', controller: true }, labels: { app: 'nightly' } });
     const lone = pod('lone', { owner: { kind: 'Thing', name: 'x', controller: false }, labels: { app: 'lone' } });
-    expect(buildBaseline({ ready: 1, extra: [job, lone] })).toEqual({
-      desired: 2,
-      readyEndpoints: 1,
-      healthyPods: 2,
-      // Jobs and the target itself are excluded.
-      neighbors: { 'Deployment/web': 2, 'Pod/lone': 1 },
-    });
+    const { baseline } = (await startFix({ before: { ready: 1, extra: [job, lone] } })).started;
+    expect(baseline).toHaveProperty('subjects.0.baseline', { desired: 2, readyEndpoints: 1 });
+    // Jobs and the target itself are excluded.
+    expect(baseline).toHaveProperty('neighbors', { 'Deployment/web': 2, 'Pod/lone': 1 });
   });
 
   test('counts each pod of a dual-stack Service once', () => {

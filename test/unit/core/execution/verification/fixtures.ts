@@ -1,17 +1,18 @@
+import { MendgateError } from '../../../../../src/contracts/common/errors.ts';
 import type { Json } from '../../../../../src/contracts/common/json.ts';
-import { type Instant, toInstant, toMillis } from '../../../../../src/contracts/common/time.ts';
-import type { RecoverySettings } from '../../../../../src/contracts/config/settings.ts';
+import { type Instant, secondsBetween, toInstant, toMillis } from '../../../../../src/contracts/common/time.ts';
 import type { ClusterStateRecord } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import type { Target } from '../../../../../src/contracts/remediation/plan.ts';
-import type { Verification } from '../../../../../src/contracts/remediation/remediation.ts';
-import type { RevalidationResult } from '../../../../../src/core/diagnosis/revalidate.ts';
-import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
-import { captureBaseline } from '../../../../../src/core/execution/verification/kubernetes/baseline.ts';
-import { getNamespaceHealth } from '../../../../../src/core/execution/verification/kubernetes/namespace-health.ts';
-import { checkNeighbors, combineChecks } from '../../../../../src/core/execution/verification/kubernetes/verifier.ts';
-import { checkWorkload } from '../../../../../src/core/execution/verification/kubernetes/workload.ts';
-import { startVerification, updateVerification } from '../../../../../src/core/execution/verification/verify.ts';
+import type { Plan, Target } from '../../../../../src/contracts/remediation/plan.ts';
+import type { Verification } from '../../../../../src/contracts/remediation/verification.ts';
+import { concludeVerification } from '../../../../../src/core/execution/verification/conclude.ts';
+import type { LogPeriod } from '../../../../../src/core/platform/ports/cluster.ts';
+import {
+  buildTemplatePlan,
+  type FixOptions,
+  type Moment,
+  measureFix,
+} from '../../../../support/builders/measured-fix.ts';
 
 type Fields = { [key: string]: Json };
 export const ranAt: Instant = '2026-03-06T12:00:00.000Z';
@@ -31,6 +32,9 @@ export interface Shop {
   webReady: number;
   extra: KubeObject[];
   forbiddenKinds: string[];
+  /** Returns the entries that the first pod of `cart` logs in one second. */
+  log?: (second: number) => string[];
+  source?: Moment['source'];
 }
 export const template = (image: string): { metadata: { labels: Record<string, string> }; spec: Fields } => ({
   metadata: { labels: { app: 'cart' } },
@@ -54,7 +58,9 @@ export function pod(
     phase?: string;
     labels?: Fields;
     created?: number;
+    startedAt?: number;
     terminatedAt?: number;
+    reason?: string;
     deleted?: boolean;
     waiting?: string;
     exitCode?: number;
@@ -90,7 +96,7 @@ export function pod(
           ready,
           restartCount: overrides.restarts ?? 0,
           state: ready
-            ? { running: { startedAt: second(2) } }
+            ? { running: { startedAt: second(overrides.startedAt ?? 2) } }
             : overrides.exitCode !== undefined
               ? { terminated: { exitCode: overrides.exitCode } }
               : { waiting: { reason: overrides.waiting ?? 'ContainerCreating' } },
@@ -98,7 +104,11 @@ export function pod(
             ? {}
             : {
                 lastState: {
-                  terminated: { exitCode: 137, reason: 'OOMKilled', finishedAt: second(overrides.terminatedAt) },
+                  terminated: {
+                    exitCode: 137,
+                    reason: overrides.reason ?? 'OOMKilled',
+                    finishedAt: second(overrides.terminatedAt),
+                  },
                 },
               }),
         },
@@ -222,52 +232,70 @@ export function record(from: Shop, seconds: number): ClusterStateRecord {
 }
 
 export const buildTarget = (kind: Shop['kind'] = 'Deployment'): Target => ({ kind, namespace: 'shop', name: 'cart' });
-export const settings: RecoverySettings = {
-  stabilityWindowSeconds: 60,
-  gapFactor: 2,
-  checkIntervalSeconds: 5,
-  deadlineSeconds: 600,
-};
-export type RevalidationInput = RevalidationResult;
-export const resolved: RevalidationInput = { is: 'gone', state: 'healthy', message: 'no longer seen' };
 
-/** The baseline of the unhealthy namespace just before execution. */
-export function buildBaseline(overrides: Partial<Shop> = {}, kind: Shop['kind'] = 'Deployment') {
-  const clusterState = createClusterState(record(shop({ kind, ready: 0, ...overrides }), 0));
-  const health = getNamespaceHealth(clusterState, buildTarget(kind), {});
+/** Serves a namespace as a cluster does, some seconds after execution. */
+function toMoment(state: Shop, seconds: number): Moment {
+  const objects = record(state, seconds).reads.flatMap(({ result }) => (result.is === 'objects' ? result.objects : []));
+  async function list(kind: string) {
+    if (state.forbiddenKinds.includes(kind)) throw new MendgateError('Forbidden', `cannot list ${kind}`, 'Allow it.');
+    return objects.filter((object) => object.kind === kind);
+  }
+  function readLog({ sinceSeconds, untilSeconds = 0 }: LogPeriod): string[] {
+    const times = Array.from({ length: sinceSeconds - untilSeconds }, (_, index) => seconds - sinceSeconds + index);
+    return times.flatMap((time) => {
+      const lines = (state.log?.(time) ?? []).flatMap((entry) => entry.split('\n'));
+      return lines.map((line) => `${at(time + 0.5).replace('Z', '000000Z')} ${line}\n`);
+    });
+  }
   return {
-    ...captureBaseline(clusterState, buildTarget(kind)),
-    neighbors: health.is === 'found' ? health.health.neighbors : {},
+    at: at(seconds),
+    source: state.source,
+    cluster: {
+      list,
+      get: async ({ kind, name }) => (await list(kind)).find(({ metadata }) => metadata.name === name),
+      logs: async ({ pod: name, lines, period = { sinceSeconds: 60 } }) =>
+        name === 'cart-new-a' ? readLog(period).slice(-lines).join('') : '',
+    },
   };
 }
 
+/** A fix of `cart`. */
+export interface Fix extends FixOptions {
+  /** The namespace before the fix. By default, the Service of `cart` has no endpoints. */
+  before?: Partial<Shop>;
+  plan?: Partial<Plan>;
+  /** The longest time between two failures that the diagnosis has seen. */
+  gap?: number;
+  kind?: Shop['kind'];
+}
+
+const toPlan = ({ kind, gap = 10, plan }: Fix): Plan =>
+  buildTemplatePlan(buildTarget(kind), { verification: { type: 'kubernetes', longestGapSeconds: gap }, ...plan });
+
+/** Measures the namespace just before execution. */
+export const startFix = (fix: Fix) =>
+  measureFix(toPlan(fix), toMoment(shop({ kind: fix.kind ?? 'Deployment', ready: 0, ...fix.before }), 0), fix);
+
 /** Runs a sequence of checks until there is a verdict. `at` is seconds after execution; the default is healthy. */
-export function runChecks(
-  steps: readonly { at: number; shop?: Shop; revalidation?: RevalidationInput; record?: ClusterStateRecord }[],
-  options: {
-    gap?: number;
-    settings?: RecoverySettings;
-    baseline?: ReturnType<typeof buildBaseline>;
-    kind?: Shop['kind'];
-  } = {},
-): Verification {
-  const { kind = 'Deployment', gap = 10, baseline = buildBaseline({}, kind) } = options;
-  const target = buildTarget(kind);
-  let verification: Verification = { ...startVerification(baseline, gap, ranAt), firstCheckAt: ranAt };
+export async function runChecks(steps: readonly { at: number; shop?: Shop }[], fix: Fix = {}): Promise<Verification> {
+  const { started, check } = await startFix(fix);
+  let verification = started;
   for (const step of steps) {
-    const clusterState = createClusterState(step.record ?? record(step.shop ?? shop({ kind }), step.at));
-    const revalidation = step.revalidation === resolved ? undefined : step.revalidation;
-    const check = combineChecks([
-      checkWorkload({ clusterState, target, baseline, revalidation, startedAt: ranAt, hasNewRevision: true }),
-      checkNeighbors(clusterState, target, baseline.neighbors, ranAt),
-    ]);
-    verification = updateVerification({
-      previous: verification,
-      check,
-      settings: options.settings ?? settings,
-      now: at(step.at),
-    });
-    if (verification.verdict !== 'verifying') break;
+    verification = await check(toMoment(step.shop ?? shop({ kind: fix.kind ?? 'Deployment' }), step.at));
+    if (verification.verdict !== 'pending') break;
   }
   return verification;
+}
+
+/** Checks on Mendgate's own schedule, from 10 s after execution until there is a verdict. Adds what follows from that. */
+export async function runToVerdict(getState: (seconds: number) => Partial<Shop>, fix: Fix = {}) {
+  const { check } = await startFix(fix);
+  for (let seconds = 10; seconds < 7200; ) {
+    const verification = await check(toMoment(shop(getState(seconds)), seconds));
+    const { verdict, reason, message, nextCheckAt = at(7200) } = verification;
+    if (verdict !== 'pending')
+      return { verdict, reason, message, seconds, ...concludeVerification(toPlan(fix), verification) };
+    seconds = secondsBetween(ranAt, nextCheckAt);
+  }
+  throw new Error('There was no verdict within two hours.');
 }

@@ -1,25 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import type { SymptomOf } from '../../../../../src/contracts/remediation/symptom.ts';
-import {
-  assessLogError,
-  assessRequests,
-  findLogSymptoms,
-  summarizeLogs,
-} from '../../../../../src/core/execution/verification/symptoms/logs.ts';
-import { buildTarget, ranAt } from './fixtures.ts';
+import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
+import { buildTarget, runToVerdict } from './fixtures.ts';
 
-const repeat = (line: string, count: number): string[] => Array(count).fill(line);
-const work = (count: number) => repeat('INFO handled a message', count);
-const read = (lines: string[], seconds = 120) =>
-  summarizeLogs([{ container: 'app', text: lines.join('\n'), seconds }], ranAt);
+/** Returns the entries of one second. */
+type Log = (second: number) => string[];
 
-/** Records the symptoms of a log, and returns a function that assesses the first of them in a later log. */
-function record(lines: string[], evidence: string[] = [], earlier?: string[]) {
-  const periods = { recent: read(lines), earlier: earlier && read(earlier), evidence };
-  const { symptoms, watched } = findLogSymptoms(buildTarget(), periods);
-  const assess = (after: string[], seconds = 60) =>
-    assessLogError(watched, symptoms[0] as SymptomOf<'log_error'>, read(after, seconds), 2)?.is;
-  return { symptoms, assess };
+const silent: Log = () => [];
+const work =
+  (perSecond: number): Log =>
+  () =>
+    Array(perSecond).fill('INFO handled a message');
+const every =
+  (seconds: number, line: string, rest = silent): Log =>
+  (second) => [...(second % seconds === 0 ? [line] : []), ...rest(second)];
+
+/** Verifies a fix of healthy pods by their log. `usual` is from before the incident, and `quote` is from the diagnosis. */
+async function verify({ usual = silent, before, after }: { usual?: Log; before: Log; after: Log }, quote?: string) {
+  const log: Log = (second) => {
+    if (second < -600) return usual(second);
+    return second < 0 ? before(second) : after(second);
+  };
+  const evidence = (quote ? [{ ref: { type: 'log', ...buildTarget() }, message: quote }] : []) as Plan['evidence'];
+  const { verdict, reason } = await runToVerdict(() => ({ log }), { before: { ready: 2, log }, plan: { evidence } });
+  return reason === undefined ? verdict : `${verdict}: ${reason}`;
 }
 
 describe('an error that the diagnosis quotes', () => {
@@ -35,24 +38,24 @@ describe('an error that the diagnosis quotes', () => {
       'ERROR Exception on /orders\nTraceback (most recent call last):\n  File "app.py", line 3\nKeyError: \'qty\'',
       "ERROR Exception on /orders … KeyError: 'qty'",
     ],
-  ])('is watched although it is a small part of the log, if it %s', (_, line, quote) => {
-    const lines = [...repeat(line, 6), ...work(600)];
-    expect(record(lines).symptoms).toEqual([]);
-    const { assess } = record(lines, [quote]);
-    expect([assess([...repeat(line, 3), ...work(300)]), assess(work(300))]).toEqual(['open', 'ended']);
+  ])('is watched although it is a small part of the log, if it %s', async (_, line, quote) => {
+    const before = every(20, line, work(3));
+    expect(await verify({ before, after: work(3) })).toBe('inconclusive: no_symptom');
+    expect(await verify({ before, after: before }, quote)).toBe('inconclusive: window');
+    expect(await verify({ before, after: work(3) }, quote)).toBe('recovered');
   });
 });
 
-const refused = 'ERROR dial tcp 10.96.0.12:80: connect: connection refused';
+const refused = every(10, 'ERROR dial tcp 10.96.0.12:80: connect: connection refused');
 
-test('a log that was cut must still cover the time that the error takes to return', () => {
-  const { assess } = record(repeat(refused, 12));
-  expect([assess(work(200), 5), assess(work(200), 30)]).toEqual(['open', 'ended']);
+test('a log that was cut must still cover the time that the error takes to return', async () => {
+  expect(await verify({ before: refused, after: work(250) })).toBe('inconclusive: unreadable');
+  expect(await verify({ before: refused, after: work(70) })).toBe('recovered');
 });
 
-test('an empty log is no evidence, and is a symptom if the workload used to log its work', () => {
-  expect(record(repeat(refused, 12)).assess([])).toBeUndefined();
-  expect(record(repeat(refused, 12), [], work(60)).assess([])).toBe('open');
+test('an empty log is no evidence, and withholds a recovery if the workload used to log its work', async () => {
+  expect(await verify({ before: refused, after: silent })).toBe('inconclusive: no_symptom');
+  expect(await verify({ usual: work(1), before: refused, after: silent })).toBe('inconclusive: window');
 });
 
 describe('requests that clients gave up on', () => {
@@ -61,31 +64,35 @@ describe('requests that clients gave up on', () => {
     `[2026-03-01T08:00:00.000Z] "GET /cart HTTP/1.1" ${status} ${status ? '- via_upstream' : 'DC downstream_remote_disconnect'} - "-" 0 0 2999`;
   const json = (status: number) => JSON.stringify({ method: 'GET', path: '/cart', response_code: status });
 
-  /** Each period has 100 requests, of which the given number were abandoned. */
-  function assess(counts: { earlier?: number; before: number; after: number }, format = nginx, status = 499) {
-    const log = (count: number) => read([...repeat(format(status), count), ...repeat(format(200), 100 - count)]);
-    const earlier = counts.earlier === undefined ? undefined : log(counts.earlier);
-    const { symptoms, watched } = findLogSymptoms(buildTarget(), { recent: log(counts.before), earlier, evidence: [] });
-    const symptom = symptoms.find((item) => item.type === 'failed_requests');
-    return assessRequests(watched, symptom, log(counts.after)).is;
+  /** There are two requests a second. The given percentages of them are abandoned, at even intervals. */
+  function verifyShares(
+    { usual, before, after }: { usual?: number; before: number; after: number },
+    format = nginx,
+    status = 499,
+  ) {
+    const log =
+      (percent: number): Log =>
+      (second) =>
+        [2 * second, 2 * second + 1].map((index) => format((Math.abs(index) * percent) % 100 < percent ? status : 200));
+    return verify({ usual: usual === undefined ? silent : log(usual), before: log(before), after: log(after) });
   }
 
   test.each([
     ['nginx', nginx, 499],
     ['Envoy', envoy, 0],
     ['Envoy in JSON', json, 0],
-  ])('are a symptom in the log of %s', (_, format, status) => {
-    const results = [70, 0].map((after) => assess({ before: 70, after }, format, status));
-    expect(results).toEqual(['unchanged', 'ended']);
+  ])('are a symptom in the log of %s', async (_, format, status) => {
+    expect(await verifyShares({ before: 70, after: 70 }, format, status)).toBe('no_effect');
+    expect(await verifyShares({ before: 70, after: 0 }, format, status)).toBe('recovered');
   });
 
   test.each([
-    ['are as frequent as before the incident', { earlier: 20, before: 70, after: 25 }, 'ended'],
-    ['are a trickle, and no earlier log exists', { before: 70, after: 8 }, 'ended'],
-    ['are few, but were absent before the incident', { earlier: 0, before: 70, after: 8 }, 'open'],
-    ['begin after the fix', { before: 0, after: 40 }, 'open'],
-    ['go on, but may be usual', { before: 30, after: 30 }, 'open'],
-  ])('that %s', (_, counts, status) => {
-    expect(assess(counts)).toBe(status);
+    ['are as frequent as before the incident', { usual: 20, before: 70, after: 25 }, 'recovered'],
+    ['are a trickle, and no earlier log exists', { before: 70, after: 8 }, 'recovered'],
+    ['are few, but were absent before the incident', { usual: 0, before: 70, after: 8 }, 'inconclusive: window'],
+    ['begin after the fix', { before: 0, after: 40 }, 'inconclusive: window'],
+    ['go on, but may be usual', { before: 30, after: 30 }, 'inconclusive: window'],
+  ])('that %s', async (_, percentages, verdict) => {
+    expect(await verifyShares(percentages)).toBe(verdict);
   });
 });

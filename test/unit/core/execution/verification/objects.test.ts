@@ -5,7 +5,7 @@ import { buildEvictStep } from '../../../../../src/core/actions/kubernetes-steps
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
 import { checkObject } from '../../../../../src/core/execution/verification/readers/kubernetes/objects.ts';
 import { listSubjects } from '../../../../../src/core/execution/verification/readers/kubernetes/subjects.ts';
-import { combineChecks } from '../../../../../src/core/execution/verification/readers/kubernetes/verifier.ts';
+import { combineStates } from '../../../../../src/core/execution/verification/readers/target-state.ts';
 import { at, pod, ranAt, record, shop } from './fixtures.ts';
 
 const build = (kind: string, fields: object, metadata: object = {}): KubeObject => ({
@@ -82,7 +82,7 @@ test.each([
   const pods = [pod('cart-new-a', { ready: false, waiting: 'CrashLoopBackOff' })];
   const clusterState = createClusterState(record(shop({ pods }), 10));
   const check = checkObject(rollout({ currentPodHash }), { clusterState, startedAt: ranAt, hasNewRevision: true });
-  expect('failsAtDeadline' in check).toBe(fails);
+  expect('hasError' in check).toBe(fails);
 });
 
 test.each([
@@ -91,7 +91,7 @@ test.each([
 ])('%s that pods have failed', (_, object, failedAt) => {
   const context = { clusterState: createClusterState(record(shop(), 100)), startedAt: ranAt, hasNewRevision: true };
   const pods = { is: 'waiting', message: 'crashing', progress: 1, failedAt: at(90) } as const;
-  expect(combineChecks([checkObject(object, context), pods])).toMatchObject({ failedAt });
+  expect(combineStates([checkObject(object, context), pods])).toMatchObject({ failedAt });
 });
 
 test('a drain is verified by the workloads that it moves, not by the node or its DaemonSets', () => {

@@ -1,98 +1,91 @@
 import { describe, expect, test } from 'vitest';
-import type { Alert } from '../../../../../src/contracts/alerts/alert.ts';
-import type { Json } from '../../../../../src/contracts/common/json.ts';
-import type { RecordedQuery } from '../../../../../src/contracts/diagnosis/cluster-state.ts';
-import type { SymptomRecord } from '../../../../../src/contracts/remediation/symptom.ts';
+import { secondsBetween } from '../../../../../src/contracts/common/time.ts';
 import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
-import { captureSymptoms } from '../../../../../src/core/execution/verification/symptoms/capture.ts';
-import type { SymptomReader } from '../../../../../src/core/execution/verification/symptoms/evidence.ts';
-import { observeSymptoms } from '../../../../../src/core/execution/verification/symptoms/observe.ts';
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
-import type { RequestCounts } from '../../../../../src/core/platform/ports/evidence-sources.ts';
+import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
-import { at, buildTarget, record, type Shop, shop } from './fixtures.ts';
+import { buildTarget, pod, ranAt, record, runChecks, runToVerdict, type Shop, shop } from './fixtures.ts';
 
-/** `latest` gives `cart` a success rate of 50 % over minutes, and these counts for its last requests. */
-const readerOf = (state: Partial<Shop>, seconds: number, latest?: Omit<RequestCounts, 'workload'>): SymptomReader => ({
-  async evaluate(_, check) {
-    const { reads, ...rest } = record(shop(state), seconds);
-    const items = [{ name: 'request_success_percent', labels: { namespace: 'shop', workload: 'cart' }, value: 50 }];
-    const metrics: RecordedQuery = { query: { verb: 'signals', of: 'metrics' }, result: { is: 'metrics', items } };
-    return check(createClusterState({ ...rest, reads: latest ? [...reads, metrics] : reads }));
-  },
-  readLogs: async () => ({ reason: 'forbidden' }),
-  countRequests: async () => latest && { workload: 'cart', ...latest },
-});
-
-interface Before {
-  state?: Partial<Shop>;
-  /** When the alert on the Service `cart` started. The containers started at 2 s. */
-  alertSeconds?: number;
-  action?: [id: string, params: Record<string, Json>];
-  longestGapSeconds?: number;
-  latest?: Omit<RequestCounts, 'workload'>;
-}
-
-async function capture(before: Before): Promise<SymptomRecord> {
-  const { state = {}, alertSeconds = 602, longestGapSeconds = 0 } = before;
-  const [id, params] = before.action ?? ['workload.scale', { replicas: 3 }];
-  const reader = readerOf(state, alertSeconds + 60, before.latest);
-  const analysis = createEmptyAnalysis(buildTarget(), { id: 'any', title: 'Any' });
+function planAction(id: string) {
   const built = buildPlan({
-    analysis: { ...analysis, failureStats: { restarts: 0, longestGapSeconds } },
-    action: { id, params, source: 'human', risk: 'low' },
-    cluster: await reader.evaluate('shop', (cluster) => cluster),
+    analysis: createEmptyAnalysis(buildTarget(), { id: 'any', title: 'Any' }),
+    action: { id, params: {}, source: 'human', risk: 'low' },
+    cluster: createClusterState(record(shop(), 0)),
     guardrails,
     chosenBy: 'submitter',
   });
-  if ('refused' in built) throw new Error(built.refused);
-  const alerts = [{ resource: { kind: 'Service', namespace: 'shop', name: 'cart' } } as Alert];
-  const times = { since: at(alertSeconds), now: at(alertSeconds + 60) };
-  return captureSymptoms(reader, { plan: built.plan, alerts, gapFactor: 2, ...times });
+  return 'refused' in built ? expect.unreachable(built.refused) : { ...built.plan, preconditions: [] };
 }
 
-const observe = (symptoms: SymptomRecord, state: Partial<Shop>, stableSeconds = 60) =>
-  observeSymptoms(readerOf(state, 9000), symptoms, {
-    timing: { stableSeconds, windowSeconds: 60, gapFactor: 2 },
-    isMonitored: false,
+describe("the alert's Service, which does not select the plan's target", () => {
+  const alert = { resource: { kind: 'Service', namespace: 'shop', name: 'web' } };
+  const withEndpoint = (ready: boolean): Partial<Shop> => ({
+    ready: 2,
+    extra: [
+      {
+        apiVersion: 'discovery.k8s.io/v1',
+        kind: 'EndpointSlice',
+        metadata: { name: 'web-x', namespace: 'shop', labels: { 'kubernetes.io/service-name': 'web' } },
+        endpoints: [{ conditions: { ready }, targetRef: { kind: 'Pod', name: 'web-1-0' } }],
+      },
+    ],
   });
 
-describe('a Service without endpoints', () => {
-  test.each<[string, Partial<Shop>, object]>([
-    ['has ended once it has one', { ready: 1 }, { is: 'ended' }],
-    ['is unchanged while it has none', { ready: 0 }, { is: 'unchanged', message: expect.stringContaining('no ready') }],
-    ['stays open if they cannot be read', { forbiddenKinds: ['EndpointSlice'] }, { is: 'open' }],
-  ])('%s', async (_, after, status) => {
-    expect(await observe(await capture({ state: { ready: 0 } }), after)).toMatchObject([status]);
-  });
-
-  test.each<[string, Partial<Shop>]>([
-    ['it has some', { ready: 1 }],
-    ['they cannot be read', { forbiddenKinds: ['EndpointSlice'] }],
-  ])('is not recorded if %s', async (_, state) => {
-    expect((await capture({ state })).symptoms).toEqual([]);
+  test.each<[string, boolean, Partial<Shop>, object]>([
+    ['gets its first endpoint', false, withEndpoint(true), { verdict: 'recovered' }],
+    [
+      'still has no endpoint',
+      false,
+      withEndpoint(false),
+      { verdict: 'no_effect', message: expect.stringContaining('no ready') },
+    ],
+    ['cannot be read', false, { forbiddenKinds: ['EndpointSlice'] }, { verdict: 'inconclusive', reason: 'unreadable' }],
+    ['always had an endpoint', true, withEndpoint(true), { verdict: 'inconclusive', reason: 'no_symptom' }],
+  ])('%s', async (_, wasReady, after, expected) => {
+    expect(await runToVerdict(() => after, { alert, before: withEndpoint(wasReady) })).toMatchObject(expected);
   });
 });
 
 describe('a failure that took a while to appear', () => {
   test('must stay away for two of its intervals if they exceed an hour, and that is no evidence for the fix', async () => {
-    const symptoms = await capture({ longestGapSeconds: 4000 });
-    expect(await observe(symptoms, {}, 7999)).toEqual([
-      { is: 'open', hasStopped: true, message: expect.stringContaining('must stay healthy') },
-    ]);
-    expect(await observe(symptoms, {}, 8000)).toEqual([]);
+    const checkAt = (seconds: number, ready: number) =>
+      runChecks([{ at: 10 }, { at: seconds }], { gap: 4000, before: { ready } });
+    expect(await checkAt(8009, 0)).toMatchObject({
+      verdict: 'inconclusive',
+      message: expect.stringContaining('must stay healthy'),
+    });
+    expect(await checkAt(8010, 0)).toMatchObject({ verdict: 'recovered' });
+    expect(await checkAt(8010, 2)).toMatchObject({ verdict: 'inconclusive', reason: 'no_symptom' });
   });
 
   test('does not delay the verdict on a restart of pods that never ended a run', async () => {
-    expect((await capture({ action: ['workload.restart', {}] })).symptoms).toEqual([]);
+    const before = { pods: ['a', 'b'].map((name) => pod(name, { created: -600, startedAt: -600 })) };
+    const result = await runToVerdict(() => ({}), { plan: planAction('workload.restart'), before });
+    expect(result).toMatchObject({ verdict: 'recovered', seconds: 70 });
   });
 });
 
 test.each([
-  ['succeed', { requests: 30, failedRequests: 0 }, true],
-  ['fail', { requests: 30, failedRequests: 15 }, undefined],
-  ['are too few to tell', { requests: 8, failedRequests: 0 }, undefined],
-])('a failure has ended before the fix only if the latest requests show that: they %s', async (_, latest, hadEnded) => {
-  const recorded = await capture({ latest });
-  expect([recorded.symptoms.map(({ type }) => type), recorded.hadEnded]).toEqual([['metric'], hadEnded]);
+  ['succeed', { rate: 1, share: 0 }, 'unrelated'],
+  ['fail', { rate: 1, share: 0.5 }, 'fixed'],
+  ['are too few to tell', { rate: 0.1, share: 0 }, 'fixed'],
+])('a failure has ended before the fix only if the latest requests show that: they %s', async (_, latest, recovery) => {
+  const phases = [
+    { from: -Infinity, to: -600, rate: 1, share: 0 },
+    { from: -600, to: -75, rate: 1, share: 0.5 },
+    { from: -75, to: 0, ...latest },
+    { from: 0, to: Infinity, rate: 1, share: 0 },
+  ];
+  const countRequests: EvidenceClient['countRequests'] = async ({ at, seconds }) => {
+    const end = secondsBetween(ranAt, at);
+    const counts = { workload: 'cart', requests: 0, failedRequests: 0 };
+    for (const { from, to, rate, share } of phases) {
+      const requests = rate * Math.max(0, Math.min(to, end) - Math.max(from, end - seconds));
+      counts.requests += requests;
+      counts.failedRequests += share * requests;
+    }
+    return [counts];
+  };
+  const state = { ready: 2, source: { countRequests } };
+  expect(await runToVerdict(() => state, { before: state })).toMatchObject({ update: { recovery } });
 });

@@ -3,75 +3,77 @@ import { describe, expect, test } from 'vitest';
 import { addSeconds } from '../../../../../src/contracts/common/time.ts';
 import { RecoverySettings } from '../../../../../src/contracts/config/settings.ts';
 import type { KubeObject } from '../../../../../src/contracts/kubernetes/core.ts';
-import { Verification } from '../../../../../src/contracts/remediation/remediation.ts';
+import { Verification } from '../../../../../src/contracts/remediation/verification.ts';
+import type { RevalidationResult } from '../../../../../src/core/diagnosis/revalidate.ts';
+import { createClusterState } from '../../../../../src/core/evidence/state/cluster-state.ts';
+import { recordCause } from '../../../../../src/core/execution/verification/readers/kubernetes/cause.ts';
+import { checkWorkload } from '../../../../../src/core/execution/verification/readers/kubernetes/workload.ts';
+import type { Round } from '../../../../../src/core/execution/verification/readers/round.ts';
 import { getMinInterval } from '../../../../../src/core/execution/verification/schedule.ts';
-import { getStabilityWindow, updateVerification } from '../../../../../src/core/execution/verification/verify.ts';
+import { getStabilityWindow } from '../../../../../src/core/execution/verification/window.ts';
+import { buildTemplatePlan, recoverySettings as settings } from '../../../../support/builders/measured-fix.ts';
 import {
   at,
-  buildBaseline,
+  buildTarget,
   pod,
-  type RevalidationInput,
   ranAt,
   record,
-  resolved,
   runChecks,
+  runToVerdict,
   type Shop,
-  settings,
   shop,
   statefulSetPod,
   template,
 } from './fixtures.ts';
 
-const stillFailing: RevalidationInput = { is: 'valid' };
-const baselineWith = (extra: KubeObject[]) => buildBaseline({ extra });
+const stillFailing: RevalidationResult = { is: 'valid' };
+const stayingAt = (state: Shop, ...seconds: number[]) => seconds.map((second) => ({ at: second, shop: state }));
+const restartedWindow = { verdict: 'pending', message: 'All checks have passed for 0 s of 60 s.' };
 const healthyAt = (...seconds: number[]) => seconds.map((second) => ({ at: second }));
 
 describe('recovered', () => {
-  test('when every check in the window passes', () => {
-    const verification = runChecks(healthyAt(10, 30, 50, 70));
+  test('when every check in the window passes', async () => {
+    const verification = await runChecks(healthyAt(10, 30, 50, 70));
     expect(verification).toMatchObject({
       verdict: 'recovered',
-      stableSince: at(10),
+      rollout: { effectAt: 10 },
       checks: 4,
     });
-    expect(verification.message).toBe('All checks passed for 60 s (60 s required).');
+    expect(verification.message).toBe(
+      'All checks passed for 60 s. The recovery shows in the health of Deployment shop/cart. No requests were measured.',
+    );
     expect(Verification.parse(verification)).toEqual(verification);
   });
 
   test.each([
-    [69.999, 'verifying'],
+    [69.999, 'pending'],
     [70, 'recovered'],
     [70.001, 'recovered'],
-  ])('exactly at the end of the window: %d s', (second, verdict) => {
-    expect(runChecks(healthyAt(10, second)).verdict).toBe(verdict);
+  ])('exactly at the end of the window: %d s', async (second, verdict) => {
+    expect((await runChecks(healthyAt(10, second))).verdict).toBe(verdict);
   });
 
-  test('after twice the longest interval between failures, if that is longer', () => {
-    expect(runChecks(healthyAt(10, 70, 129.9), { gap: 60 }).verdict).toBe('verifying');
-    expect(runChecks(healthyAt(10, 70, 130), { gap: 60 }).verdict).toBe('recovered');
+  test('after twice the longest interval between failures, if that is longer', async () => {
+    expect((await runChecks(healthyAt(10, 70, 129.9), { gap: 60 })).verdict).toBe('pending');
+    expect((await runChecks(healthyAt(10, 70, 130), { gap: 60 })).verdict).toBe('recovered');
   });
 
-  test('after a window of at most an hour', () => {
+  test('after a window of at most an hour', async () => {
     const slow = { gap: 3 * 86400, settings: { ...settings, deadlineSeconds: 8000 } };
-    expect(runChecks(healthyAt(10, 3609), slow).verdict).toBe('verifying');
-    expect(runChecks(healthyAt(10, 3610), slow).message).toBe('All checks passed for 3600 s (3600 s required).');
+    expect((await runChecks(healthyAt(10, 3609), slow)).verdict).toBe('pending');
+    expect((await runChecks(healthyAt(10, 3610), slow)).message).toContain('All checks passed for 3600 s.');
   });
 
-  test('never after a single check', () => {
-    expect(runChecks(healthyAt(599)).verdict).toBe('verifying');
+  test('never after a single check', async () => {
+    expect((await runChecks(healthyAt(599))).verdict).toBe('pending');
   });
 
-  test('with more replicas than before', () => {
+  test('with more replicas than before', async () => {
     const more = shop({ replicas: 3, pods: ['a', 'b', 'c'].map((name) => pod(`cart-new-${name}`)) });
-    expect(
-      runChecks([
-        { at: 10, shop: more },
-        { at: 70, shop: more },
-      ]).verdict,
-    ).toBe('recovered');
+    expect((await runChecks(stayingAt(more, 10, 70))).verdict).toBe('recovered');
   });
 
-  test('on the latest of several revisions whose templates look the same', () => {
+  test('on the latest of several revisions whose templates look the same', async () => {
     const owner = { kind: 'ReplicaSet', name: 'cart-third', controller: true };
     const latest: KubeObject = {
       apiVersion: 'apps/v1',
@@ -85,18 +87,7 @@ describe('recovered', () => {
       spec: { template: template('cart:2') },
     };
     const state = shop({ extra: [latest], pods: [pod('a', { owner }), pod('b', { owner })] });
-    expect(runChecks([10, 70].map((second) => ({ at: second, shop: state }))).verdict).toBe('recovered');
-  });
-
-  test('is a final verdict', () => {
-    const done = runChecks(healthyAt(10, 70));
-    const again = updateVerification({
-      previous: done,
-      check: { is: 'failed', message: 'crashed' },
-      settings,
-      now: at(80),
-    });
-    expect(again).toBe(done);
+    expect((await runChecks(stayingAt(state, 10, 70))).verdict).toBe('recovered');
   });
 });
 
@@ -144,95 +135,73 @@ const unhealthyCases: [what: string, shop: Partial<Shop>, message: RegExp][] = [
   ['another workload is degraded', { webReady: 1 }, /Deployment\/web is degraded: 1 ready pods, down from 2/],
 ];
 
+const withSecondService: Partial<Shop> = {
+  extra: [
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'cart-2', namespace: 'shop' },
+      spec: { selector: { app: 'cart' } },
+    },
+    {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: { name: 'cart-2-x', namespace: 'shop', labels: { 'kubernetes.io/service-name': 'cart-2' } },
+      endpoints: [{ targetRef: { name: 'p0' } }, { targetRef: { name: 'p1' } }],
+    },
+  ],
+};
+
 describe('not recovered', () => {
-  test.each(unhealthyCases)('%s', (_, changed, message) => {
-    const steps = [10, 70, 130, 599].map((second) => ({ at: second, shop: shop(changed) }));
-    const verification = runChecks(steps);
-    expect(verification.verdict).toBe('verifying');
-    expect(verification.stableSince).toBeUndefined();
+  test.each(unhealthyCases)('%s', async (_, changed, message) => {
+    const steps = stayingAt(shop(changed), 10, 70, 130, 599);
+    const verification = await runChecks(steps);
+    expect(verification.verdict).toBe('pending');
     expect(verification.message).toMatch(message);
-    const late = runChecks([...steps, { at: 600, shop: shop(changed) }]);
-    expect(late.verdict).toBe('timed_out');
+    const late = await runChecks([...steps, { at: 1600, shop: shop(changed) }]);
+    expect(late.verdict).toBe('inconclusive');
     expect(late.message).toMatch(message);
   });
 
-  test.each(unhealthyCases)('the window restarts after one failed check: %s', (_, changed) => {
+  test.each(unhealthyCases)('the window restarts after one failed check: %s', async (_, changed) => {
     const steps = [...healthyAt(10, 40), { at: 50, shop: shop(changed) }, ...healthyAt(60, 119.9)];
-    expect(runChecks(steps)).toMatchObject({ verdict: 'verifying', stableSince: at(60) });
-    expect(runChecks([...steps, { at: 120 }]).verdict).toBe('recovered');
+    expect((await runChecks(steps)).verdict).toBe('pending');
+    expect((await runChecks([...steps, { at: 120 }])).verdict).toBe('recovered');
   });
 
-  test('the workload was deleted', () => {
-    const without = record(shop(), 10);
-    for (const read of without.reads)
-      if (read.query.verb === 'list' && read.query.kind === 'Deployment' && read.result.is === 'objects')
-        read.result.objects = [];
-    expect(runChecks([{ at: 10, record: without }])).toMatchObject({
-      verdict: 'verifying',
+  test('the workload was deleted', async () => {
+    expect(await runChecks([{ at: 10, shop: shop({ kind: 'StatefulSet' }) }])).toMatchObject({
+      verdict: 'pending',
       message: 'Not recovered yet: Deployment cart no longer exists.',
     });
   });
 
-  test('the total number of endpoints is below the baseline', () => {
-    const withSecondService: Partial<Shop> = {
-      extra: [
-        {
-          apiVersion: 'v1',
-          kind: 'Service',
-          metadata: { name: 'cart-2', namespace: 'shop' },
-          spec: { selector: { app: 'cart' } },
-        },
-        {
-          apiVersion: 'discovery.k8s.io/v1',
-          kind: 'EndpointSlice',
-          metadata: { name: 'cart-2-x', namespace: 'shop', labels: { 'kubernetes.io/service-name': 'cart-2' } },
-          endpoints: [{ targetRef: { name: 'p0' } }, { targetRef: { name: 'p1' } }],
-        },
-      ],
-    };
-    const baseline = buildBaseline({ ...withSecondService, ready: 2 });
-    expect(baseline.readyEndpoints).toBe(4);
-    expect(runChecks(healthyAt(10, 70), { baseline }).message).toContain('2 endpoints are ready, down from 4');
-    expect(
-      runChecks(
-        [
-          { at: 10, shop: shop(withSecondService) },
-          { at: 70, shop: shop(withSecondService) },
-        ],
-        { baseline },
-      ).verdict,
-    ).toBe('recovered');
-  });
-
-  test('the original problem persists after a complete rollout', () => {
-    expect(
-      runChecks([
-        { at: 10, revalidation: stillFailing },
-        { at: 599, revalidation: stillFailing },
-      ]),
-    ).toMatchObject({ verdict: 'verifying' });
-    const changed: RevalidationInput = { is: 'changed', message: 'memoryLimit was 64Mi, is 128Mi' };
-    expect(runChecks([{ at: 10 }, { at: 70, revalidation: changed }]).message).toBe(
-      'Not recovered yet: Deployment cart: memoryLimit was 64Mi, is 128Mi.',
-    );
+  test('the total number of endpoints is below the baseline', async () => {
+    const before = { ...withSecondService, ready: 2, pods: [pod('cart-new-a')] };
+    expect((await runChecks(healthyAt(10, 70), { before })).message).toContain('2 endpoints are ready, down from 4');
+    expect((await runChecks(stayingAt(shop(withSecondService), 10, 70), { before })).verdict).toBe('recovered');
   });
 });
 
-describe('recovery requires a healthy revalidation result', () => {
-  test.each<RevalidationInput>([
-    { is: 'gone', state: 'absent', message: 'x is missing' },
-    { is: 'gone', state: 'idle', message: 'x is scaled to zero' },
-    { is: 'changed', message: 'x is not ready', signal: 'gone' },
-  ])('%j', (revalidation) => {
-    const verification = runChecks([
-      { at: 10, revalidation },
-      { at: 70, revalidation },
-    ]);
-    expect(verification).toMatchObject({
-      verdict: 'verifying',
-      message: expect.stringMatching(/^Not recovered yet: Deployment cart: x is /),
-    });
+test.each<[RevalidationResult, string, string]>([
+  [stillFailing, 'bad', 'the original problem is still present'],
+  [{ is: 'changed', message: 'x has another cause' }, 'bad', 'x has another cause'],
+  [{ is: 'gone', state: 'absent', message: 'x is missing' }, 'pending', 'x is missing'],
+  [{ is: 'gone', state: 'idle', message: 'x is scaled to zero' }, 'pending', 'x is scaled to zero'],
+  [{ is: 'changed', message: 'x is not ready', signal: 'gone' }, 'pending', 'x is not ready'],
+  [
+    { is: 'unknown', message: 'logs: forbidden' },
+    'unknown',
+    'cannot determine whether the problem has resolved: logs: forbidden',
+  ],
+])('the finding of a complete rollout is not good if its rule returns %j', async (unresolved, is, message) => {
+  const [object, cause] = [buildTarget(), 'pod.memory-limit-exceeded'];
+  const plan = buildTemplatePlan(object, {
+    preconditions: [{ analyzer: cause, version: 1, object, cause, facts: {} }],
   });
+  const round = { proposal: { plan }, indicators: [], elapsedSeconds: 70 } as unknown as Round;
+  const indicators = await recordCause(round, [{ object, state: { is: 'passed' }, unresolved }]);
+  expect(indicators).toMatchObject([{ relation: 'affected', measurements: [{ is, message }] }]);
 });
 
 describe('fewer replicas than before', () => {
@@ -245,31 +214,26 @@ describe('fewer replicas than before', () => {
       status: { desiredReplicas, conditions: [{ type: 'ScalingActive', status: more.active ?? 'True' }] },
     }) as KubeObject;
   // The autoscaler adds replicas while pods are crashing and removes them after the fix.
-  const scaledUpBaseline = buildBaseline({
+  const scaledUp = {
     replicas: 4,
     ready: 3,
     pods: ['a', 'b', 'c', 'd'].map((item) => pod(`cart-old-${item}`)),
-  });
+  };
   test.each<[string, KubeObject[], string]>([
     ['passes if the autoscaler scaled down', [autoscaler(2)], 'recovered'],
-    ['fails if the autoscaler needs more replicas', [autoscaler(4)], 'verifying'],
-    ['fails if the autoscaler is inactive', [autoscaler(2, { active: 'False' })], 'verifying'],
-    ['fails if the autoscaler targets another workload', [autoscaler(2, { name: 'web' })], 'verifying'],
-    ['fails after a manual scale-down', [], 'verifying'],
-  ])('%s', (_, extra, verdict) => {
+    ['fails if the autoscaler needs more replicas', [autoscaler(4)], 'pending'],
+    ['fails if the autoscaler is inactive', [autoscaler(2, { active: 'False' })], 'pending'],
+    ['fails if the autoscaler targets another workload', [autoscaler(2, { name: 'web' })], 'pending'],
+    ['fails after a manual scale-down', [], 'pending'],
+  ])('%s', async (_, extra, verdict) => {
     const now = shop({ extra });
-    expect(
-      runChecks(
-        [10, 70].map((second) => ({ at: second, shop: now })),
-        { baseline: scaledUpBaseline },
-      ).verdict,
-    ).toBe(verdict);
+    expect((await runChecks(stayingAt(now, 10, 70), { before: scaledUp })).verdict).toBe(verdict);
   });
-  test('still detects lost endpoints', () => {
+  test('still detects lost endpoints', async () => {
     const now = shop({ extra: [autoscaler(2)] });
-    const baseline = { ...scaledUpBaseline, readyEndpoints: 8 };
-    expect(runChecks([{ at: 10, shop: now }], { baseline }).message).toBe(
-      'Not recovered yet: Deployment cart: 2 endpoints are ready, down from 4.',
+    const before = { ...scaledUp, ...withSecondService, ready: 4 };
+    expect((await runChecks([{ at: 10, shop: now }], { before })).message).toBe(
+      'Not recovered yet: Deployment cart: 2 endpoints are ready, down from 3.',
     );
   });
 });
@@ -304,19 +268,19 @@ describe('another workload in the namespace', () => {
     ['has an unknown replica count', [], 1, /web is degraded: 1 ready pods, down from 2\./],
     ['shares its name with a workload of another kind', [web('StatefulSet', 0)], 1, /web is degraded/],
   ];
-  test.each(cases)('%s', (_, extra, webReady, message) => {
+  test.each(cases)('%s', async (_, extra, webReady, message) => {
     const now = shop({ extra, webReady });
-    const verification = runChecks([10, 70].map((second) => ({ at: second, shop: now })));
-    expect(verification.verdict).toBe(message === undefined ? 'recovered' : 'verifying');
+    const verification = await runChecks(stayingAt(now, 10, 70));
+    expect(verification.verdict).toBe(message === undefined ? 'recovered' : 'pending');
     if (message !== undefined) expect(verification.message).toMatch(message);
   });
 
   test.each<[string, KubeObject, string]>([
     ['StatefulSet', web('StatefulSet', 1), 'recovered'],
-    ['StatefulSet', web('StatefulSet', 2), 'verifying'],
+    ['StatefulSet', web('StatefulSet', 2), 'pending'],
     // DaemonSets are not collected in this fixture, so the baseline count applies.
-    ['DaemonSet', web('DaemonSet', undefined, { desiredNumberScheduled: 1 }), 'verifying'],
-  ])('is a %s', (kind, object, verdict) => {
+    ['DaemonSet', web('DaemonSet', undefined, { desiredNumberScheduled: 1 }), 'pending'],
+  ])('is a %s', async (kind, object, verdict) => {
     const custom = (ready: boolean) =>
       [1, 2].map((item) =>
         pod(`own-${item}`, {
@@ -325,33 +289,27 @@ describe('another workload in the namespace', () => {
           ready: ready || item === 1,
         }),
       );
-    const baseline = baselineWith(custom(true));
-    expect(baseline.neighbors).toMatchObject({ [`${kind}/web`]: 2 });
+    const before = { extra: custom(true) };
     const now = shop({ extra: [...custom(false), object] });
-    expect(
-      runChecks(
-        [10, 70].map((second) => ({ at: second, shop: now })),
-        { baseline },
-      ).verdict,
-    ).toBe(verdict);
+    expect((await runChecks(stayingAt(now, 10, 70), { before })).verdict).toBe(verdict);
   });
 
   test.each([
-    ['a long-running bare pod', 'Always', undefined, 'verifying'],
+    ['a long-running bare pod', 'Always', undefined, 'pending'],
     ['a run-to-completion bare pod', 'Never', undefined, 'recovered'],
     ['a workflow pod', 'OnFailure', 'Workflow', 'recovered'],
-  ])('was %s that has terminated', (_, restartPolicy, kind, verdict) => {
+  ])('was %s that has terminated', async (_, restartPolicy, kind, verdict) => {
     const created = pod('import-42', { labels: { app: 'import' } });
     const extra: KubeObject = { ...created, spec: { ...(created.spec as object), restartPolicy } };
     extra.metadata.ownerReferences =
       kind === undefined ? [] : [{ kind, name: 'import', uid: 'u-import', controller: true }];
-    expect(runChecks(healthyAt(10, 70), { baseline: baselineWith([extra]) }).verdict).toBe(verdict);
+    expect((await runChecks(healthyAt(10, 70), { before: { extra: [extra] } })).verdict).toBe(verdict);
   });
 
   test.each([
     ['after execution', 5, 'recovered'],
-    ['before execution', -5, 'verifying'],
-  ])('was deployed %s', (_, created, verdict) => {
+    ['before execution', -5, 'pending'],
+  ])('was deployed %s', async (_, created, verdict) => {
     const set: KubeObject = {
       apiVersion: 'apps/v1',
       kind: 'ReplicaSet',
@@ -364,37 +322,38 @@ describe('another workload in the namespace', () => {
       spec: { template: { spec: { containers: [{ name: 'app' }] } } },
     };
     const now = shop({ extra: [web('Deployment', 2), set], webReady: 1 });
-    expect(runChecks([10, 70].map((second) => ({ at: second, shop: now }))).verdict).toBe(verdict);
+    expect((await runChecks(stayingAt(now, 10, 70))).verdict).toBe(verdict);
   });
 
-  test('is left to a human at the deadline', () => {
+  test('is left to a human at the deadline', async () => {
     const degraded = shop({ webReady: 0 });
-    const until = [10, 100, 300, 599].map((second) => ({ at: second, shop: degraded }));
-    expect(runChecks(until).verdict).toBe('verifying');
-    expect(runChecks([...until, { at: 600, shop: degraded }])).toMatchObject({
-      verdict: 'timed_out',
-      message: 'Recovery was not confirmed in time: Deployment/web is degraded: 0 ready pods, down from 2.',
+    const until = stayingAt(degraded, 10, 100, 300, 599);
+    expect((await runChecks(until)).verdict).toBe('pending');
+    expect(await runChecks([...until, { at: 970, shop: degraded }])).toMatchObject({
+      verdict: 'inconclusive',
+      message: 'Applied, not verified: Deployment/web is degraded: 0 ready pods, down from 2.',
     });
   });
-  test('is not reported while the target is unhealthy', () => {
-    const both = runChecks([{ at: 600, shop: shop({ webReady: 0, ready: 0 }) }]);
-    expect(both.message).toBe(
-      'Recovery was not confirmed in time: Deployment cart: Service cart has 0 ready endpoints, expected 2.',
-    );
+  test('is reported after the target if both are unhealthy', async () => {
+    const both = await runChecks(stayingAt(shop({ webReady: 0, ready: 0 }), 10, 610));
+    expect(both.message).toMatch(/^Applied, not verified: Deployment cart: Service cart has 0 .*web is degraded/);
   });
-  test('is summarized if several are degraded', () => {
+  test('is summarized if several are degraded', async () => {
     const solo = (ready: boolean) =>
       ['a', 'b'].map((name) =>
         pod(name, { owner: { apiVersion: 'v1', kind: 'Node', name, controller: true }, labels: { app: 'x' }, ready }),
       );
-    const baseline = baselineWith(solo(true));
+    const before = { extra: solo(true) };
     const now = shop({ extra: solo(false), webReady: 0 });
-    expect(runChecks([{ at: 10, shop: now }], { baseline }).message).toMatch(/; 2 more degraded\.$/);
+    expect((await runChecks([{ at: 10, shop: now }], { before })).message).toMatch(/; 2 more degraded\.$/);
   });
 });
 
 describe('stability window and check interval', () => {
-  const buildVerification = (gap: number) => ({ longestGapSeconds: gap });
+  function getInterval(custom: RecoverySettings, pauseSeconds: number, checkedAt = ranAt): number {
+    const indicators = [{ relation: 'affected', pauseSeconds, measurements: [] }];
+    return getMinInterval({ settings: custom, indicators, firstCheckAt: ranAt, checkedAt } as unknown as Verification);
+  }
   test.each<[string, Partial<RecoverySettings>, number, number, number]>([
     ['no gap', {}, 0, 60, 5],
     ['a short failure interval', {}, 29.9, 60, 5],
@@ -410,12 +369,11 @@ describe('stability window and check interval', () => {
   ])('%s', (_, changed, gap, window, interval) => {
     const custom = { ...settings, ...changed };
     expect(getStabilityWindow(custom, gap)).toBe(window);
-    expect(getMinInterval(custom, buildVerification(gap), ranAt)).toBe(interval);
+    expect(getInterval(custom, gap)).toBe(interval);
   });
 
-  test('the interval stays at five minutes when the clock steps forward by a year', () => {
-    const verification = { ...buildVerification(0), firstCheckAt: ranAt };
-    expect(getMinInterval(settings, verification, addSeconds(ranAt, 365 * 86_400))).toBe(300);
+  test('the interval stays at a minute when the clock steps forward by a year', () => {
+    expect(getInterval(settings, 0, addSeconds(ranAt, 365 * 86_400))).toBe(60);
   });
 
   test('the interval is an integer, at least the configured value, and allows at most 200 checks', () => {
@@ -430,7 +388,7 @@ describe('stability window and check interval', () => {
         fc.double({ min: 0, max: 1e12, noNaN: true }),
         (custom, gap) => {
           const window = getStabilityWindow(RecoverySettings.parse(custom), gap);
-          const interval = getMinInterval(custom, buildVerification(gap), ranAt);
+          const interval = getInterval(custom, gap);
           expect(window).toBeGreaterThanOrEqual(custom.stabilityWindowSeconds);
           expect(window).toBeLessThanOrEqual(Math.max(custom.stabilityWindowSeconds, 3600));
           expect(Number.isInteger(interval)).toBe(true);
@@ -454,98 +412,62 @@ describe('stability window and check interval', () => {
 });
 
 describe('evidence gaps prevent recovery', () => {
-  test.each(['Deployment', 'ReplicaSet', 'Pod', 'Service', 'EndpointSlice'])('%s could not be listed', (kind) => {
+  test.each(['Deployment', 'ReplicaSet', 'Pod', 'Service', 'EndpointSlice'])('%s could not be listed', async (kind) => {
     const unreadable = shop({ forbiddenKinds: [kind] });
-    const verification = runChecks([{ at: 10 }, { at: 40, shop: unreadable }]);
+    const verification = await runChecks([{ at: 10 }, { at: 40, shop: unreadable }]);
     expect(verification).toMatchObject({
-      verdict: 'verifying',
-      message: expect.stringMatching(/^Could not verify recovery: .*forbidden/),
+      verdict: 'pending',
+      message: expect.stringMatching(/^Not recovered yet: .*forbidden/),
     });
-    expect(verification.stableSince).toBeUndefined();
-    expect(runChecks([...healthyAt(10), { at: 40, shop: unreadable }, ...healthyAt(70)]).verdict).toBe('verifying');
-    expect(
-      runChecks([
-        { at: 10, shop: unreadable },
-        { at: 600, shop: unreadable },
-      ]).verdict,
-    ).toBe('timed_out');
+    expect((await runChecks([...healthyAt(10), { at: 40, shop: unreadable }, ...healthyAt(70)])).verdict).toBe(
+      'pending',
+    );
+    expect((await runChecks(stayingAt(unreadable, 10, 600))).verdict).toBe('inconclusive');
   });
-  test('revalidation is inconclusive', () => {
-    const verification = runChecks([
-      { at: 10 },
-      { at: 70, revalidation: { is: 'unknown', message: 'logs: forbidden' } },
-    ]);
-    expect(verification).toMatchObject({
-      verdict: 'verifying',
-      message: 'Could not verify recovery: cannot determine whether the problem has resolved: logs: forbidden.',
-    });
-  });
-  test('a pod cannot be parsed', () => {
+  test('a pod cannot be parsed', async () => {
     const extra = [
       { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'odd', namespace: 'shop' }, spec: { containers: 'none' } },
     ];
-    expect(runChecks([{ at: 10, shop: shop({ extra }) }]).message).toContain('pod odd');
+    expect((await runChecks([{ at: 10, shop: shop({ extra }) }])).message).toContain('pod odd');
   });
 });
 
 describe('false recoveries seen on real clusters', () => {
-  test('a crash-looping pod is briefly Ready at each check', () => {
+  test('a crash-looping pod is briefly Ready at each check', async () => {
     const flapping = Array.from({ length: 30 }, (_, index) => ({
       at: 10 + index * 15,
       shop: shop({ pods: [pod('cart-new-a', { restarts: index }), pod('cart-new-b')] }),
     }));
-    expect(runChecks(flapping)).toMatchObject({ verdict: 'verifying', stableSince: at(10 + 29 * 15) });
+    expect(await runChecks(flapping)).toMatchObject(restartedWindow);
   });
-  test('a pod was unready between checks', () => {
+  test('a pod was unready between checks', async () => {
     const readyAgain = shop({ pods: [pod('cart-new-a', { readySince: 45 }), pod('cart-new-b')] });
-    expect(runChecks([...healthyAt(10), { at: 70, shop: readyAgain }])).toMatchObject({
-      verdict: 'verifying',
-      stableSince: at(70),
-    });
+    expect(await runChecks([...healthyAt(10), { at: 70, shop: readyAgain }])).toMatchObject(restartedWindow);
   });
-  test('a pod was replaced between checks', () => {
+  test('a pod was replaced between checks', async () => {
     const other = shop({ pods: [pod('cart-new-a'), pod('cart-new-c')] });
-    expect(runChecks([...healthyAt(10), { at: 70, shop: other }])).toMatchObject({
-      verdict: 'verifying',
-      stableSince: at(70),
-    });
+    expect(await runChecks([...healthyAt(10), { at: 70, shop: other }])).toMatchObject(restartedWindow);
   });
-  test('a pod was added during the window', () => {
+  test('a pod was added during the window', async () => {
     const more = shop({ replicas: 3, pods: ['a', 'b', 'c'].map((name) => pod(`cart-new-${name}`)) });
-    expect(runChecks([...healthyAt(10), { at: 70, shop: more }])).toMatchObject({
-      verdict: 'verifying',
-      stableSince: at(70),
-    });
+    expect(await runChecks([...healthyAt(10), { at: 70, shop: more }])).toMatchObject(restartedWindow);
   });
-  test('only the first pod is Ready', () => {
+  test('only the first pod is Ready', async () => {
     const first = shop({
       pods: [pod('cart-new-a'), pod('cart-new-b', { ready: false })],
       status: { ...shop().status, availableReplicas: 2 },
     });
-    expect(
-      runChecks([
-        { at: 10, shop: first },
-        { at: 100, shop: first },
-      ]).verdict,
-    ).toBe('verifying');
+    expect((await runChecks(stayingAt(first, 10, 100))).verdict).toBe('pending');
   });
-  test('StatefulSet revisions match while the broken pod is still running', () => {
+  test('StatefulSet revisions match while the broken pod is still running', async () => {
     const rolledBack = shop({ kind: 'StatefulSet', pods: [statefulSetPod(0, 'r2'), statefulSetPod(1, 'r1')] });
-    expect(
-      runChecks(
-        [
-          { at: 10, shop: rolledBack },
-          { at: 100, shop: rolledBack },
-        ],
-        { kind: 'StatefulSet' },
-      ),
-    ).toMatchObject({
-      verdict: 'verifying',
+    expect(await runChecks(stayingAt(rolledBack, 10, 100), { kind: 'StatefulSet' })).toMatchObject({
+      verdict: 'pending',
       message: 'Not recovered yet: StatefulSet cart: the new revision has 1 pods, expected 2.',
     });
-    expect(runChecks(healthyAt(10, 70), { kind: 'StatefulSet' }).verdict).toBe('recovered');
+    expect((await runChecks(healthyAt(10, 70), { kind: 'StatefulSet' })).verdict).toBe('recovered');
   });
-  test('the workload was admitted but its pods were rejected', () => {
+  test('the workload was admitted but its pods were rejected', async () => {
     const refused = shop({
       pods: [],
       status: {
@@ -556,63 +478,51 @@ describe('false recoveries seen on real clusters', () => {
         conditions: [{ type: 'ReplicaFailure', status: 'True' }],
       },
     });
-    expect(
-      runChecks([
-        { at: 10, shop: refused },
-        { at: 100, shop: refused },
-      ]),
-    ).toMatchObject({ verdict: 'verifying', message: expect.stringContaining('0 updated') });
+    expect(await runChecks(stayingAt(refused, 10, 100))).toMatchObject({
+      verdict: 'pending',
+      message: expect.stringContaining('0 updated'),
+    });
   });
 });
 
 describe('early failure on recurrence', () => {
   const crashing = (more: Parameters<typeof pod>[1], changed: Partial<Shop> = {}) =>
     shop({ pods: [pod('cart-new-a', { ready: false, ...more }), pod('cart-new-b')], ...changed });
-  test.each<[string, Shop, RevalidationInput, Verification['verdict']]>([
-    ['fails after two restarts of a new pod', crashing({ restarts: 2 }), stillFailing, 'not_recovered'],
-    [
-      'fails if the new limit is also exceeded',
-      crashing({ restarts: 2 }),
-      { is: 'changed', message: 'x' },
-      'not_recovered',
-    ],
+  test.each<[string, Shop, RevalidationResult | undefined, string]>([
+    ['fails after two restarts of a new pod', crashing({ restarts: 2 }), stillFailing, 'failed'],
+    ['fails if the new limit is also exceeded', crashing({ restarts: 2 }), { is: 'changed', message: 'x' }, 'failed'],
     [
       'fails if an existing pod is killed after execution',
       crashing({ restarts: 5, created: -3600, terminatedAt: 20 }),
       stillFailing,
-      'not_recovered',
+      'failed',
     ],
     [
       'continues if the problem has cleared but the workload is not ready',
       crashing({ restarts: 2 }),
       { is: 'changed', message: 'x', signal: 'gone' },
-      'verifying',
+      'waiting',
     ],
-    [
-      'fails after one OOM kill of a new pod',
-      crashing({ restarts: 1, terminatedAt: 20 }),
-      stillFailing,
-      'not_recovered',
-    ],
-    ['continues after a single restart', crashing({ restarts: 1 }), stillFailing, 'verifying'],
+    ['fails after one OOM kill of a new pod', crashing({ restarts: 1, terminatedAt: 20 }), stillFailing, 'failed'],
+    ['continues after a single restart', crashing({ restarts: 1 }), stillFailing, 'waiting'],
     [
       'ignores restarts before execution',
       crashing({ restarts: 9, created: -3600, terminatedAt: -60 }),
       stillFailing,
-      'verifying',
+      'waiting',
     ],
     [
       'continues if the controller has not observed the template',
       crashing({ restarts: 2 }, { generation: 3 }),
       stillFailing,
-      'verifying',
+      'waiting',
     ],
-    ['continues after restarts if the problem has resolved', crashing({ restarts: 2 }), resolved, 'verifying'],
+    ['continues after restarts if the problem has resolved', crashing({ restarts: 2 }), undefined, 'waiting'],
     [
       'continues after restarts if revalidation is inconclusive',
       crashing({ restarts: 2 }),
       { is: 'unknown', message: 'x' },
-      'verifying',
+      'waiting',
     ],
     [
       'ignores a crashing pod of the old revision',
@@ -623,24 +533,32 @@ describe('early failure on recurrence', () => {
         ],
       }),
       stillFailing,
-      'verifying',
+      'waiting',
     ],
-  ])('%s', (_, seen, revalidation, verdict) => {
-    expect(runChecks([{ at: 30, shop: seen, revalidation }]).verdict).toBe(verdict);
+  ])('%s', (_, seen, revalidation, is) => {
+    const fix = {
+      target: buildTarget(),
+      baseline: { desired: 2, readyEndpoints: 0 },
+      startedAt: ranAt,
+      hasNewRevision: true,
+    };
+    expect(checkWorkload({ ...fix, clusterState: createClusterState(record(seen, 30)), revalidation }).is).toBe(is);
   });
 });
 
 describe('the deadline', () => {
   const bad = shop({ ready: 0 });
-  test('is at least two windows long', () => {
-    expect(runChecks([{ at: 600, shop: bad }], { gap: 200 }).verdict).toBe('verifying');
-    expect(runChecks([{ at: 800, shop: bad }], { gap: 200 }).verdict).toBe('timed_out');
+  test('leaves time for a long window to start again', async () => {
+    const interrupted = [{ at: 10 }, { at: 390, shop: bad }, ...healthyAt(400, 700, 800)];
+    expect((await runChecks(interrupted, { gap: 200 })).verdict).toBe('recovered');
   });
-  test('lets a stable period complete', () => {
-    expect(runChecks(healthyAt(540, 600)).verdict).toBe('recovered');
-    expect(runChecks(healthyAt(599, 620, 659)).verdict).toBe('recovered');
+  test('lets a stable period complete', async () => {
+    expect((await runChecks([{ at: 10, shop: bad }, ...healthyAt(609, 620, 669)])).verdict).toBe('recovered');
+    expect(
+      (await runChecks([...stayingAt(shop({ webReady: 0 }), 10, 950), ...healthyAt(960, 980, 1020)])).verdict,
+    ).toBe('recovered');
   });
-  test.each([200, 900])('follows a rollout that replaces one pod every %d seconds', (minReadySeconds) => {
+  test.each([200, 900])('follows a rollout that replaces one pod every %d seconds', async (minReadySeconds) => {
     const checks = Array.from({ length: 45 }, (_, index) => {
       const updated = Math.min(4, 1 + Math.floor(index / 10));
       const available = Math.floor(index / 10);
@@ -656,39 +574,39 @@ describe('the deadline', () => {
         shop: shop({ replicas: 4, spec: { minReadySeconds }, status, pods }),
       };
     });
-    expect(runChecks(checks).verdict).toBe('recovered');
+    expect((await runChecks(checks)).verdict).toBe('recovered');
     const stalled = checks.map((check) => ({ ...check, shop: checks[0]?.shop ?? bad }));
-    expect(runChecks(stalled).verdict).toBe('timed_out');
+    expect((await runChecks(stalled)).verdict).toBe('inconclusive');
   });
   test.each([{ waiting: 'ImagePullBackOff' }, { exitCode: 1, restarts: 1 }, { exitCode: 0, restarts: 1 }])(
     'counts a new pod that still cannot start as evidence of failure: %j',
-    (state) => {
+    async (state) => {
       const stuck = shop({ pods: [pod('a', { ready: false, ...state })] });
-      expect(runChecks([{ at: 74, shop: stuck }]).verdict).toBe('verifying');
-      expect(runChecks([{ at: 600, shop: stuck }]).verdict).toBe('not_recovered');
+      expect((await runChecks(stayingAt(stuck, 10, 84))).verdict).toBe('pending');
+      expect((await runChecks(stayingAt(stuck, 10, 610))).verdict).toBe('worse');
     },
   );
-  test('reports the last failed check', () => {
-    expect(runChecks([{ at: 600, shop: bad }]).message).toBe(
-      'Recovery was not confirmed in time: Deployment cart: Service cart has 0 ready endpoints, expected 2.',
+  test('reports the last failed check', async () => {
+    expect((await runChecks(stayingAt(bad, 10, 610))).message).toBe(
+      'Applied, not verified: Deployment cart: Service cart has 0 ready endpoints, expected 2.',
     );
   });
 });
 
-test('any sequence of checks ends by the deadline and recovers only after a full healthy window', () => {
+test('any sequence of checks ends by the deadline and recovers only after a full healthy window', async () => {
   const kinds = { good: shop(), bad: shop({ webReady: 0 }), unreadable: shop({ forbiddenKinds: ['Pod'] }) };
   const step = fc.record({
     after: fc.integer({ min: 1, max: 40 }),
     how: fc.constantFrom('good', 'good', 'good', 'bad', 'unreadable'),
   });
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
       let second = 5;
       const sequence = steps.map(({ after, how }) => {
         second += after;
         return { at: second, how, shop: kinds[how as keyof typeof kinds] };
       });
-      const verification = runChecks(sequence);
+      const verification = await runChecks(sequence);
       const seen = sequence.slice(0, verification.checks);
       const last = seen.at(-1);
       if (verification.verdict === 'recovered' && last !== undefined) {
@@ -696,32 +614,69 @@ test('any sequence of checks ends by the deadline and recovers only after a full
         expect(last.at - (streak[0]?.at ?? last.at)).toBeGreaterThanOrEqual(settings.stabilityWindowSeconds);
       }
       if (last !== undefined && last.at >= 2 * settings.deadlineSeconds + 60)
-        expect(verification.verdict).not.toBe('verifying');
+        expect(verification.verdict).not.toBe('pending');
       expect(verification.startedAt).toBe(ranAt);
     }),
     { numRuns: 100 },
   );
 });
 
-test('a neighbor that lost a ready pod between two checks restarts the window', () => {
+test('a neighbor that lost a ready pod between two checks restarts the window', async () => {
   const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'u-web-1', controller: true };
   const extra = [pod('web-1-9', { owner, labels: { app: 'web' }, created: -600, readySince: 55 })];
-  const verify = (webReady: number) => runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady, extra }) }]).verdict;
+  const verify = async (webReady: number) =>
+    (await runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady, extra }) }])).verdict;
   // With two other ready pods, the late one is only a scale-up.
-  expect([1, 2].map(verify)).toEqual(['verifying', 'recovered']);
+  expect([await verify(1), await verify(2)]).toEqual(['pending', 'recovered']);
 });
 
 test.each([
   ['was replaced', {}, false, 'recovered'],
-  ['was replaced and has restarted since', { restarts: 1 }, false, 'verifying'],
-  ['was replaced and may have lost its readiness since', { created: 15 }, false, 'verifying'],
-  ['was replaced after an eviction', {}, true, 'verifying'],
-])('the window after the pod of a neighbor %s between two checks', (_, fields, isEvicted, verdict) => {
+  ['was replaced and has restarted since', { restarts: 1 }, false, 'pending'],
+  ['was replaced and may have lost its readiness since', { created: 15 }, false, 'pending'],
+  ['was replaced after an eviction', {}, true, 'pending'],
+])('the window after the pod of a neighbor %s between two checks', async (_, fields, isEvicted, verdict) => {
   const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-1', uid: 'u-web-1', controller: true };
   const web = { owner, labels: { app: 'web' } };
   const extra = [
     pod('web-1-9', { ...web, created: 50, readySince: 55, ...fields }),
     ...(isEvicted ? [pod('web-1-8', { ...web, ready: false, phase: 'Failed' })] : []),
   ];
-  expect(runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady: 1, extra }) }]).verdict).toBe(verdict);
+  expect((await runChecks([{ at: 10 }, { at: 70, shop: shop({ webReady: 1, extra }) }])).verdict).toBe(verdict);
+});
+
+describe('pods that fail after the fix', () => {
+  /** Both pods last crashed at this time. */
+  const crashedAt = (terminatedAt: number): Partial<Shop> => ({
+    ready: 0,
+    pods: ['a', 'b'].map((name) =>
+      pod(name, {
+        ready: false,
+        waiting: 'CrashLoopBackOff',
+        restarts: 3,
+        created: -600,
+        terminatedAt,
+        reason: 'Error',
+      }),
+    ),
+  });
+  const before = crashedAt(-5);
+
+  test.each([
+    ['stays if they fail as before', before, { verdict: 'no_effect', update: { outcome: 'kept' } }],
+    ['is rolled back if they were healthy', {}, { verdict: 'worse', next: 'roll_back' }],
+  ])('a restored state %s', async (_, state, expected) => {
+    const result = await runToVerdict(crashedAt, { before: state, plan: { isRestore: true } });
+    expect(result).toMatchObject(expected);
+    expect(result.seconds).toBeLessThanOrEqual(100);
+  });
+
+  const starting = { pods: [pod('a', { gate: true }), pod('b', { gate: true })] };
+  test.each<[string, (seconds: number) => Partial<Shop>, string]>([
+    ['wait out their back-off', (seconds) => (seconds < 300 ? before : {}), 'fixed'],
+    ['start slowly', (seconds) => (seconds < 70 ? starting : {}), 'fixed'],
+    ['go on crashing for a minute', (seconds) => (seconds < 70 ? crashedAt(seconds) : {}), 'unrelated'],
+  ])('the credit for a recovery in which they %s', async (_, getState, recovery) => {
+    expect(await runToVerdict(getState, { before })).toMatchObject({ update: { outcome: 'recovered', recovery } });
+  });
 });

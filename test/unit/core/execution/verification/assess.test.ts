@@ -1,0 +1,170 @@
+import { expect, test } from 'vitest';
+import type { Plan } from '../../../../../src/contracts/remediation/plan.ts';
+import type {
+  Indicator,
+  Measurement,
+  Rollout,
+  Verification,
+} from '../../../../../src/contracts/remediation/verification.ts';
+import { assess, hasFaultReturned } from '../../../../../src/core/execution/verification/assess.ts';
+import { concludeVerification } from '../../../../../src/core/execution/verification/conclude.ts';
+import { selectBefore } from '../../../../../src/core/execution/verification/timeline.ts';
+import { buildTemplatePlan, recoverySettings } from '../../../../support/builders/measured-fix.ts';
+
+const cart = { kind: 'Deployment', namespace: 'shop', name: 'cart' };
+const stepSeconds = 20;
+const maxSeconds = 1500;
+const symbols: Record<string, Omit<Measurement, 'from' | 'to'>> = {
+  '.': { is: 'good', value: 0, total: 100 },
+  ',': { is: 'good', value: 0, total: 1 },
+  _: { is: 'good', total: 0 },
+  '~': { is: 'pending' },
+  '?': { is: 'unknown' },
+  X: { is: 'bad', value: 1, total: 100 },
+};
+
+/**
+ * Draws an indicator. Each character is 20 seconds, `|` is the fix, and the last character goes on. A digit says how many
+ * tenths fail, and `symbols` has the other characters.
+ */
+const draw =
+  (id: string, kind: Indicator['kind'], defaults: Partial<Indicator> = {}) =>
+  (drawing: string, fields: Partial<Indicator> = {}): Indicator => {
+    const [before = '', after = ''] = drawing.split('|');
+    const measurements = [...before, ...after.padEnd(maxSeconds / stepSeconds, after.at(-1))].map(
+      (symbol, index): Measurement => {
+        const from = (index - before.length) * stepSeconds;
+        return {
+          from,
+          to: from + stepSeconds,
+          ...(symbols[symbol] ?? { is: 'bad', value: Number(symbol) / 10, total: 100 }),
+        };
+      },
+    );
+    const common = { id, name: id, reader: id, kind, resource: cart, measurements };
+    return { ...common, relation: 'affected', evidence: 'direct', ...defaults, ...fields };
+  };
+const requests = draw('requests', 'requests');
+const caller = draw('caller', 'requests', { resource: { ...cart, name: 'web' } });
+const pods = draw('pods', 'availability');
+const errors = draw('errors', 'errors');
+const metric = draw('metric', 'metric', { lagSeconds: 300 });
+const cause = draw('cause', 'cause', { evidence: 'indirect' });
+const alert = draw('alert', 'alert', { evidence: 'indirect' });
+const leak = draw('leak', 'trend', { evidence: 'weak' });
+const control = draw('control', 'requests', { relation: 'control' });
+const neighbor = draw('neighbor', 'availability', { relation: 'neighbor' });
+const otherFault = draw('other fault', 'availability', { relation: 'other_fault' });
+
+type Options = Pick<Verification, 'hasBacklog' | 'otherFix'> & { rollout?: Partial<Rollout>; plan?: Partial<Plan> };
+
+/** Returns what has been measured some seconds after the fix. */
+const measureUntil = (seconds: number, indicators: Indicator[], { rollout, hasBacklog, otherFix }: Options = {}) =>
+  ({
+    indicators: indicators.map((item) => ({ ...item, measurements: selectBefore(item.measurements, seconds) })),
+    rollout: { is: 'complete', effectAt: 0, waitedSeconds: seconds, ...rollout },
+    elapsedSeconds: seconds,
+    settings: recoverySettings,
+    hasBacklog,
+    otherFix,
+  }) as Verification;
+
+/** Describes the first verdict that is not `pending`, its time, and what follows from it. */
+function judge(indicators: Indicator[], options: Options = {}): string {
+  for (let seconds = stepSeconds; seconds <= maxSeconds; seconds += stepSeconds) {
+    const evidence = measureUntil(seconds, indicators, options);
+    const assessment = assess(evidence);
+    if (assessment.verdict === 'pending') continue;
+    const conclusion = concludeVerification(buildTemplatePlan(cart, options.plan), { ...evidence, ...assessment });
+    const { outcome = conclusion.next, recovery } = conclusion.next === 'close' ? conclusion.update : {};
+    const verdict = [assessment.verdict, assessment.reason].filter(Boolean).join('/');
+    return `${verdict} at ${seconds}: ${outcome === 'recovered' ? recovery : outcome}${'mayRecover' in conclusion ? ', measured on' : ''}`;
+  }
+  return 'pending';
+}
+
+const restore: Options = { plan: { isRestore: true } };
+const risky: Options = {
+  plan: { steps: buildTemplatePlan(cart).steps.map((step) => ({ ...step, confirmRollback: true })) },
+};
+const fixed = (seconds: number) => `recovered at ${seconds}: fixed`;
+const doubt = (reason: string, seconds: number) => `inconclusive/${reason} at ${seconds}: unverified, measured on`;
+
+test.for<[string, Indicator[], string, Options?]>([
+  ['the failure ends', [requests('55|.')], fixed(60)],
+  ['callers take a moment to reconnect', [requests('55|5.')], fixed(80)],
+  ['the fault had pauses', [requests('5...5|.')], fixed(120)],
+  ['there is little traffic', [requests('55|,')], fixed(200)],
+  ['a metric catches up', [metric('55|5555555555.')], fixed(260)],
+  ['requests outrank a metric', [requests('55|.'), metric('55|5', { outrankedBy: 'requests' })], fixed(60)],
+  ['an alert resolves late', [requests('55|.'), alert('X|XXXXX.')], fixed(120)],
+  ['a leak is disproved late', [pods('X|.'), leak('~|~~~~~.')], fixed(120)],
+  ['a queue drains', [requests('55|5555555555.')], fixed(260), { hasBacklog: true }],
+  ['a burst follows a right fix', [requests('55|.5555.')], fixed(160)],
+  ['a source fails briefly', [requests('55|.??.')], fixed(120)],
+  ['the cause remains', [requests('55|.')], 'recovered at 60: mitigated', { plan: { remainingCause: 'it leaks' } }],
+  ['errors outlast the fix', [requests('55|1111111.')], 'recovered at 200: unrelated'],
+  ['errors ended before the fix', [requests('55...|.')], 'recovered at 60: unrelated'],
+
+  ['more requests fail', [requests('55|X')], 'worse at 40: roll_back'],
+  ['a restored state fails more requests', [requests('55|X')], 'worse at 40: roll_back', restore],
+  ['a caller begins to fail', [requests('55|5'), caller('..|5'), control('..|.')], 'worse at 40: roll_back'],
+  ['new pods crash', [pods('.|X')], 'worse at 20: roll_back', { rollout: { is: 'failed' } }],
+  ['a rollback needs confirmation', [requests('55|X')], 'worse at 40: confirm', risky],
+
+  ['nothing changes', [requests('55|5')], 'no_effect at 60: roll_back'],
+  ['a restored state changes nothing', [requests('55|5')], 'no_effect at 60: kept', restore],
+  ['the rollout stalls', [pods('X|X')], 'no_effect at 20: roll_back', { rollout: { is: 'stalled' } }],
+  ['pods that served nothing are lost', [requests('XX|X'), pods('.|X')], 'no_effect at 40: roll_back'],
+  ['a control has always failed', [requests('55|5'), control('55|5')], 'no_effect at 60: roll_back'],
+  ['the earlier state is unknown', [requests('??|5')], 'no_effect at 60: confirm'],
+  ['an improvement may have been missed', [requests('55|?5')], 'no_effect at 80: confirm'],
+  ['pods become ready, and fail requests', [pods('X|.'), requests('55|5')], 'no_effect at 60: confirm'],
+  ['the failure ends, and returns for good', [requests('55|.5')], 'no_effect at 260: confirm'],
+
+  ['fewer requests fail', [requests('88|2')], 'better/partial at 240: kept'],
+  ['one of two workloads recovers', [requests('55|.'), caller('55|5')], 'better/partial at 60: kept'],
+  ['another fault explains the rest', [requests('55|5'), otherFault('|X')], 'better/partial at 60: kept'],
+  ['another fix is pending', [requests('55|5')], 'better/partial at 60: kept', { otherFix: 'pending' }],
+  ['only another fault remains', [pods('X|.'), otherFault('|X')], 'better/other_fault at 60: kept, measured on'],
+
+  ['one recovers and another fails', [pods('X|.'), caller('..|5')], doubt('mixed', 40)],
+  ['a control fails too', [requests('55|X'), control('..|5')], doubt('disturbed', 40)],
+  ['a control is unreadable during a failure', [requests('55|X'), control('..|?')], doubt('unreadable', 40)],
+  ['a source stays down', [pods('X|.'), requests('55|?')], doubt('unreadable', 120)],
+  ['more fails during the rollout', [requests('55|X')], doubt('rollout', 40), { rollout: { is: 'running' } }],
+  [
+    'the fix never takes effect',
+    [requests('55|X')],
+    doubt('rollout', 600),
+    { rollout: { is: 'running', effectAt: undefined } },
+  ],
+  ['only an alert still fires', [pods('X|.'), alert('X|X')], doubt('alert', 960)],
+  ['a blocked plan may end the alert', [pods('X|.'), alert('X|X')], doubt('alert', 60), { otherFix: 'blocked' }],
+  ['only the finding remains', [pods('X|.'), cause('X|X')], doubt('window', 960)],
+  ['a neighbor stays degraded', [pods('X|.'), neighbor('.|5')], doubt('window', 960)],
+  ['consumers never catch up', [requests('55|5')], doubt('window', 960), { hasBacklog: true }],
+  ['requests stop arriving', [requests('55|_')], doubt('window', 960)],
+  ['nothing showed the problem', [pods('.|.')], 'inconclusive/no_symptom at 60: unverified'],
+  ['a log falls silent', [errors('55|_')], 'inconclusive/no_symptom at 60: unverified'],
+])('the verdict if %s', ([, indicators, expected, options]) => {
+  expect(judge(indicators, options)).toBe(expected);
+});
+
+test('a wait beyond the configured window says what it is for', () => {
+  expect(assess(measureUntil(70, [pods('X|.', { pauseSeconds: 300 })])).message).toMatch(
+    /for 70 s of 600 s\. The failure has stopped, but it has returned after up to 5 min/,
+  );
+  const measurements: Measurement[] = [{ from: 0, to: 70, is: 'pending', message: 'the memory must stay level' }];
+  expect(assess(measureUntil(70, [pods('X|.'), leak('|~', { measurements })])).message).toContain('must stay level');
+});
+
+test.for<[string, Indicator[], boolean]>([
+  ['requests fail for a minute', [requests('55|.....555')], true],
+  ['the finding is back', [cause('X|.......X')], true],
+  ['requests fail briefly', [requests('55|.......5')], false],
+  ['a control fails too', [requests('55|.....555'), control('..|.....555')], false],
+  ['a source is down', [requests('55|.....???')], false],
+])('whether a fault has returned if %s', ([, indicators, expected]) => {
+  expect(hasFaultReturned(measureUntil(160, indicators))).toBe(expected);
+});
