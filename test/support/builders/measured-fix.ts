@@ -11,8 +11,13 @@ import type { Proposal } from '../../../src/contracts/remediation/remediation.ts
 import type { Verification } from '../../../src/contracts/remediation/verification.ts';
 import type { QueryContext } from '../../../src/core/diagnosis/collect/run-queries.ts';
 import { checkPrecondition } from '../../../src/core/execution/precondition-checks.ts';
+import { hasFaultReturned } from '../../../src/core/execution/verification/assess.ts';
 import { type CheckContext, createCheckContext } from '../../../src/core/execution/verification/context.ts';
-import { checkRecovery, startVerification } from '../../../src/core/execution/verification/measure.ts';
+import {
+  checkRecovery,
+  measureAfterRecovery,
+  startVerification,
+} from '../../../src/core/execution/verification/measure.ts';
 import type { EvidenceClient } from '../../../src/core/platform/ports/evidence-sources.ts';
 import type { Store } from '../../../src/core/platform/ports/storage.ts';
 import { keys } from '../../../src/core/platform/store/keys.ts';
@@ -91,6 +96,16 @@ export async function measureFix(plan: Plan, before: Moment, { settings = recove
       const previous = { ...verification, nextCheckAt: moment.at };
       verification = await checkRecovery(toContext(moment), incident, previous, settings);
       return verification;
+    },
+    /** Measures as the watch after a recovery does, and says whether the fault is back. */
+    async watch(moment: Moment): Promise<boolean> {
+      verification = await measureAfterRecovery(
+        toContext(moment),
+        incident,
+        { ...verification, nextCheckAt: moment.at },
+        0,
+      );
+      return hasFaultReturned(verification);
     },
   };
 }

@@ -103,7 +103,9 @@ function assessWait({ open }: Groups, evidence: RecoveryEvidence): Assessment {
   const problems = notGood.filter(({ indicator }) => !hasOwnPeriod(indicator));
   if (problems.length > 0) return waitUpTo(deadline, 'window', problems);
   const filling = open.filter(({ after, goodSeconds }) => after.at(-1)?.is === 'good' && goodSeconds < window);
-  if (filling.length === 0 || rollout.waitedSeconds >= deadline) return waitUpTo(deadline, 'window', open);
+  // A window that began in time may end after the deadline.
+  const isLate = filling.some(({ goodSeconds }) => rollout.waitedSeconds - goodSeconds >= deadline);
+  if (filling.length === 0 || isLate) return waitUpTo(deadline, 'window', open);
   return { verdict: 'pending', reason: 'window', message: describeWindow(filling, evidence) };
 }
 

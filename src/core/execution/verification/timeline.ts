@@ -8,8 +8,11 @@ type Timeline = readonly Measurement[];
 const maxMessageLength = 400;
 /** The verdict depends most on the latest measurements, so they are never merged to save space. */
 const keptMeasurements = 3;
-/** When two measurements must be merged, the state that is later in this list wins. */
-const precedence = ['good', 'pending', 'bad', 'unknown'] as const;
+/**
+ * When two measurements must be merged, the state that is later in the list wins. A symptom from before the fix must not
+ * be forgotten, and a failed read after it must not count against the fix.
+ */
+const precedence = { before: ['good', 'pending', 'unknown', 'bad'], after: ['good', 'pending', 'bad', 'unknown'] };
 
 /** Whether a measurement shows a problem. */
 export const isBad = ({ is }: Measurement): boolean => is === 'bad';
@@ -109,8 +112,9 @@ function mergeShortest(timeline: Measurement[]): void {
 
 function merge(earlier: Measurement, later: Measurement): Measurement {
   const both = [earlier, later];
+  const order = earlier.from < 0 ? precedence.before : precedence.after;
   return {
-    ...(precedence.indexOf(earlier.is) > precedence.indexOf(later.is) ? earlier : later),
+    ...(order.indexOf(earlier.is) > order.indexOf(later.is) ? earlier : later),
     // The time between the two was not observed, so it must not become part of the result.
     from: later.to - sumSeconds(both),
     to: later.to,

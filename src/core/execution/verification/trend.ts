@@ -30,7 +30,7 @@ export interface Trend {
   change: 'ended' | 'paused' | 'reduced' | 'unchanged' | 'worse' | undefined;
   /** Whether it had ended after the fix, and is bad again. */
   hasRelapsed: boolean;
-  /** For how long its present failure has been observed. */
+  /** For how long its present failure has been observed. It is zero for stray failures and for a falling metric. */
   badSeconds: number;
 }
 
@@ -42,6 +42,8 @@ const minExpectedFailures = 5;
 const minSample = 8;
 /** A failure is worse if its share has risen by this much, and reduced if it has less than this part of its size. */
 const margins = { worse: 0.15, reduced: 0.7 };
+/** A metric is falling if its excess has shrunk to this part within this time. */
+const fall = { part: 0.9, seconds: 60 };
 
 /** Returns the trend of each indicator. */
 export function listTrends(evidence: RecoveryEvidence): Trend[] {
@@ -80,7 +82,10 @@ function getTrend(indicator: Indicator, timing: Timing): Trend {
       ...common,
       change: before === 'good' ? 'worse' : compareFailures(indicator, failure),
       hasRelapsed: before !== 'good' && listRuns(after, 'good').some(showsEnd),
-      badSeconds: isStray(indicator, failure) ? 0 : Math.max(0, sumSeconds(failure) - stepSeconds),
+      badSeconds:
+        isStray(indicator, failure) || isFalling(indicator, failure)
+          ? 0
+          : Math.max(0, sumSeconds(failure) - stepSeconds),
     };
   const improvement = showsEnd(good) ? 'ended' : 'paused';
   const change = before === 'bad' && good.length > 0 ? improvement : undefined;
@@ -132,6 +137,14 @@ function compareFailures(indicator: Indicator, failure: readonly Measurement[]):
   const isShare = kind === 'requests' || kind === 'availability';
   if (isShare && after.mean >= before.peak + margins.worse) return 'worse';
   return after.peak < margins.reduced * before.mean ? 'reduced' : 'unchanged';
+}
+
+/** A metric can have risen since it was last read before the fix, so a high value that falls says nothing yet. */
+function isFalling({ kind }: Indicator, failure: readonly Measurement[]): boolean {
+  const last = failure.at(-1);
+  if (kind !== 'metric' || last?.value === undefined) return false;
+  const earlier = failure.find(({ to }) => to >= last.to - fall.seconds);
+  return last.value < fall.part * (earlier?.value ?? 0);
 }
 
 /** Measures a failure without its pauses. A few requests that succeed between failures are no pause. */

@@ -269,13 +269,13 @@ test.for([
   ['serves without errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 0) }), 'recovered'],
   ['has its usual errors', lambda({}, { Invocations: 100, Errors: phases(10, 90, 12) }), 'recovered'],
   ['has fewer errors', lambda({}, { Invocations: 100, Errors: phases(0, 90, 30) }), 'pending'],
-  ['is not invoked', lambda({}, { Invocations: phases(100, 100, 0), Errors: phases(0, 90, 0) }), 'pending'],
+  ['is not invoked', lambda({}, { Invocations: phases(100, 100, 0), Errors: phases(0, 90, 0) }), 'inconclusive'],
   ['is still being updated', lambda({ status: 'UPDATING' }, { Invocations: 100 }), 'pending'],
   ['is throttled as before', lambda({}, { Invocations: phases(100, 0, 0), Throttles: phases(0, 90, 90) }), 'no_effect'],
   [
     'is polled, but delivers nothing',
     queue({}, { NumberOfMessagesReceived: phases(600, 0, 0), NumberOfEmptyReceives: 30 }),
-    'pending',
+    'inconclusive',
   ],
   [
     'has as many throttled writes, among far more reads',
@@ -283,9 +283,9 @@ test.for([
       { hasTargetTracking: false },
       { ConsumedReadCapacityUnits: 90_000, WriteThrottleEvents: phases(0, 700, 700) },
     ),
-    'pending',
+    'no_effect',
   ],
-  ['cannot start its tasks', service({ deployments: [{ ...deployment, failed: 3 }] }), 'no_effect'],
+  ['cannot start its tasks', service({ deployments: [{ ...deployment, failed: 3 }] }), 'worse'],
 ] as const)('verifies a restored resource that %s', async ([, resource, verdict]) => {
   const [before, after] = changesByKind[resource.ref.kind] ?? expect.unreachable();
   const plan = toPlan(undo(resource, before, after));

@@ -21,7 +21,6 @@ import { getDesiredState } from '../../../../src/core/evidence/changes/desired-s
 import { diffObjects } from '../../../../src/core/evidence/changes/diff.ts';
 import { toTarget } from '../../../../src/core/evidence/finding.ts';
 import { createClusterState } from '../../../../src/core/evidence/state/cluster-state.ts';
-import { hasFaultReturned } from '../../../../src/core/execution/verification/assess.ts';
 import { selectPlan } from '../../../../src/core/planning/select-plan.ts';
 import { suggestFixes, toFindingRecord } from '../../../../src/core/planning/suggestions.ts';
 import { deriveId } from '../../../../src/core/platform/store/hash.ts';
@@ -919,9 +918,9 @@ it('sees a recurrence in the pods that a change broke, not in its having been un
   const broken = { objects: [...callers, ...prices.objects, settings], reads: prices.reads };
   const { plan } = investigate({ ...broken, changes: [poolChange(610)] });
   const restored = configMap('settings', { POOL_SIZE: '10' });
-  const { check } = await measureFix(plan ?? expect.unreachable(), toMoment(0, broken.objects));
-  const recurs = async (seconds: number, objects: KubeObject[]) =>
-    hasFaultReturned(await check(toMoment(seconds, [...callers, ...objects, restored])));
+  const { watch } = await measureFix(plan ?? expect.unreachable(), toMoment(0, broken.objects));
+  const recurs = (seconds: number, objects: KubeObject[]) =>
+    watch(toMoment(seconds, [...callers, ...objects, restored]));
   expect(plan?.pattern).toBe('change.preceded-failure');
   expect(await recurs(10, appWithService('prices'))).toBe(false);
   expect(await recurs(70, appWithService('prices'))).toBe(false);

@@ -5,7 +5,6 @@ import { collectClusterState } from '../../../../src/core/diagnosis/collect/coll
 import { createStateReader } from '../../../../src/core/diagnosis/collect/state-reader.ts';
 import { diagnose } from '../../../../src/core/diagnosis/diagnose.ts';
 import type { ClusterState } from '../../../../src/core/evidence/types.ts';
-import { hasFaultReturned } from '../../../../src/core/execution/verification/assess.ts';
 import { collectionSettings } from '../../../../tools/score/diagnosis/dataset.ts';
 import { buildFindingPlan, measureFix } from '../../../support/builders/measured-fix.ts';
 import { configMap, object } from '../../../support/builders/network.ts';
@@ -95,11 +94,11 @@ test('a finding that only the log of an unlinked workload shows stays valid, and
   const { onDemand } = await revalidateBothWays(finding, { cluster: client, at: collectedAt });
   expect(onDemand).toEqual({ is: 'valid' });
 
-  // Only the checks that could report a recovery, and the watch after it, read all logs.
-  const { check } = await measureFix(buildFindingPlan(finding), { cluster: client, at: collectedAt });
-  const recurs = async (seconds: number) =>
-    hasFaultReturned(await check({ cluster: client, at: addSeconds(collectedAt, seconds) }));
-  expect([await recurs(1), await recurs(120)]).toEqual([false, true]);
+  const { check, watch } = await measureFix(buildFindingPlan(finding), { cluster: client, at: collectedAt });
+  // A check that is too early to report a recovery reads only the related logs.
+  const { indicators } = await check({ cluster: client, at: addSeconds(collectedAt, 1) });
+  expect(indicators.find(({ kind }) => kind === 'cause')?.measurements.at(-1)?.is).not.toBe('bad');
+  expect(await watch({ cluster: client, at: addSeconds(collectedAt, 120) })).toBe(true);
 });
 
 test('an alert leads to the whole group of a shared cause, also without a known link between its workloads', async () => {

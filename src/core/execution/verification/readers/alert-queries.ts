@@ -219,8 +219,9 @@ function measureReading(round: Round, reading: Reading, name: string): Measureme
       const message = `${name} returns ${formatValue(worst)} (alerts at ${formatThreshold(threshold)})`;
       return { ...period, is: 'bad', value: getExcess(worst), message };
     }
+    // If the measure is within its threshold, another part of the rule is met, and that has no earlier value to compare.
     return conditionTimes.includes(time)
-      ? { ...period, is: 'bad', message: `${name} violates its rule` }
+      ? { ...period, is: threshold ? 'pending' : 'bad', message: `${name} violates its rule` }
       : { ...period, is: 'good' };
   });
   return measurements.filter(({ to }) => to <= round.elapsedSeconds);

@@ -96,6 +96,7 @@ test.for<[string, Indicator[], string, Options?]>([
   ['the fault had pauses', [requests('5...5|.')], fixed(120)],
   ['there is little traffic', [requests('55|,')], fixed(200)],
   ['a metric catches up', [metric('55|5555555555.')], fixed(260)],
+  ['a metric is still falling', [metric('33|98765432.', { lagSeconds: 0 })], fixed(220)],
   ['requests outrank a metric', [requests('55|.'), metric('55|5', { outrankedBy: 'requests' })], fixed(60)],
   ['an alert resolves late', [requests('55|.'), alert('X|XXXXX.')], fixed(120)],
   ['a leak is disproved late', [pods('X|.'), leak('~|~~~~~.')], fixed(120)],

@@ -234,7 +234,7 @@ export function record(from: Shop, seconds: number): ClusterStateRecord {
 export const buildTarget = (kind: Shop['kind'] = 'Deployment'): Target => ({ kind, namespace: 'shop', name: 'cart' });
 
 /** Serves a namespace as a cluster does, some seconds after execution. */
-function toMoment(state: Shop, seconds: number): Moment {
+export function toMoment(state: Shop, seconds: number): Moment {
   const objects = record(state, seconds).reads.flatMap(({ result }) => (result.is === 'objects' ? result.objects : []));
   async function list(kind: string) {
     if (state.forbiddenKinds.includes(kind)) throw new MendgateError('Forbidden', `cannot list ${kind}`, 'Allow it.');

@@ -4,7 +4,7 @@ import { createClusterState } from '../../../../../src/core/evidence/state/clust
 import { buildPlan, createEmptyAnalysis } from '../../../../../src/core/planning/build-plan.ts';
 import type { EvidenceClient } from '../../../../../src/core/platform/ports/evidence-sources.ts';
 import { guardrails } from '../../../../support/builders/actions.ts';
-import { buildTarget, pod, ranAt, record, runChecks, runToVerdict, type Shop, shop } from './fixtures.ts';
+import { buildTarget, pod, ranAt, record, runToVerdict, type Shop, shop, startFix, toMoment } from './fixtures.ts';
 
 function planAction(id: string) {
   const built = buildPlan({
@@ -48,8 +48,11 @@ describe("the alert's Service, which does not select the plan's target", () => {
 
 describe('a failure that took a while to appear', () => {
   test('must stay away for two of its intervals if they exceed an hour, and that is no evidence for the fix', async () => {
-    const checkAt = (seconds: number, ready: number) =>
-      runChecks([{ at: 10 }, { at: seconds }], { gap: 4000, before: { ready } });
+    async function checkAt(end: number, ready: number) {
+      const { check } = await startFix({ gap: 4000, before: { ready } });
+      for (let seconds = 10; seconds < end; seconds += 600) await check(toMoment(shop(), seconds));
+      return check(toMoment(shop(), end));
+    }
     expect(await checkAt(8009, 0)).toMatchObject({
       verdict: 'inconclusive',
       message: expect.stringContaining('must stay healthy'),

@@ -58,7 +58,9 @@ test('compaction never makes a period look better', () => {
       expect(problems.filter(({ from, to }) => from < good.to && to > good.from)).toEqual([]);
     for (const selectState of [select, selectLastRun])
       expect(sumSeconds(selectState(compacted, 'good'))).toBeLessThanOrEqual(sumSeconds(selectState(original, 'good')));
-    expect(sumSeconds(select(compacted, 'unknown'))).toBeGreaterThanOrEqual(sumSeconds(select(original, 'unknown')));
+    expect(sumSeconds(select(selectAfter(compacted), 'unknown'))).toBeGreaterThanOrEqual(
+      sumSeconds(select(selectAfter(original), 'unknown')),
+    );
     expect(compacted.at(-1)?.is).toBe(original.at(-1)?.is);
   });
 });

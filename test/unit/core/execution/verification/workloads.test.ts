@@ -59,9 +59,10 @@ describe('recovered', () => {
   });
 
   test('after a window of at most an hour', async () => {
-    const slow = { gap: 3 * 86400, settings: { ...settings, deadlineSeconds: 8000 } };
-    expect((await runChecks(healthyAt(10, 3609), slow)).verdict).toBe('pending');
-    expect((await runChecks(healthyAt(10, 3610), slow)).message).toContain('All checks passed for 3600 s.');
+    const slow = { gap: 3000 };
+    const earlier = [10, 610, 1210, 1810, 2410, 3010];
+    expect((await runChecks(healthyAt(...earlier, 3609), slow)).verdict).toBe('pending');
+    expect((await runChecks(healthyAt(...earlier, 3610), slow)).message).toContain('All checks passed for 3600 s.');
   });
 
   test('never after a single check', async () => {
