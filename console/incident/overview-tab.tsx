@@ -19,6 +19,7 @@ import { AlertQuerySection } from './alert-query-section.tsx';
 import { FindingsSection } from './findings-section.tsx';
 import { FixesSection } from './fixes-section.tsx';
 import { IncidentChart } from './incident-chart.tsx';
+import { MeasurementsSection } from './measurements-section.tsx';
 
 /** Shows what the investigation found. If a user has to take over, what helps them most comes first. */
 export function OverviewTab({ details }: { details: IncidentDetails }): ReactNode {
@@ -34,6 +35,7 @@ export function OverviewTab({ details }: { details: IncidentDetails }): ReactNod
   return (
     <div className="mg-stack">
       <Questions key={incident.id} details={details} />
+      <MeasurementsSection details={details} />
       <FixesSection details={details} page={page} />
       {log.data && <IncidentChart details={details} log={log.data} />}
       {summary && (

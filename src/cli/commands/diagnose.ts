@@ -15,6 +15,7 @@ import { defineCommand } from '../define-command.ts';
 import { defaultKubeconfig, evidenceOptions, readInputBytes } from '../options.ts';
 import { formatDiagnosis, formatNextSteps, printSnapshotWarning } from '../output/diagnosis.ts';
 import { getFormatOptions } from '../output/finding.ts';
+import { formatReplayedVerdict } from '../output/measurements.ts';
 import { formatPlan } from '../output/plan.ts';
 import { colorize, createProgressBar, printLine, printStderr } from '../output/terminal.ts';
 import type { Session } from '../session.ts';
@@ -91,6 +92,8 @@ export const diagnoseCommand = defineCommand({
     printLine(formatDiagnosis(diagnosis, getFormatOptions(options.verbose, at), seen));
     const nextSteps = formatNextSteps(diagnosis, getFormatOptions(false, at));
     if (nextSteps !== '') printLine(`\n${nextSteps}`);
+    for (const verdict of diagnosis.verdicts ?? [])
+      printLine(`\n${formatReplayedVerdict(verdict, getFormatOptions(options.verbose, at))}`);
   },
   toJson: ({ diagnosis }) => diagnosis,
 });

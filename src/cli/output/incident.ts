@@ -18,6 +18,7 @@ import { describeScanUsage } from '../../contracts/incidents/scan-usage.ts';
 import { formatObservations, formatUnrelated } from './diagnosis.ts';
 import { formatEvidenceGaps, formatUnexplained } from './evidence-gaps.ts';
 import { type FormatOptions, formatFinding, formatTarget, getFormatOptions } from './finding.ts';
+import { listMeasurementBlocks } from './measurements.ts';
 import { formatChoices, listOperationBlocks, listPlanBlocks } from './plan.ts';
 import { formatReasoning } from './reasoning.ts';
 import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
@@ -25,6 +26,7 @@ import { colorize, colorizeStatus } from './terminal.ts';
 
 /** What is shown if there is room, most important first. */
 const optionalSections = [
+  'Measured',
   'Evidence',
   'Also',
   'Seen',
@@ -88,11 +90,18 @@ export function formatIncident(details: IncidentDetails, commandPrefix: string):
   const blocks = [
     ...listOverviewBlocks(details, commandPrefix, options),
     ...toBlocks('Warning', warnings, options),
+    ...listMeasurementBlocks(findLatestVerification(details), options),
     ...listPageBlocks(details, options),
     ...listCurrentPlanBlocks(details, options),
   ];
   const fullCommand = `${commandPrefix} incidents show ${shortenIncidentId(incident.id)} --verbose`;
   return fitToScreen(blocks, optionalSections, fullCommand);
+}
+
+/** While another plan waits to start, the measurements of the last one would be taken for its own. */
+function findLatestVerification({ remediations, verifications = {} }: IncidentDetails) {
+  const open = remediations.find(({ status }) => status !== 'ended');
+  return open ? verifications[open.proposal] : Object.values(verifications).at(-1);
 }
 
 /** Shows the first plan that has not ended, or else one whose change is in effect or is left to the user. */
@@ -200,7 +209,11 @@ function formatRemediation(details: IncidentDetails, proposal: string, commandPr
   if (plan === undefined) return [];
   const options = getFormatOptions(true);
   return [
-    joinBlocks([...listPlanBlocks(plan.context, options), ...listOperationBlocks(plan.operations, options)]),
+    joinBlocks([
+      ...listPlanBlocks(plan.context, options),
+      ...listOperationBlocks(plan.operations, options),
+      ...listMeasurementBlocks(details.verifications?.[proposal], options),
+    ]),
     plan.choices ? formatChoices(plan.choices, commandPrefix) : '',
   ];
 }

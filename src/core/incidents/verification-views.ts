@@ -1,5 +1,6 @@
 import { toMillis } from '../../contracts/common/time.ts';
 import { maxVerificationViews, type Verification, VerificationView } from '../../contracts/remediation/verification.ts';
+import { redactText } from '../platform/common/redaction.ts';
 
 /** Parsing drops every other field, so a field that is added to the stored record stays private. */
 const PublicFields = VerificationView.strip();
@@ -14,7 +15,15 @@ export function toVerificationViews(
   return Object.fromEntries(latest.map(([proposal, verification]) => [proposal, toView(verification)]));
 }
 
+/** Readers quote many sources, so their text is redacted once more. IDs are not, because they must stay distinct. */
 function toView(verification: Verification): VerificationView {
-  const indicators = verification.indicators.map(({ state: _, ...indicator }) => indicator);
-  return PublicFields.parse({ ...verification, indicators });
+  const indicators = verification.indicators.map(({ state: _, ...indicator }) => ({
+    ...indicator,
+    name: redactText(indicator.name),
+    measurements: indicator.measurements.map(redactMessage),
+  }));
+  return PublicFields.parse({ ...redactMessage(verification), indicators });
 }
+
+const redactMessage = <T extends { message?: string | undefined }>(item: T): T =>
+  item.message === undefined ? item : { ...item, message: redactText(item.message) };

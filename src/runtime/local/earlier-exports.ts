@@ -25,6 +25,7 @@ export function translateExport(json: unknown): unknown {
   return {
     healthyReleases: servedReleases,
     exhaustedFixes: [],
+    measuredFixes: [],
     ...fields,
     evidence: { ...record, reads: evidence.reads.map((read) => translateRead(read, evidence.at)) },
   };

@@ -1,11 +1,22 @@
 import type { SnapshotFile } from '../../adapters/snapshot/files.ts';
 import { MendgateError, toMendgateError } from '../../contracts/common/errors.ts';
-import { IncidentSnapshot } from '../../contracts/incidents/snapshot.ts';
+import { IncidentSnapshot, type MeasuredFix } from '../../contracts/incidents/snapshot.ts';
+import type { Assessment } from '../../contracts/remediation/verification.ts';
+import { assess } from '../../core/execution/verification/assess.ts';
 import { parseUntrustedJson, toValidationError } from '../../core/platform/common/parse-json.ts';
 import { translateExport } from './earlier-exports.ts';
 
 const maxMegabytes = 256;
 const limits = { bytes: maxMegabytes * 1024 * 1024, depth: 128, nodes: 20_000_000 };
+
+/** A fix of an exported incident, and the verdict that this version gives on its measurements. */
+export interface ReplayedVerdict {
+  recorded: MeasuredFix;
+  replayed: Assessment;
+}
+
+/** Judges the measurements of an exported fix again. */
+export const replayVerdict = (recorded: MeasuredFix): ReplayedVerdict => ({ recorded, replayed: assess(recorded) });
 
 /**
  * Reads an exported incident. The file is untrusted.

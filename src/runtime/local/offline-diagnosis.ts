@@ -36,7 +36,7 @@ import { assertValidPatterns, withOwnPatterns } from '../../core/platform/common
 import type { Cluster, RecordedHistory } from '../../core/platform/ports/cluster.ts';
 import type { Evidence } from './cluster-file.ts';
 import { createKubeconfigClusters } from './clusters.ts';
-import { readIncidentSnapshot } from './incident-snapshot.ts';
+import { type ReplayedVerdict, readIncidentSnapshot, replayVerdict } from './incident-snapshot.ts';
 import type { OfflineInvestigation } from './offline-investigation.ts';
 import { buildOfflinePlans, type OfflinePlans } from './offline-plans.ts';
 import { findPackageRoot } from './package-root.ts';
@@ -57,6 +57,8 @@ export type OfflineDiagnosis = Diagnosis &
   Pick<Incident, 'unrelated'> & {
     omittedKinds?: string[];
     investigation?: OfflineInvestigation;
+    /** Set for an exported incident in which a fix has run. */
+    verdicts?: ReplayedVerdict[];
   };
 /** The diagnosis and plans produced without a server. */
 export interface OfflineResult extends OfflinePlans {
@@ -162,6 +164,7 @@ async function diagnoseTarget(
     symptoms,
     guardrails,
     exhaustedFixes = [],
+    verdicts = [],
     cluster,
     unreadable,
   } = 'exported' in opened
@@ -191,6 +194,7 @@ async function diagnoseTarget(
     healthy: result.healthy && evidenceGaps.length === 0,
     ...(result.unrelated && { unrelated: result.unrelated }),
     ...(omittedKinds.length > 0 && { omittedKinds }),
+    ...(verdicts.length > 0 && { verdicts }),
   };
   const records = result.findings.map(toFindingRecord);
   if (options.llmEnv !== undefined) {
@@ -244,6 +248,7 @@ interface OfflineEvidence extends Pick<OpenedTarget, 'unreadable'> {
   symptoms: Symptoms;
   guardrails: Guardrails;
   exhaustedFixes?: readonly ExhaustedFix[];
+  verdicts?: ReplayedVerdict[];
   cluster?: Cluster;
 }
 
@@ -272,12 +277,14 @@ async function readExport(
       '--namespace and --object cannot be used with an exported incident',
       'Remove them. Its alerts say what to examine.',
     );
-  const { evidence, alerts, healthyReleases, guardrails, exhaustedFixes } = await readIncidentSnapshot(file);
+  const { evidence, alerts, healthyReleases, guardrails, exhaustedFixes, measuredFixes } =
+    await readIncidentSnapshot(file);
   return {
     clusterState: evidence,
     symptoms: supplied ? { alerts: supplied } : { alerts, healthyReleases },
     guardrails,
     exhaustedFixes,
+    verdicts: measuredFixes.map(replayVerdict),
     unreadable: [],
   };
 }

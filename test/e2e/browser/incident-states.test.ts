@@ -124,6 +124,7 @@ test('the first screen answers the four questions from the alert to the recovery
   await expectAnswers(id, 'verifying');
   await server.until('the recovery', () => findEndedIncident(server));
   await expectAnswers(id, 'recovered');
+  await page.getByRole('row', { name: /Health of Deployment shop\/cart.*unhealthy.* healthy/ }).waitFor();
   await page
     .getByText(/Attempt 1: .*128Mi/)
     .first()

@@ -13,7 +13,15 @@ const listFormat = new Intl.ListFormat('en');
 
 /** Says in clauses why some indicators are not good. */
 export const describeProblems = (trends: readonly Trend[]): string =>
-  [...new Set(trends.map(describeProblem))].slice(0, maxListed).join('; ') || 'the change has not taken effect';
+  [...new Set(trends.filter(isNewProblem).map(describeProblem))].slice(0, maxListed).join('; ') ||
+  'the change has not taken effect';
+
+/** A source that is down gives all indicators of a reader the same long error, so only the first is described. */
+function isNewProblem(trend: Trend, index: number, trends: readonly Trend[]): boolean {
+  const isUnread = ({ indicator, after }: Trend) =>
+    indicator.reader === trend.indicator.reader && after.at(-1)?.is === 'unknown';
+  return !isUnread(trend) || trends.findIndex(isUnread) === index;
+}
 
 function describeProblem({ indicator: { name, kind }, after }: Trend): string {
   if (after.length === 0) return `there is no measurement of ${name} since the fix took effect`;

@@ -1,0 +1,28 @@
+import { listMeasurementRows, maxSummaryRows } from '../../contracts/remediation/measurement-rows.ts';
+import type { Assessment, RecoveryEvidence } from '../../contracts/remediation/verification.ts';
+import type { ReplayedVerdict } from '../../runtime/local/incident-snapshot.ts';
+import type { FormatOptions } from './finding.ts';
+import { type Block, joinBlocks, toBlocks } from './screen.ts';
+
+/** Formats what was measured before and after a fix. Unless `verbose` is set, only the first rows are listed. */
+export function listMeasurementBlocks(evidence: RecoveryEvidence | undefined, options: FormatOptions): Block[] {
+  const rows = evidence ? listMeasurementRows(evidence) : [];
+  const shown = options.verbose ? rows : rows.slice(0, maxSummaryRows);
+  const lines = shown.map(
+    ({ name, mark, before, after }) => `${name}${mark ? ` (${mark})` : ''}: ${before.text} → ${after.text}`,
+  );
+  if (rows.length > shown.length) lines.push(`(${rows.length - shown.length} more with --verbose)`);
+  return toBlocks('Measured', lines, options);
+}
+
+/** Formats the verdict that the measurements in an export give now, next to the one that was recorded. */
+export function formatReplayedVerdict({ recorded, replayed }: ReplayedVerdict, options: FormatOptions): string {
+  return joinBlocks([
+    ...toBlocks('Fix', [recorded.title], options),
+    ...toBlocks('Recorded', [formatVerdict(recorded)], options),
+    ...toBlocks('Replayed', [formatVerdict(replayed), replayed.message], options),
+    ...listMeasurementBlocks(recorded, options),
+  ]);
+}
+
+const formatVerdict = ({ verdict, reason }: Assessment): string => (reason ? `${verdict} (${reason})` : verdict);
