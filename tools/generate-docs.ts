@@ -187,7 +187,7 @@ const settingGuides: Record<SettingName, string> = {
   workflow: '../guides/approvals.md',
   learning: '../guides/learning.md',
   autonomy: '../guides/learning.md',
-  recovery: 'plans.md#verification',
+  recovery: '../concepts/verification.md',
   diagnosis: '../concepts/diagnosis.md',
   history: '../guides/change-history.md',
   masking: '../concepts/security.md#your-own-patterns',
