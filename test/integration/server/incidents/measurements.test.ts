@@ -15,7 +15,9 @@ import { administer } from '../../../support/server/tenancy.ts';
 import { findEndedIncident, tenant } from '../../../support/server/test-server.ts';
 
 async function recover() {
-  const server = await startTestServer();
+  const server = await startTestServer({
+    config: (config) => ({ ...config, recovery: { ...config.recovery, watchSeconds: 1800 } }),
+  });
   const request = await server.openApprovalRequest();
   server.advance(1);
   await server.decide(request, { as: 'ada', body: { verdict: 'approved', planHash: request.planHash } });
