@@ -143,6 +143,7 @@ describe('collectClusterState', () => {
       set: replicaSetName('cart', 2),
       statuses: [{ ...crashLoopStatus('app', 137, 'OOMKilled'), state, lastState: {} }],
       metadata: { creationTimestamp: ago(600) },
+      conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: finishedAt }],
       status: { startTime: epoch },
     });
     const backOff = { ...event(crashing, 'BackOff', 'x'), count: 2, firstTimestamp: epoch, lastTimestamp: ago(1) };

@@ -280,13 +280,13 @@ describe('memory-limit-exceeded', () => {
 
   test('records the container lifetime as the longest gap between failures', () => {
     const terminated = { exitCode: 137, reason: 'OOMKilled', startedAt: ago(1230), finishedAt: ago(30) };
-    const leaking = buildPod(running('app', { restartCount: 1, lastState: { terminated } }));
+    const leaking = buildPod(running('app', { restartCount: 1, lastState: { terminated } }), { ready: true });
     expect(analyzeFixture(analyzer, clusterRecord([...cart(), leaking]))).toMatchObject({
       analysis: { failureStats: { restarts: 1, longestGapSeconds: 1200 } },
     });
   });
 
-  test('records the highest restart count and the gap between two terminations', () => {
+  test('records the highest restart count, and no pause for a pod that stayed unready', () => {
     const crashing = buildPod(
       running('app', {
         ready: false,
@@ -297,7 +297,7 @@ describe('memory-limit-exceeded', () => {
     );
     const verdict = analyzeFixture(analyzer, clusterRecord([...cart(), crashing]));
     expect(verdict).toMatchObject({
-      analysis: { failureStats: { restarts: 5, longestGapSeconds: 85, since: `${ago(95).slice(0, -1)}.000Z` } },
+      analysis: { failureStats: { restarts: 5, longestGapSeconds: 0, since: `${ago(95).slice(0, -1)}.000Z` } },
     });
   });
 });
