@@ -34,8 +34,10 @@ export function DryRunView({
       </div>
       <div>
         <Box variant="h4">Rollback</Box>
-        {irreversible && dryRun.rollback.ok ? (
-          <StatusIndicator type="info">No complete rollback</StatusIndicator>
+        {(irreversible || rollback === undefined) && dryRun.rollback.ok ? (
+          <StatusIndicator type="info">
+            {irreversible ? 'No complete rollback' : 'Nothing to roll back'}
+          </StatusIndicator>
         ) : (
           <StatusIndicator type={dryRun.rollback.ok ? passed : 'error'}>
             {dryRun.rollback.ok ? assurance : 'No verified rollback'}

@@ -19,7 +19,7 @@ import {
   type OperationRecord,
   skipChoice,
 } from '../../contracts/remediation/remediation.ts';
-import { isIrreversible } from '../../contracts/remediation/step.ts';
+import { isIrreversible, isRestartPlan } from '../../contracts/remediation/step.ts';
 import { describeTiming } from '../../contracts/remediation/timing.ts';
 import { type FormatOptions, formatEvidence, formatSection, getFormatOptions } from './finding.ts';
 import { type Block, fitToScreen, joinBlocks, toBlocks } from './screen.ts';
@@ -165,7 +165,8 @@ function listDryRunBlocks(plan: Plan, dryRun: DryRunResult, options: FormatOptio
   const { ok, forward, rollback, limitations } = dryRun;
   const { summary, isServerSide } = describeDryRun(dryRun);
   const assurance = isServerSide ? 'verified' : 'untested';
-  const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : assurance;
+  const complete = isRestartPlan(plan) ? 'not needed' : assurance;
+  const coverage = plan.steps.some(isIrreversible) ? 'incomplete' : complete;
   const result = rollback.ok ? coverage : 'none';
   return [
     ...toBlocks('Dry run', [ok && !options.verbose ? summary : `${summary} Details: ${forward.message}`], options),

@@ -180,7 +180,7 @@ function listNotices({ plan, policy, dryRun, blocker, kind, earlierAttempts }: P
   // In a confirmation, rejecting is an answer to its question.
   const advice = kind === 'confirmation' ? '' : ' Reject this plan if the change must stay.';
   const irreversible = plan.steps.filter(isIrreversible);
-  const rollbackLevel = irreversible.every(isRestart) ? 'info' : 'warning';
+  const rollbackLevel = irreversible.every(isPodRemoval) ? 'info' : 'warning';
   const isRollbackInDoubt = dryRun?.rollback.ok === false && plan.steps.some(hasRollback);
   const isUnverified = plan.steps.length > 0 && !hasVerification(plan);
   const notices: [Notice['level'], title: string, text: string | false | undefined][] = [
@@ -213,10 +213,8 @@ function foldNotices(notices: Notice[]): Notice[] {
   return others.length > 1 ? [...errors, { level: 'info', title: 'About this plan', text }] : notices;
 }
 
-/** Whether a step only replaces pods, tasks or a container. Draining a node does more. */
-function isRestart(step: PlanStep): boolean {
-  if (step.type === 'aws.change') return step.change.action === 'ecs.redeploy';
-  if (step.type === 'docker.change') return step.change.action === 'restart';
+/** Whether a step only removes pods, which are then replaced. Draining a node does more. */
+function isPodRemoval(step: PlanStep): boolean {
   if (step.type === 'kubernetes.evict') return step.ref.kind !== 'Node';
   return step.type === 'kubernetes.delete' && step.ref.kind === 'Pod';
 }

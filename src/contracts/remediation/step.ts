@@ -16,8 +16,11 @@ const StepBase = z.strictObject({
   title: z.string(),
   /** The resource that the step acts on. It is locked unless the step is read-only. */
   ref: Resource,
-  /** A `lossy` step has a rollback, but can lose data that the rollback does not bring back. */
-  effect: z.enum(['read_only', 'reversible', 'lossy', 'irreversible']),
+  /**
+   * A `lossy` step has a rollback, but can lose data that the rollback does not bring back. A `restart` replaces
+   * processes and changes no setting, so it neither has nor needs a rollback.
+   */
+  effect: z.enum(['read_only', 'restart', 'reversible', 'lossy', 'irreversible']),
   /** Where the step's values come from. */
   source: ValueSource,
   /** The sources of the fields whose values come from elsewhere, by field ID. */
@@ -173,12 +176,20 @@ nameSchema({ PlanStep }, 'One step of a plan. Secret values are redacted.');
 export const StepOutput = z.record(z.string(), Json);
 export type StepOutput = z.infer<typeof StepOutput>;
 
-/** Whether a step cannot be rolled back. */
+/** Whether a step makes a lasting change that cannot be rolled back. */
 export const isIrreversible = ({ effect }: PlanStep): boolean => effect === 'irreversible';
 
 /** Whether Mendgate can give the fields of a step their earlier values. */
 export const hasRollback = ({ effect }: Pick<PlanStep, 'effect'>): boolean =>
   effect === 'reversible' || effect === 'lossy';
+
+/** Whether a step changes something that stays in effect after the step has run. */
+export const hasLastingEffect = ({ effect }: Pick<PlanStep, 'effect'>): boolean =>
+  effect !== 'read_only' && effect !== 'restart';
+
+/** Whether a plan restarts something, and has no step that could be rolled back. */
+export const isRestartPlan = ({ steps }: { steps: readonly PlanStep[] }): boolean =>
+  steps.some(({ effect }) => effect === 'restart') && !steps.some(hasRollback);
 
 /** Lists the steps with their positions, in the order in which they are rolled back. */
 export const listRollbackOrder = (steps: readonly PlanStep[]): [index: number, step: PlanStep][] =>
@@ -188,11 +199,16 @@ export const listRollbackOrder = (steps: readonly PlanStep[]): [index: number, s
 export const getPullRequestUrl = ({ pullRequest }: StepOutput): string | undefined =>
   typeof pullRequest === 'string' && /^https?:\/\//.test(pullRequest) ? pullRequest : undefined;
 
+const effectNotes: Record<PlanStep['effect'], string> = {
+  read_only: 'read-only',
+  restart: 'nothing to roll back',
+  reversible: 'reversible',
+  lossy: 'MAY LOSE DATA',
+  irreversible: 'IRREVERSIBLE',
+};
+
 /** Formats a step for an approver, with a warning if it cannot be undone or repeated. */
 export function describeStep({ title, effect, idempotent }: PlanStep): string {
-  const notes = [
-    { read_only: 'read-only', reversible: 'reversible', lossy: 'MAY LOSE DATA', irreversible: 'IRREVERSIBLE' }[effect],
-    ...(idempotent ? [] : ['never retried']),
-  ];
+  const notes = [effectNotes[effect], ...(idempotent ? [] : ['never retried'])];
   return `${title} (${notes.join(', ')})`;
 }

@@ -5,7 +5,7 @@ import { formatMebibytes, type ServiceFix } from '../../contracts/probes/report.
 import type { DockerStep } from '../../contracts/remediation/step.ts';
 import type { Action } from './action.ts';
 
-/** One change to a container, as an approver sees it. It is irreversible if it has no `undo`. */
+/** One change to a container, as an approver sees it. Only a restart has no `undo`. */
 interface ContainerChange {
   change: DockerStep['change'];
   title: string;

@@ -4,6 +4,7 @@ import { Kind, type KubeObject, type ObjectRef } from '../../contracts/kubernete
 import type { CreateStep, DeleteStep, EvictStep, FieldChange, PatchStep } from '../../contracts/remediation/step.ts';
 import type { ValueSource } from '../../contracts/remediation/value-source.ts';
 import { buildGuardedPatch } from './patch.ts';
+import { isOnlyRestart } from './restart.ts';
 
 /** The source of a step's values, and overrides for its defaults. */
 export interface StepOptions {
@@ -29,10 +30,15 @@ export function buildPatchStep(
   changes: FieldChange[],
   options: StepOptions & RollbackOptions,
 ): PatchStep {
-  return {
+  const step: PatchStep = {
     type: 'kubernetes.patch',
     ...buildBase('Patch', object, options),
     ...buildGuardedPatch(object, changes),
+  };
+  // The inverse of a restart is another restart, which is of use only if the pods must load a restored value.
+  if (!options.rollBackLast && isOnlyRestart(object, changes)) return { ...step, effect: 'restart' };
+  return {
+    ...step,
     ...(options.rollBackLast && { rollBackLast: true }),
     ...(options.rollBackPods && { rollBackPods: true }),
   };

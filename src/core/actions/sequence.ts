@@ -18,6 +18,7 @@ import { draftAction } from './draft.ts';
 import { applyChanges, diffFields } from './edit.ts';
 import { toDraft } from './objects/define.ts';
 import { changesPodTemplate } from './patch.ts';
+import { isOnlyRestart } from './restart.ts';
 
 /** The other parameters are the values that an approver entered for a patch. */
 const Sequence = z.object({ steps: z.array(SequenceStep).min(1).max(maxSequenceLength) }).catchall(Json);
@@ -46,7 +47,7 @@ export const defineSequence = (findAction: (id: string) => Action | undefined): 
       if (draft.writes.some((write) => overwritesWrite(writes, write)))
         return { refused: `step ${index + 1} changes a field again: make all edits of a field in one step` };
       drafts.push(draft);
-      writes = draft.writes.map((write) => attributeWrite(write, source)).reduce(addWrite, writes);
+      writes = draft.writes.map((write) => attributeWrite(markRestart(write), source)).reduce(addWrite, writes);
     }
     const omitted = drafts.flatMap((draft) => draft.omitted ?? []);
     const summary = {
@@ -64,6 +65,12 @@ export const getWrittenObject = memoizeByObject(
 
 /** Whether a write sets fields, other than to restart pods. */
 export const isEdit = ({ verb, isRestart }: Write): boolean => (verb === 'patch' || verb === 'create') && !isRestart;
+
+/** A restart is not joined with an edit outside the pod template, because the rollback of that edit would repeat it. */
+const markRestart = (write: Write): Write =>
+  write.verb === 'patch' && isOnlyRestart(write.object, write.changes) ? { ...write, isRestart: true } : write;
+
+const loadsChange = (write: Write): boolean => write.verb === 'patch' && write.rollBackLast === true;
 
 function overwritesWrite(writes: readonly Write[], write: Write): boolean {
   const earlier = writes.find((other) => isEdit(other) && toObjectKey(other.object) === toObjectKey(write.object));
@@ -123,6 +130,8 @@ function addWrite(writes: readonly Write[], write: Write): Write[] {
   );
   const others = writes.filter((other) => other !== earlier);
   if (write.verb === 'evict') return [...writes, write];
+  // Of two restarts, the one that loads a change is kept, because a rollback needs it.
+  if (write.isRestart && earlier && loadsChange(earlier) && !loadsChange(write)) return [...others, earlier];
   if (earlier === undefined || !isEdit(write)) return [...others, write];
   const object = getWrittenObject(write);
   // A field without a recorded source is part of the creation, or else has the least reliable source of the sequence.

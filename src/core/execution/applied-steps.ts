@@ -1,5 +1,5 @@
 import type { OperationRecord, Proposal } from '../../contracts/remediation/remediation.ts';
-import { hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
+import { hasLastingEffect, hasRollback, listRollbackOrder, type PlanStep } from '../../contracts/remediation/step.ts';
 import { hasSucceeded, mayHaveChanged } from './operations.ts';
 
 /** A step whose change was not rolled back, with the record of its execution. */
@@ -14,7 +14,7 @@ export function listAppliedSteps({ id, plan }: Proposal, operations: readonly Op
     const own = operations.filter((item) => item.proposal === id && item.step === index);
     const record = own.find(({ direction }) => direction === 'forward');
     const isRolledBack = hasSucceeded(own.find(({ direction }) => direction === 'rollback'));
-    if (record === undefined || step.effect === 'read_only' || isRolledBack) return [];
+    if (record === undefined || !hasLastingEffect(step) || isRolledBack) return [];
     return mayHaveChanged(record) && record.output.changedByOthers !== true ? [{ step, record }] : [];
   });
 }

@@ -72,6 +72,7 @@ async function dryRunStep(step: PlanStep, context: DryRunContext): Promise<StepD
 function getRollbackCheck({ title, effect }: PlanStep, { forward, rollback }: StepDryRun): Check {
   if (!forward.ok) return { ok: false, message: 'skipped because the dry run of the change failed' };
   if (hasRollback({ effect })) return rollback ?? { ok: false, message: `The rollback of "${title}" was not checked.` };
+  if (effect === 'restart') return { ok: true, message: `"${title}" leaves nothing to roll back.` };
   return { ok: true, message: `"${title}" ${effect === 'read_only' ? 'changes nothing' : 'cannot be rolled back'}.` };
 }
 

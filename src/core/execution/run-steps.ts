@@ -7,7 +7,7 @@ import {
   type Proposal,
   stopChoices,
 } from '../../contracts/remediation/remediation.ts';
-import { hasRollback, listRollbackOrder } from '../../contracts/remediation/step.ts';
+import { hasLastingEffect, hasRollback, listRollbackOrder } from '../../contracts/remediation/step.ts';
 import type { RestoreRecord } from '../../contracts/store/items.ts';
 import { findConfirmer } from '../approvals/confirmations.ts';
 import { deriveApprovalId } from '../approvals/requests.ts';
@@ -125,7 +125,7 @@ const askForResult = (record: OperationRecord): Confirmation => ({
 export type RollbackEnd = { verdict: 'ended'; undone: string[]; problem?: string };
 
 /**
- * Starts or polls the rollback of the next step that is still in effect, skipping irreversible steps. It ends at the
+ * Starts or polls the rollback of the next step that is still in effect, skipping steps that have none. It ends at the
  * first rollback that fails, because the change that remains may depend on the earlier ones.
  */
 export async function rollBackNextStep(
@@ -167,7 +167,7 @@ export function describeRemainingChanges(
     const find = (direction: Operation['direction']) =>
       operations.find((record) => record?.step === index && record.direction === direction);
     const record = find('forward');
-    if (effect === 'read_only' || !mayHaveChanged(record) || hasSucceeded(find('rollback'))) return [];
+    if (!hasLastingEffect({ effect }) || !mayHaveChanged(record) || hasSucceeded(find('rollback'))) return [];
     return [hasSucceeded(record) ? `"${title}"` : `whatever part of "${title}" took effect`];
   });
 }

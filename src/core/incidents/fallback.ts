@@ -1,5 +1,6 @@
 import type { Incident } from '../../contracts/incidents/incident.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import type { Store } from '../platform/ports/storage.ts';
 import { keys } from '../platform/store/keys.ts';
 import { queueAnnouncement, queueReconciliation } from '../platform/store/outbox.ts';
@@ -21,8 +22,9 @@ export async function buildRunbookFallback(
 ): Promise<Transition | undefined> {
   const { tenant, incident, runbook, source, outcome } = ended;
   if (source.type !== 'runbook' || runbook === undefined) return undefined;
-  if (outcome !== 'rolled_back' && outcome !== 'rejected') return undefined;
   const proposal = await loadItem(store, schemas.proposal, keys.proposal(tenant, incident, ended.proposal));
+  const hasRestarted = outcome === 'failed' && proposal !== undefined && isRestartPlan(proposal.value.plan);
+  if (outcome !== 'rolled_back' && outcome !== 'rejected' && !hasRestarted) return undefined;
   const episode = await loadItem(store, schemas.episode, keys.episode(tenant, incident, ended.proposal));
   if (!proposal?.value.plan.strategy || !episode?.value.learned || !hasExecutableFix(stored.value)) return undefined;
   const writes = [await queueReconciliation(store, { tenant, incident, now })];

@@ -60,7 +60,7 @@ async function classifyEnding(store: Store, remediation: Remediation): Promise<E
   return refusal === undefined || isAccessDenial(refusal) ? { is: 'neutral' } : { is: 'spent', attempt };
 }
 
-/** Whether a plan did not help, and left nothing behind but what can never be undone, such as a restart. */
+/** Whether a plan did not help, and left nothing behind but what can never be undone, such as a deleted pod. */
 async function hasFailedCleanly(store: Store, proposal: Proposal, outcome: 'rolled_back' | 'failed'): Promise<boolean> {
   const { tenant, incident, id, plan } = proposal;
   const episode = (await loadItem(store, schemas.episode, keys.episode(tenant, incident, id)))?.value;

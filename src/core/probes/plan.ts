@@ -50,11 +50,11 @@ export function buildContainerPlan(
   const { issue, fix, probes } = request;
   const target: Resource = { kind: 'Container', name: container.name };
   const steps = changes.map(
-    ({ change, title, undo }): DockerStep => ({
+    ({ change, title }): DockerStep => ({
       type: 'docker.change',
       title,
       ref: target,
-      effect: undo === undefined ? 'irreversible' : 'reversible',
+      effect: change.action === 'restart' ? 'restart' : 'reversible',
       idempotent: change.action !== 'restart',
       source: fix.origin === 'llm' ? 'llm' : 'state',
       container: container.id,

@@ -1,3 +1,4 @@
+import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import { listRemainingChanges } from '../execution/run-steps.ts';
 import { loadRemediationContext, RemediationInput } from '../incidents/remediation.ts';
 import { buildLearning, loadStrategies } from '../learning/memory.ts';
@@ -9,7 +10,10 @@ import { loadItem, requireItem } from '../platform/store/read.ts';
 import { schemas } from '../platform/store/schemas.ts';
 import { defineStep, getStepIdempotencyKey } from './step.ts';
 
-/** Adds the reflection to the episode and counts it. Another attempt follows a rejection, or a failure that was rolled back. */
+/**
+ * Adds the reflection to the episode and counts it. Another attempt follows a rejection, a failure that was rolled
+ * back, or a restart that did not help.
+ */
 export const learn = defineStep({
   id: 'learn',
   name: 'Learn',
@@ -26,10 +30,12 @@ export const learn = defineStep({
     return commit<{ verdict: 'retry' | 'done' }>(store, { tenant, incident, receipt }, async () => {
       const episode = (await requireItem(store, schemas.episode, keys.episode(tenant, incident, id), `episode ${id}`))
         .value;
+      const hasFailedStep = episode.observation.failureMode === 'step_failed';
       // A plan that stopped halfway and left something behind needs a human.
-      const isPartial = hasRemainingChanges && episode.observation.failureMode === 'step_failed';
-      const wasRolledBack = !isPartial && episode.outcome === 'failure' && outcome === 'rolled_back';
-      const canRetry = (wasRolledBack || outcome === 'rejected') && attempt < maxAttempts;
+      const wasRolledBack = outcome === 'rolled_back' && !(hasFailedStep && hasRemainingChanges);
+      const hasRestarted = outcome === 'failed' && !hasFailedStep && isRestartPlan(proposal.value.plan);
+      const isSpent = episode.outcome === 'failure' && (wasRolledBack || hasRestarted);
+      const canRetry = (isSpent || outcome === 'rejected') && attempt < maxAttempts;
       const output = { verdict: canRetry ? 'retry' : 'done' } as const;
       if (episode.learned) return { output };
       const fromRules = reflectByRules(episode, await loadStrategies(store, episode), settings.reflection);

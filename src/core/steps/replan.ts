@@ -132,16 +132,12 @@ async function rebuild(
   return rebuildProposal(ports, options, source);
 }
 
-/** Reports the rollback, and catches up with alerts that resolved while the failed plan ran. */
+/** Reports the rollback, if there was one, and catches up with alerts that resolved while the failed plan ran. */
 async function announceRetry({ store }: StepPorts<'replan'>, context: RemediationContext, next: Proposal, now: string) {
-  return [
-    queueAnnouncement(context.incident.value, next.id, {
-      at: now,
-      event: 'rolled_back',
-      audience: 'approvers',
-    }),
-    await queueReconciliation(store, { tenant: next.tenant, incident: next.incident, now }),
-  ];
+  const reconciliation = await queueReconciliation(store, { tenant: next.tenant, incident: next.incident, now });
+  if (context.remediation.value.outcome !== 'rolled_back') return [reconciliation];
+  const content = { at: now, event: 'rolled_back', audience: 'approvers' } as const;
+  return [queueAnnouncement(context.incident.value, next.id, content), reconciliation];
 }
 
 /** Returns the action that an approver selected or completed. If their values failed the dry run, it asks again. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { addPeriod, toSentence, truncateText } from '../../contracts/common/text.ts';
 import type { Remediation } from '../../contracts/remediation/remediation.ts';
+import { isRestartPlan } from '../../contracts/remediation/step.ts';
 import { askToRollBack } from '../execution/authorization.ts';
 import { type Continuation, listRemainingChanges, type RollbackEnd, rollBackNextStep } from '../execution/run-steps.ts';
 import { buildInterruption } from '../incidents/interruptions.ts';
@@ -39,12 +40,18 @@ export const rollBack = defineStep({
         };
       });
     const hasRemainingChanges = (await listRemainingChanges(store, proposal)).length > 0;
+    const isRestart = isRestartPlan(proposal.plan);
     return commit<Output>(store, { tenant, incident, receipt: `rollback-ended#${proposal.id}` }, async () => {
       const latest = await loadRemediationContext(store, input);
       const cause = describeWorkflowFailure(state) ?? latest.remediation.value.reason;
-      const outcome = describeOutcome(cause, result, hasRemainingChanges);
-      // A rollback restores the fault, so an alert that resolved while the fix was in place no longer shows anything.
-      const isFaultBack = result.undone.length > 0 && latest.incident.value.alerts > 0;
+      const outcome = describeOutcome(cause, result, { hasRemainingChanges, isRestart });
+      // A rollback restores the fault, and a useless restart only hides it, so an alert that has resolved shows nothing.
+      const isFaultBack = (result.undone.length > 0 || isRestart) && latest.incident.value.alerts > 0;
+      const entry = buildSystemEntry('roll-back', now, 'rolled_back', proposal.id, {
+        operations: result.undone.length,
+        message: result.problem === undefined ? result.undone : [...result.undone, result.problem],
+        complete: result.problem === undefined && !hasRemainingChanges,
+      });
       return {
         output: { verdict: 'ended' },
         writes: await buildRemediationUpdate(
@@ -54,13 +61,7 @@ export const rollBack = defineStep({
           outcome,
           isFaultBack ? { recurredAt: now } : undefined,
         ),
-        log: [
-          buildSystemEntry('roll-back', now, 'rolled_back', proposal.id, {
-            operations: result.undone.length,
-            message: result.problem === undefined ? result.undone : [...result.undone, result.problem],
-            complete: result.problem === undefined && !hasRemainingChanges,
-          }),
-        ],
+        log: isRestart ? [] : [entry],
       };
     });
   },
@@ -69,11 +70,12 @@ export const rollBack = defineStep({
 function describeOutcome(
   cause: string,
   { undone, problem }: RollbackEnd,
-  hasRemainingChanges: boolean,
+  { hasRemainingChanges, isRestart }: { hasRemainingChanges: boolean; isRestart: boolean },
 ): Pick<Remediation, 'outcome' | 'reason'> {
   const explain = (ending: string) => `${addPeriod(cause)} ${toSentence(ending)}`;
   if (problem !== undefined) return { outcome: 'failed', reason: explain(problem) };
   if (undone.length > 0) return { outcome: 'rolled_back', reason: explain('the plan was rolled back') };
+  if (isRestart) return { outcome: 'failed', reason: explain('a restart leaves nothing to roll back') };
   return {
     outcome: 'failed',
     reason: explain(`nothing ${hasRemainingChanges ? 'can be rolled back' : 'was changed'}`),

@@ -19,7 +19,7 @@ export const redeployService = defineAwsAction('service', {
   title: 'Redeploy an ECS service',
   risk: 'medium',
   params: z.strictObject({}),
-  step: { effect: 'irreversible', idempotent: false },
+  step: { effect: 'restart', idempotent: false },
   build(_, { ref: { namespace, name }, state }) {
     const [primary] = state.deployments;
     if (state.controller !== 'ECS' || primary === undefined)

@@ -10,6 +10,7 @@ import {
   type Proposal,
   type Remediation,
 } from '../../../contracts/remediation/remediation.ts';
+import { isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { hasFixFailed } from '../../../contracts/remediation/verification.ts';
 import { hasSucceeded, mayHaveChanged } from '../../execution/operations.ts';
 import { describeRemainingChanges } from '../../execution/run-steps.ts';
@@ -113,7 +114,8 @@ function describeRun(attempt: Attempt): Sentences {
     ];
   }
   if (remediation && awaitsOtherFault(remediation)) return [applied, 'The symptoms that it was for have ended.'];
-  if (remediation?.outcome === 'kept') return [applied, 'It was not enough, and stays in effect.'];
+  if (remediation?.outcome === 'kept')
+    return [applied, `It was not enough${isRestartPlan(plan) ? '' : ', and stays in effect'}.`];
   if (remediation?.outcome === 'recurred') return [applied, 'Its checks passed, but the problem returned.'];
   if (remediation?.outcome === 'unverified')
     return [applied, skipped, describeStop(attempt), 'Recovery is not verified.'];

@@ -5,7 +5,7 @@ import { getStatusName } from '../../../contracts/incidents/lifecycle.ts';
 import type { IncidentOverview } from '../../../contracts/incidents/overview.ts';
 import type { Plan } from '../../../contracts/remediation/plan.ts';
 import type { Remediation } from '../../../contracts/remediation/remediation.ts';
-import { getPullRequestUrl } from '../../../contracts/remediation/step.ts';
+import { getPullRequestUrl, isRestartPlan } from '../../../contracts/remediation/step.ts';
 import { formatSchedule } from '../../../contracts/remediation/timing.ts';
 import { haveSymptomsPersisted } from '../../../contracts/remediation/verification.ts';
 import { isOpen } from '../../approvals/requests.ts';
@@ -185,6 +185,7 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
       facts.remediations.some((item) => item.proposal === id && item.outcome === 'recovered') &&
       facts.proposals.some((item) => item.id === id && isTemporary(item.plan)),
   );
+  const needless = unproven.filter((plan) => !isRestartPlan(plan));
   const cause = fixes.findLast(({ remainingCause }) => remainingCause)?.remainingCause;
   const advice = [
     hasLeftovers(facts) && 'Check the changes that are still in effect from a plan that failed or was stopped.',
@@ -192,7 +193,7 @@ function describeFollowUp(facts: OverviewFacts): Pick<Progress, 'text' | 'comman
     // A mitigation does not belong in the manifests. The fix for its cause does.
     describeSourceChange(fixes.filter(({ remainingCause }) => remainingCause === undefined)),
     temporary.length > 0 && `Undo ${quoteTitles(temporary)} when you no longer need the change.`,
-    unproven.length > 0 && `Consider undoing ${quoteTitles(unproven)}, because nothing shows that the change helped.`,
+    needless.length > 0 && `Consider undoing ${quoteTitles(needless)}, because nothing shows that the change helped.`,
   ].filter(Boolean);
   const commands = temporary.map(({ id }) => formatCommand('mendgate incidents undo', facts.incident.id, id));
   return { text: advice.slice(0, 2).join(' ') || 'No action is needed.', commands };

@@ -3,6 +3,7 @@
 import { diffArrays } from 'diff';
 import type { KubeObject } from '../../../../contracts/kubernetes/core.ts';
 import { type ChangedField, type Field, listChangedFields, listFields } from '../../../evidence/changes/fields.ts';
+import { restartAnnotations } from '../../restart.ts';
 import { diffSettings, readConfigMapSettings } from '../settings.ts';
 import { splitTokens, type Token } from './tokens.ts';
 
@@ -20,8 +21,6 @@ export interface ObjectVersions {
   after: KubeObject;
 }
 
-/** Mendgate writes these to restart pods. */
-const restartAnnotations = ['mendgate/config-checksum', 'kubectl.kubernetes.io/restartedAt'];
 /** A digest or a time. */
 const restartValue = /^(?:[\da-f]*|[\d-]{10}T[\d:.]+Z)$/;
 /** Comparing takes quadratic time. A larger edit counts as a replacement of everything. */
